@@ -3,7 +3,8 @@
 
 use divan::{Bencher, black_box};
 use quorate::{
-    event::{RunEvent, Stamped, TaskId},
+    event::{RunEvent, TaskId},
+    record::Record,
     screen::{Model, Msg, update, view},
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -16,21 +17,21 @@ fn main() {
 
 fn model_at(ms: u64) -> Model {
     let mut model = Model::default();
-    for stamped in LOG.lines().filter_map(|line| serde_json::from_str::<Stamped>(line).ok()) {
-        if stamped.ms <= ms {
-            update(&mut model, Msg::Run(Box::new(stamped)));
+    for record in LOG.lines().filter_map(|line| serde_json::from_str::<Record>(line).ok()) {
+        if record.ms <= ms {
+            update(&mut model, Msg::Run(Box::new(record)));
         }
     }
     model
 }
 
 /// A flood of output: one event as the engine batches it.
-fn flood(ms: u64) -> Option<Stamped> {
+fn flood(ms: u64) -> Option<Record> {
     let node = "icc-etcd-1".parse().ok()?;
     let task: TaskId = "install.packages".parse().ok()?;
     let lines =
         vec!["Unpacking etcd-server (3.4.23-4+b4) over a line that is long".to_owned(); 500];
-    Some(Stamped { ms, event: RunEvent::Output { node, task, lines, left_out: 0 } })
+    Some(Record::new(ms, RunEvent::Output { node, task, lines, left_out: 0 }))
 }
 
 #[divan::bench(args = [(80, 24), (120, 40), (200, 60)])]
@@ -55,8 +56,8 @@ fn take_a_million_lines(bencher: Bencher<'_, '_>) {
     let Ok(mut screen) = Terminal::new(TestBackend::new(80, 24));
     bencher.bench_local(move || {
         for ms in 3000..5000 {
-            if let Some(stamped) = flood(ms) {
-                black_box(update(&mut model, Msg::Run(Box::new(stamped))).len());
+            if let Some(record) = flood(ms) {
+                black_box(update(&mut model, Msg::Run(Box::new(record))).len());
             }
             let _ = screen.draw(|frame| view(&model, frame));
         }

@@ -12,7 +12,8 @@ use std::{
 };
 
 use quorate::{
-    event::{Ended, RunEvent, Stamped},
+    event::{Ended, RunEvent},
+    record::Record,
     screen::{Context, Exit, Model, RunCommand, RunMode, view},
     tui,
 };
@@ -22,7 +23,7 @@ fn main() -> io::Result<ExitCode> {
     let log = arguments.next().unwrap_or_else(|| "tests/screens/healthy.ndjson".to_owned());
     let mode = arguments.next().unwrap_or_default();
     let log = std::fs::read_to_string(log)?;
-    let log: Vec<Stamped> = log.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
+    let log: Vec<Record> = log.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
     let practice =
         log.iter().any(|s| matches!(&s.event, RunEvent::RunStarted(started) if started.practice));
     let run_mode = if practice { RunMode::Practice } else { RunMode::Live };
@@ -45,20 +46,20 @@ fn main() -> io::Result<ExitCode> {
 }
 
 /// Sends each event at its recorded time; a stop command ends the run.
-fn feed(log: Vec<Stamped>, events: &Sender<Stamped>, commands: &Receiver<RunCommand>, mode: &str) {
+fn feed(log: Vec<Record>, events: &Sender<Record>, commands: &Receiver<RunCommand>, mode: &str) {
     let started_at = Instant::now();
-    for stamped in log {
-        let last = matches!(stamped.event, RunEvent::RunEnded { .. });
-        let wait = Duration::from_millis(stamped.ms).saturating_sub(started_at.elapsed());
+    for record in log {
+        let last = matches!(record.event, RunEvent::RunEnded { .. });
+        let wait = Duration::from_millis(record.ms).saturating_sub(started_at.elapsed());
         let ended = wait_for_stop(commands, wait)
             || last && mode == "hold" && wait_for_stop(commands, Duration::from_hours(1));
         if ended {
             let event = RunEvent::RunEnded { ended: Ended::Stopped };
-            drop(events.send(Stamped { ms: stamped.ms, event }));
+            drop(events.send(Record::new(record.ms, event)));
             return;
         }
         assert!(!last || mode != "worker", "as the test asked: worker");
-        if events.send(stamped).is_err() {
+        if events.send(record).is_err() {
             return;
         }
     }

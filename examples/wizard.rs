@@ -9,7 +9,6 @@ use std::{
 use quorate::{
     cluster::{Member, file},
     engine::{ConnectFailure, Connection, Connector},
-    event::Finding,
     practice,
     screen::{
         Context, Job, JobProgress, JobResult, Model, PageId, input::form::Completion,
@@ -27,9 +26,9 @@ struct FakeConnector;
 impl Connector for FakeConnector {
     fn connect(&self, member: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         if member.address.to_string().ends_with(".33") {
-            let message = format!("{} is not reached.", member.name);
-            let finding = Finding::stop("not-reached", Some(&member.name), message, "", "");
             let reason = "no answer within 10 s".to_owned();
+            let finding =
+                quorate::findings::found("no-way-in", Some(&member.name), &[("reason", &reason)]);
             return Err(Box::new(ConnectFailure { reason, retryable: true, finding }));
         }
         let host = Box::new(ScriptedHost::default().expect("survey", 0, SURVEY));

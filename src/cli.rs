@@ -6,6 +6,8 @@ mod error;
 mod interactive;
 mod logging;
 mod support;
+#[cfg(test)]
+mod tests;
 
 use std::io::{self, Write as _};
 

@@ -4,7 +4,7 @@ pub mod case;
 pub mod common_mistakes;
 pub mod compare_nodes;
 pub mod evidence;
-pub mod why_down;
+pub mod unit;
 
 /// Prints the journal of etcd's last start only, and sets `$id`.
 pub const LAST_START_LOG: &str = concat!(

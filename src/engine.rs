@@ -21,7 +21,7 @@ pub mod observe;
 pub mod scheduler;
 pub mod status;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 pub mod vault;
 pub mod verify;
 pub mod worker;
@@ -42,7 +42,7 @@ pub use self::{
     vault::{Vault, VaultError},
 };
 use self::{coordinator::Coordinator, message::Message};
-use crate::{event::Stamped, ssh::Cancel};
+use crate::{record::Record, ssh::Cancel};
 
 /// Bounded, so that a node that floods the coordinator with output gets backpressure.
 const INBOX_CAPACITY: usize = 4_096;
@@ -51,7 +51,7 @@ const INBOX_CAPACITY: usize = 4_096;
 pub struct Run {
     pub commands: Sender<RunCommand>,
     /// Always ends with [`RunEnded`](crate::event::RunEvent::RunEnded).
-    pub events: Receiver<Stamped>,
+    pub events: Receiver<Record>,
     thread: JoinHandle<()>,
 }
 

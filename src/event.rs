@@ -1,8 +1,9 @@
-//! The events of a run. The screen, plain output, JSON output, run log and replay all consume this
-//! one stream.
+//! The events of a run. This is the export format of the run log and of `--json`: one JSON object
+//! per line.
 //!
-//! This module is pure, and defines a file format: one JSON object per line. Variants and fields
-//! can be added, but never renamed. An event from a newer version parses as [`RunEvent::Unknown`].
+//! The types are frozen, so that exhaustive matches keep compiling. Whatever they cannot hold is under
+//! the line's key `detail`, which is internal.
+//! An event from a newer version parses as [`RunEvent::Unknown`].
 
 pub mod changes;
 pub mod drill;

@@ -14,7 +14,10 @@ mod run_record;
 pub mod svg;
 pub mod transcript;
 
-use crate::event::{RunEvent, RunStarted, Stamped};
+use crate::{
+    event::{RunEvent, RunStarted},
+    record::Record,
+};
 
 /// Returns the title of an exported file: the cluster's name and size, and the date.
 #[must_use]
@@ -25,8 +28,8 @@ pub fn title(started: &RunStarted) -> String {
 
 /// Returns the run's start event, if the log has one.
 #[must_use]
-pub fn start_event(events: &[Stamped]) -> Option<&RunStarted> {
-    events.iter().find_map(|stamped| match &stamped.event {
+pub fn start_event(events: &[Record]) -> Option<&RunStarted> {
+    events.iter().find_map(|record| match &record.event {
         RunEvent::RunStarted(started) => Some(started),
         _ => None,
     })

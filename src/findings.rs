@@ -9,12 +9,19 @@
 //! - `[finding.report]` optionally overrides `says`, `cause` or `remedy` for [`found`], usually to
 //!   add details that only the caller knows.
 //! - `[finding.variants.NAME]` overrides them again for a special case, selected as `ID/NAME`.
+//! - `tags` and `fixes` are all that the program's decisions read, so any sentence can be reworded.
+//!   `{fix}` is the first fix's command. A variant can override `fixes`.
+//! - `short` is the headline for a row that already names the node.
 
 pub mod catalog;
+pub mod diagnosis;
+mod fix;
 pub mod journal;
 mod pattern;
 
 pub use self::{
-    catalog::{Explanation, explain, found, ids, nearest},
+    catalog::{Explanation, Tag, explain, has_tag, ids, nearest},
+    diagnosis::{Diagnosis, Lead, Wording, found},
+    fix::Fix,
     journal::{journal, scan_terminal},
 };

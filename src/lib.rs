@@ -33,6 +33,7 @@ pub mod plan;
 #[expect(clippy::disallowed_methods, reason = "manages local containers")]
 pub mod practice;
 pub mod reconcile;
+pub mod record;
 pub mod render;
 pub mod sanitize;
 pub mod screen;
@@ -40,8 +41,11 @@ pub mod script;
 pub mod spec;
 #[expect(clippy::disallowed_methods, reason = "opens network connections")]
 pub mod ssh;
+pub mod status;
 pub mod steps;
 pub mod survey;
 pub mod training;
 #[expect(clippy::disallowed_methods, reason = "uses the terminal, the clock and threads")]
 pub mod tui;
+pub mod units;
+pub mod view;

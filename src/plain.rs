@@ -9,7 +9,11 @@ pub mod summary;
 
 use std::io::{self, Write};
 
-use crate::event::{Ended, RunEvent, RunState, Severity, Stamped, changes::ChangeProgress};
+use crate::{
+    event::{Ended, RunEvent, Severity},
+    record::Record,
+    view::RunView,
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verbosity {
@@ -33,18 +37,17 @@ pub struct OutputOptions {
 pub struct Reporter<W> {
     out: W,
     options: OutputOptions,
-    state: RunState,
-    changes: ChangeProgress,
+    state: RunView,
 }
 
 impl<W: Write> Reporter<W> {
     pub fn new(out: W, options: OutputOptions) -> Self {
-        Self { out, options, state: RunState::default(), changes: ChangeProgress::default() }
+        Self { out, options, state: RunView::default() }
     }
 
     /// Everything known about the run so far.
     #[must_use]
-    pub fn state(&self) -> &RunState {
+    pub fn state(&self) -> &RunView {
         &self.state
     }
 
@@ -52,15 +55,11 @@ impl<W: Write> Reporter<W> {
     ///
     /// # Errors
     /// If writing to the output fails.
-    pub fn report(&mut self, event: &Stamped) -> io::Result<()> {
-        if matches!(event.event, RunEvent::RunStarted(_)) {
-            self.state = RunState::default();
-        }
-        self.state.apply(event.ms, &event.event);
-        let previous = self.changes.current().map(|(_, change)| change.clone());
-        self.changes.apply(event.ms, &event.event);
-        let begins_change =
-            self.changes.current().is_some_and(|(_, now)| previous.as_ref() != Some(now));
+    pub fn report(&mut self, event: &Record) -> io::Result<()> {
+        let current = |view: &RunView| view.changes.current().map(|(_, row)| row.clone());
+        let previous = current(&self.state);
+        self.state.apply(event);
+        let begins_change = current(&self.state).is_some_and(|now| previous != Some(now));
         if self.options.json {
             serde_json::to_writer(&mut self.out, event)?;
             self.out.write_all(b"\n")?;
@@ -76,7 +75,7 @@ impl<W: Write> Reporter<W> {
             }
             (Verbosity::Quiet, _) => Vec::new(),
             _ if begins_change => {
-                lines::format_change(&self.changes, event.ms, paint).into_iter().collect()
+                lines::format_change(&self.state.changes, event.ms, paint).into_iter().collect()
             }
             (verbosity, _) => {
                 lines::format_event(&self.state, event, paint, verbosity == Verbosity::Verbose)

@@ -7,8 +7,8 @@ mod existing;
 mod file_version;
 mod findings;
 mod observe;
-pub mod operation;
 mod preflight;
+mod refusal;
 mod rehearsal;
 mod restart_member;
 mod restore;
@@ -19,7 +19,7 @@ mod tasks;
 use std::{collections::BTreeMap, sync::Arc};
 
 pub use self::{
-    describe::{COST_FINDING_IDS, NEW_CA_FINDING_ID, costs, describe, summary},
+    describe::{costs, describe, summary},
     divergence::outvoted,
     findings::{LocalNames, findings, reason},
     observe::addresses_to_query,
@@ -88,7 +88,7 @@ impl Assessment {
         let restored = RestoreRecord::latest(inputs.cluster, all, locked).cloned();
         for node in all.values_mut() {
             // In these cases, the planner decides which data may be replaced.
-            node.inputs.may_move_aside |= inputs.request.restore.is_some()
+            node.inputs.may_move_aside |= inputs.request.operation.snapshot().is_some()
                 || restored.as_ref().is_some_and(|record| record.supersedes(&node.facts));
             node.inputs.existing.clone_from(&existing);
         }

@@ -18,6 +18,7 @@ pub mod live;
 pub mod model;
 mod msg;
 mod navigation;
+pub mod operations;
 mod page;
 pub mod pages;
 pub mod replay;

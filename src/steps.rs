@@ -29,7 +29,7 @@ pub use self::{
     inputs::{NodeInputs, SurveyedNode},
     node_files::{ClientFiles, NodeFiles},
     preflight::cross_node::check_across_nodes,
-    request::Request,
+    request::{Consents, Operation, OperationKind, Request},
 };
 use self::{backup::schedule, install::drop_in};
 use crate::{event::Step, script::Task};

@@ -40,14 +40,15 @@ pub use self::{
 };
 use self::{effects::EffectRunner, services::set_capabilities};
 use crate::{
-    event::{Ended, Stamped},
+    event::Ended,
+    record::Record,
     screen::{Appearance, Exit, Model, Msg, RunCommand, view, widgets::exit_summary},
     steps::Request,
 };
 
 /// The screen's connection to a run.
 pub struct RunLink {
-    pub events: Receiver<Stamped>,
+    pub events: Receiver<Record>,
     pub commands: Sender<RunCommand>,
     /// The receiver returned by [`prompter()`].
     pub questions: Receiver<Question>,
@@ -115,11 +116,11 @@ pub fn show_page(session: &mut Session, mut model: Model) -> io::Result<Exit> {
     session.show(&mut model, view, &mut EffectRunner::default(), |_, _| Ok(()))
 }
 
-fn forward_events(events: Receiver<Stamped>, messages: SyncSender<Msg>) -> io::Result<()> {
+fn forward_events(events: Receiver<Record>, messages: SyncSender<Msg>) -> io::Result<()> {
     thread::Builder::new().name("events".to_owned()).spawn(move || {
-        for stamped in events {
+        for record in events {
             // A closed inbox means that the screen is closed; the run log still gets everything.
-            if messages.send(Msg::Run(Box::new(stamped))).is_err() {
+            if messages.send(Msg::Run(Box::new(record))).is_err() {
                 return;
             }
         }

@@ -1,5 +1,5 @@
-//! What release 0.1 stored still opens, and a program that was written for its library still
-//! compiles.
+//! What release 0.1 stored still opens, and a program that was written for the library of version
+//! 0.2 still compiles.
 //!
 //! Everything in `tests/stored-by-0.1` was written by the program of commit dc6faa2, which wrote
 //! version 1 of each format. It is never edited. `cluster`, `event` and `pki` use the library as that

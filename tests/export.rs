@@ -17,8 +17,8 @@ use std::{
 
 use assert_cmd::cargo::cargo_bin;
 use quorate::{
-    event::Stamped,
     export::frames::{RenderOptions, render_frames, render_still},
+    record::Record,
 };
 use ratatui::buffer::Buffer;
 
@@ -51,7 +51,7 @@ fn read(path: &Path) -> String {
     std::fs::read_to_string(path).expect("a text")
 }
 
-fn events(log: &str) -> Vec<Stamped> {
+fn events(log: &str) -> Vec<Record> {
     let lines = read(&root().join(log));
     lines.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
 }
@@ -201,7 +201,7 @@ fn a_hundred_thousand_events_are_filmed_in_seconds() {
         output.ms = from + nth / 10;
         events.push(output.clone());
     }
-    events.push(Stamped { ms: from + 20_000, ..end });
+    events.push(Record { ms: from + 20_000, ..end });
     let started_at = std::time::Instant::now();
     let mut pictures = 0;
     let Ok(()) = render_frames(&events, &[], &RenderOptions::default(), |_| {

@@ -47,7 +47,8 @@ mod wizard;
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::{RunEvent, Stamped, Step},
+    event::{RunEvent, Step},
+    record::Record,
     screen::{
         Appearance, Context, Effect, Model, Msg, Overlay, RunCommand, RunMode, update, view,
         widgets::exit_summary,
@@ -72,17 +73,17 @@ fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
     let mut model = Model::from(Context { window: (80, 24), ..Context::default() });
     let mut keys = keys.iter().peekable();
     for line in log.lines() {
-        let stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
-        while let Some((_, pressed)) = keys.next_if(|(at, _)| *at < stamped.ms) {
+        let record: Record = serde_json::from_str(line).expect("an event of a run");
+        while let Some((_, pressed)) = keys.next_if(|(at, _)| *at < record.ms) {
             pressed.iter().for_each(|code| key(&mut model, *code));
         }
-        if let RunEvent::RunStarted(started) = &stamped.event
+        if let RunEvent::RunStarted(started) = &record.event
             && started.practice
         {
             model.mode = RunMode::Practice;
         }
-        if stamped.ms <= ms {
-            update(&mut model, Msg::Run(Box::new(stamped)));
+        if record.ms <= ms {
+            update(&mut model, Msg::Run(Box::new(record)));
         }
     }
     let now = std::time::Duration::from_millis(model.run.ms);

@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use quorate::event::{RunEvent, Stamped};
+use quorate::{event::RunEvent, record::Record};
 
 use super::Result;
 
@@ -34,10 +34,10 @@ const GAP_MS: u64 = 5;
 /// Writes a log of `events` events, which starts and ends like the demo run.
 pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
     let real = include_str!("../../assets/demo/run.ndjson").lines();
-    let real: Vec<Stamped> =
+    let real: Vec<Record> =
         real.map(serde_json::from_str).collect::<std::result::Result<_, _>>()?;
     let is_end =
-        |s: &Stamped| matches!(s.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. });
+        |s: &Record| matches!(s.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. });
     let (ends, rest): (Vec<_>, Vec<_>) = real.into_iter().partition(is_end);
     let (first, body) = rest.split_first().ok_or("an empty log")?;
     let body_len = events - ends.len() - 1;
@@ -45,19 +45,19 @@ pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
     log.write(first, 0)?;
     match shape {
         Shape::Output => {
-            let is_output = |s: &&Stamped| matches!(s.event, RunEvent::Output { .. });
+            let is_output = |s: &&Record| matches!(s.event, RunEvent::Output { .. });
             let outputs = body.iter().filter(is_output).count();
             let mut left = body_len - body.len();
             let mut outputs_left = outputs;
             let mut previous_ms = 0;
-            for stamped in body {
-                log.write(stamped, stamped.ms - previous_ms)?;
-                previous_ms = stamped.ms;
-                if is_output(&stamped) {
+            for record in body {
+                log.write(record, record.ms - previous_ms)?;
+                previous_ms = record.ms;
+                if is_output(&record) {
                     // Spread the repeats evenly. The last output event gets the remainder.
                     let repeats = left / outputs_left;
                     for _ in 0..repeats {
-                        log.write(stamped, GAP_MS)?;
+                        log.write(record, GAP_MS)?;
                     }
                     (left, outputs_left) = (left - repeats, outputs_left - 1);
                 }
@@ -65,15 +65,15 @@ pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
         }
         Shape::Changes => {
             let mut previous_ms = 0;
-            for stamped in body.iter().cycle().take(body_len) {
+            for record in body.iter().cycle().take(body_len) {
                 // The timestamps go backward where the cycle restarts.
-                log.write(stamped, stamped.ms.checked_sub(previous_ms).unwrap_or(GAP_MS))?;
-                previous_ms = stamped.ms;
+                log.write(record, record.ms.checked_sub(previous_ms).unwrap_or(GAP_MS))?;
+                previous_ms = record.ms;
             }
         }
     }
-    for stamped in &ends {
-        log.write(stamped, GAP_MS)?;
+    for record in &ends {
+        log.write(record, GAP_MS)?;
     }
     Ok(log.out.flush()?)
 }
@@ -86,9 +86,9 @@ struct Log {
 
 impl Log {
     /// Appends an event `after` milliseconds after the previous one.
-    fn write(&mut self, stamped: &Stamped, after: u64) -> Result<()> {
+    fn write(&mut self, record: &Record, after: u64) -> Result<()> {
         self.ms += after;
-        let event = Stamped { ms: self.ms, event: stamped.event.clone() };
+        let event = Record::new(self.ms, record.event.clone());
         serde_json::to_writer(&mut self.out, &event)?;
         Ok(self.out.write_all(b"\n")?)
     }

@@ -66,11 +66,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
     let orders = run.commands.clone();
     thread::spawn(move || {
         // Sending fails once the screen has closed.
-        run.events
-            .iter()
-            .map(|stamped| events.send(stamped).is_ok())
-            .take_while(|sent| *sent)
-            .count()
+        run.events.iter().map(|record| events.send(record).is_ok()).take_while(|sent| *sent).count()
     });
     let link = tui::RunLink { events: arriving, commands: orders, questions, services: None };
     let model = Model::from(Context {

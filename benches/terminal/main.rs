@@ -25,7 +25,7 @@ use std::{
 };
 
 use quorate::{
-    event::Stamped,
+    record::Record,
     screen::{Model, Msg, update, view},
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -87,12 +87,12 @@ fn draw() -> Row {
     eprintln!("drawing");
     let mut model = Model::default();
     let log = include_str!("../../tests/screens/healthy.ndjson").lines();
-    let log: Vec<Stamped> = log.filter_map(|line| serde_json::from_str(line).ok()).collect();
+    let log: Vec<Record> = log.filter_map(|line| serde_json::from_str(line).ok()).collect();
     let Ok(mut screen) = Terminal::new(TestBackend::new(200, 60));
     let mut times = Vec::new();
     for _ in 0..20 {
-        for stamped in &log {
-            update(&mut model, Msg::Run(Box::new(stamped.clone())));
+        for record in &log {
+            update(&mut model, Msg::Run(Box::new(record.clone())));
             let started_at = cpu_time();
             let _ = screen.draw(|frame| view(&model, frame));
             times.push(ms(cpu_time().saturating_sub(started_at)));

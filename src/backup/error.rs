@@ -14,7 +14,7 @@ pub enum BackupError {
     /// `problem` continues the sentence.
     #[error("{} {problem}", path.display())]
     Invalid { path: PathBuf, problem: String },
-    #[error("{} has {} MB free, but the snapshot needs {} MB; free some space, or use --into", dir.display(), free >> 20, (needed >> 20) + 1)]
+    #[error("{} has {} MB free, but the snapshot needs {} MB; free some space, or use --into", dir.display(), free / 1_000_000, needed.div_ceil(1_000_000))]
     NoSpace { dir: PathBuf, free: u64, needed: u64 },
     #[error("on {node}: {reason}")]
     Node { node: MemberName, reason: String },

@@ -27,16 +27,15 @@ use super::support::{
     machines::{network, ssh_connector},
 };
 use crate::{
-    engine,
-    engine::{Run, RunCommand, RunConfig, connector::ssh::SshConnector},
-    event::{Ended, Intent, Stamped},
+    engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
+    event::{Ended, Intent},
     exit::Exit,
     history::{exercises, run_log::RunLog, runs},
     pki::{Authority, describe::issuer},
-    screen,
-    screen::{Capabilities, Context, Model, OpenedFrom, RunMode, live},
+    record::Record,
+    screen::{self, Capabilities, Context, Model, OpenedFrom, RunMode, live},
     ssh::network::Network,
-    steps::Request,
+    steps::{Operation, Request},
     tui,
 };
 
@@ -82,6 +81,11 @@ pub(super) fn run_loop(
     let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::default());
     // The cluster has been up in this session, and the current plan came from its page.
     let (mut is_up, mut is_change) = (false, false);
+    // A repair keeps the command's consents, but must never repeat its operation, such as a restore.
+    let apply = Arc::new(Request {
+        operation: Operation::Apply,
+        consents: config.request.consents.clone(),
+    });
     loop {
         let in_wizard = origin.is_some();
         let back = origin.map(|(page, _)| page);
@@ -105,33 +109,28 @@ pub(super) fn run_loop(
         match (exit, ended) {
             // After a reset, review the setup.
             (screen::Exit::Rerun, Some(Ended::Well)) if next.intent == Intent::Reset => {
-                let approved =
-                    config.approved && config.intent == Intent::Up && !next.request.remove_packages;
-                (next.intent, next.approved) = (Intent::Up, approved);
-                next.request = Arc::clone(&config.request);
+                let starts_over =
+                    next.request.operation == Operation::Reset { remove_packages: true };
+                let approved = config.approved && config.intent == Intent::Up && !starts_over;
+                (next.intent, next.approved, next.request) =
+                    (Intent::Up, approved, Arc::clone(&apply));
             }
             (screen::Exit::Rerun, _) => {}
             (exit @ (screen::Exit::UndoAll | screen::Exit::StartOver), _) => {
                 (next.intent, next.approved, next.reviewed) = (Intent::Reset, true, None);
-                if exit == screen::Exit::StartOver {
-                    next.request =
-                        Arc::new(Request { remove_packages: true, ..Request::default() });
-                }
+                let operation =
+                    Operation::Reset { remove_packages: exit == screen::Exit::StartOver };
+                next.request =
+                    Arc::new(Request { operation, consents: next.request.consents.clone() });
             }
             // A check compares the cluster with its file, whatever the last run was asked to do.
             (screen::Exit::Check, _) => {
                 (next.intent, next.request, is_change) = (Intent::Check, Arc::default(), false);
                 edits.undo();
             }
-            (screen::Exit::Repair | screen::Exit::Operate { .. } | screen::Exit::Requested, _) => {
-                next.request = match exit {
-                    screen::Exit::Operate { operation, node } => {
-                        let node = loaded.cluster.members.get(node).map(|member| &member.name);
-                        Arc::new((operation.request)(node, jiff::Timestamp::now().as_second()))
-                    }
-                    screen::Exit::Requested => request,
-                    _ => Arc::clone(&config.request),
-                };
+            (screen::Exit::Repair | screen::Exit::Requested, _) => {
+                next.request =
+                    if exit == screen::Exit::Requested { request } else { Arc::clone(&apply) };
                 (next.intent, next.approved, next.reviewed) = (Intent::Up, false, None);
                 is_change = true;
             }
@@ -140,7 +139,7 @@ pub(super) fn run_loop(
             (_, Some(ended)) => return Ok(NextAction::Exit(ended.into())),
             (_, None) => return Ok(NextAction::Exit(Exit::Stopped)),
         }
-        if !reload(terminal, &mut loaded, &mut next, &config.request.gone)? {
+        if !reload(terminal, &mut loaded, &mut next, &config.request.consents.gone)? {
             return Ok(NextAction::Exit(Exit::Usage));
         }
     }
@@ -170,7 +169,7 @@ fn run_once(
     } else {
         ssh_connector(loaded, Arc::new(prompter), accept_new)
     };
-    let connector = Arc::new(connector.with_replaced(config.request.replace.clone()));
+    let connector = Arc::new(connector.with_replaced(config.request.operation.replaced().cloned()));
     let mode = if config.practice { RunMode::Practice } else { RunMode::Live };
     let vault = Arc::clone(&config.vault);
     let first = vault.node_files().values().next();
@@ -228,16 +227,16 @@ fn run_once(
 fn spawn_log_writer(
     run: Run,
     mut log: RunLog,
-) -> io::Result<(Receiver<Stamped>, JoinHandle<Result<RunLog>>)> {
+) -> io::Result<(Receiver<Record>, JoinHandle<Result<RunLog>>)> {
     let (events, receiver) = channel();
     let log_thread = thread::Builder::new().name("log".to_owned()).spawn(move || {
         let mut written = Ok(());
-        for stamped in &run.events {
+        for record in &run.events {
             if written.is_ok() {
-                written = log.write(&stamped).map_err(Report::from);
+                written = log.write(&record).map_err(Report::from);
             }
             // The send fails once the screen is closed.
-            let _ = events.send(stamped);
+            let _ = events.send(record);
         }
         run.join();
         written.wrap_err_with(|| format!("failed to write {}", log.path().display()))?;

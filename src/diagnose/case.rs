@@ -12,28 +12,23 @@ mod tests;
 
 use std::collections::BTreeMap;
 
-use super::evidence::{Evidence, UnitState, excerpt};
+use super::{
+    evidence::{Evidence, UnitState, excerpt},
+    unit,
+};
 use crate::{
     cluster::{Cluster, MemberName},
-    event::{Finding, RunState, Severity, Step, TaskOutcome, state::NodeState, words::list},
-    findings::found,
+    event::{Severity, Step, TaskOutcome, state::NodeState, words::list},
+    findings::{Diagnosis, found},
     plan::{ChangeKind, Plan},
     steps::{
         start::{READY_TASK, START_TASK},
         verify::measurement::{FailedRequest, Measurements},
     },
     survey::Facts,
+    view::RunView,
 };
 
-/// Log lines that many causes produce.
-const SYMPTOMS: [&str; 6] = [
-    "deadline",
-    "peer-refuses",
-    "peer-unreachable",
-    "start-limit",
-    "start-timeout",
-    "waiting-for-quorum",
-];
 /// A command's error is at the end of its output, but often not on the last line.
 const MAX_QUOTED_LINES: usize = 5;
 
@@ -41,38 +36,24 @@ const MAX_QUOTED_LINES: usize = 5;
 #[derive(Clone, Copy)]
 pub struct Case<'a> {
     pub cluster: &'a Cluster,
-    pub state: &'a RunState,
+    pub state: &'a RunView,
     pub measurements: &'a Measurements,
     pub evidence: &'a BTreeMap<MemberName, Evidence>,
     pub facts: &'a BTreeMap<MemberName, Facts>,
     /// What `up` would do now. `None` if `up` has just been tried.
     pub plan: Option<&'a Plan>,
-    /// The survey's findings that [`may_be_a_cause`] has kept for this moment.
-    pub deferred: &'a [Finding],
-}
-
-/// The most specific cause that etcd's log names.
-#[must_use]
-pub fn cause_in_log(node: &MemberName, lines: &[&str]) -> Option<Finding> {
-    let is_cause = |f: &Finding| f.severity == Severity::Stop && !SYMPTOMS.contains(&f.id.as_str());
-    crate::findings::journal(node, lines).into_iter().find(is_cause)
-}
-
-/// Whether a finding of the survey may turn out to be the cause of a failure, so that `check` should
-/// report the two as one.
-#[must_use]
-pub fn may_be_a_cause(finding: &Finding) -> bool {
-    matches!(finding.id.as_str(), "file-in-the-way" | "peer-port-blocked")
+    /// The survey's findings with [`Tag::PossibleCause`](crate::findings::Tag::PossibleCause).
+    pub deferred: &'a [Diagnosis],
 }
 
 /// Whether anything has failed that evidence from the nodes could explain.
 #[must_use]
-pub fn needs_evidence(state: &RunState, measurements: &Measurements) -> bool {
+pub fn needs_evidence(state: &RunView, measurements: &Measurements) -> bool {
     let answers = |name| state.node(name).is_some_and(|node| node.member.is_some());
     measurements.values().any(|own| own.failure.is_some() || own.recent_restarts.is_some())
         || state.nodes.iter().any(|node| {
             failed_to_start(node)
-                || failed_task(node).is_some() && !has_problem(&state.findings, node)
+                || failed_task(node).is_some() && !has_problem(&state.diagnoses(), node)
                 || node.member.as_ref().is_some_and(|seen| !seen.reads)
                 || node.paths.iter().any(|path| path.fault.is_some() && answers(&path.to))
         })
@@ -89,7 +70,7 @@ pub fn failed_task(node: &NodeState) -> Option<(&str, &str, &[String])> {
     })
 }
 
-fn has_problem(findings: &[Finding], node: &NodeState) -> bool {
+fn has_problem(findings: &[Diagnosis], node: &NodeState) -> bool {
     let name = Some(&node.plan.name);
     findings.iter().any(|f| f.severity == Severity::Stop && f.node.as_ref() == name)
 }
@@ -106,7 +87,7 @@ impl<'a> Case<'a> {
     /// Returns the causes of the run's failures, followed by those of the `verdict`'s findings that
     /// they do not explain.
     #[must_use]
-    pub fn explain(self, verdict: Vec<Finding>) -> Vec<Finding> {
+    pub fn explain(self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
         let mut causes: Vec<_> = self.wrong_certificates().into_iter().collect();
         let (mut waiting, mut members) = (Vec::new(), Vec::new());
         for node in &self.state.nodes {
@@ -116,12 +97,13 @@ impl<'a> Case<'a> {
                 None => members.extend(self.explain_task(node)),
             }
         }
-        let (network, others): (Vec<_>, Vec<_>) = verdict.into_iter().partition(|f| f.id == "path");
+        let (network, others): (Vec<_>, Vec<_>) =
+            verdict.into_iter().partition(|f| f.id() == "path");
         causes.extend(members);
         for finding in self.explain_network(network) {
             // One difference can both keep a member out and break its connections.
             let is_repeated =
-                |f: &Finding| self.leading_difference(f).is_some() && f.cause == finding.cause;
+                |cause: &Diagnosis| cause.lead.is_some() && cause.lead == finding.lead;
             if !causes.iter().any(is_repeated) {
                 causes.push(finding);
             }
@@ -134,16 +116,17 @@ impl<'a> Case<'a> {
         causes.into_iter().chain(unrelated).chain(others).collect()
     }
 
-    fn without_consequences(self, mut found: Vec<Finding>, has_cause: bool) -> Vec<Finding> {
-        let all = || self.state.findings.iter().chain(&found);
+    fn without_consequences(self, mut found: Vec<Diagnosis>, has_cause: bool) -> Vec<Diagnosis> {
+        let earlier = self.state.diagnoses();
+        let all = || earlier.iter().chain(&found);
         let nodes_with = |ids: &[&str]| -> Vec<_> {
-            all().filter(|f| ids.contains(&f.id.as_str())).map(|f| f.node.clone()).collect()
+            all().filter(|f| ids.contains(&f.id())).map(|f| f.node.clone()).collect()
         };
         let refused = nodes_with(&["foreign-etcd"]);
         let foreign = nodes_with(&["foreign-etcd", "other-cluster"]);
         let explains_election = has_cause || !foreign.is_empty();
         let lacks_quorum = !nodes_with(&["no-read"]).is_empty();
-        found.retain(|finding| match finding.id.as_str() {
+        found.retain(|finding| match finding.id() {
             "no-answer" => finding.node.as_ref().is_none_or(|node| self.failure(node).is_none()),
             "no-read" => !has_cause,
             "no-leader" => !explains_election && !lacks_quorum,
@@ -151,8 +134,8 @@ impl<'a> Case<'a> {
             "other-members" => !foreign.contains(&finding.node),
             _ => true,
         });
-        let add_evidence = |finding: Finding| match finding.node.clone() {
-            Some(node) if matches!(finding.id.as_str(), "no-read" | "restart-loop") => {
+        let add_evidence = |finding: Diagnosis| match finding.node.clone() {
+            Some(node) if matches!(finding.id(), "no-read" | "restart-loop") => {
                 let mut finding = self.lead_with_difference(&node, finding);
                 let line = self.evidence.get(&node).and_then(|own| match own.state() {
                     UnitState::Failed => own.decisive_line(),
@@ -172,10 +155,10 @@ impl<'a> Case<'a> {
 
     /// Whether the run has already reported a problem that stops this node.
     fn has_earlier_cause(self, node: &NodeState) -> bool {
-        has_problem(&self.state.findings, node) || has_problem(self.deferred, node)
+        has_problem(&self.state.diagnoses(), node) || has_problem(self.deferred, node)
     }
 
-    fn wrong_certificates(self) -> Option<Finding> {
+    fn wrong_certificates(self) -> Option<Diagnosis> {
         let names = self.state.nodes.iter().map(|node| &node.plan.name);
         let names: Vec<_> =
             names.filter(|name| self.failure(name) == Some(&FailedRequest::OtherAddress)).collect();
@@ -189,7 +172,7 @@ impl<'a> Case<'a> {
     }
 
     /// Quotes the error of a failed task that has no finding yet.
-    fn explain_task(self, node: &NodeState) -> Option<Finding> {
+    fn explain_task(self, node: &NodeState) -> Option<Diagnosis> {
         let (title, error, tail) = failed_task(node)?;
         if self.has_earlier_cause(node) || failed_to_start(node) {
             return None;
@@ -197,11 +180,15 @@ impl<'a> Case<'a> {
         if let Some(cause) = self.path_of_task(&node.plan.name, title, tail) {
             return Some(cause);
         }
+        let texts: Vec<_> = tail.iter().map(String::as_str).collect();
+        if let Some(cause) = unit::cause_in_log(&node.plan.name, &texts) {
+            return Some(cause);
+        }
         let lines: Vec<_> = tail.iter().filter(|line| !line.trim().is_empty()).collect();
         let last = lines.iter().skip(lines.len().saturating_sub(MAX_QUOTED_LINES));
         let finding =
             found("task-failed", Some(&node.plan.name), &[("task", &title), ("error", &error)]);
-        Some(Finding { evidence: last.map(|line| excerpt(line)).collect(), ..finding })
+        Some(Diagnosis { evidence: last.map(|line| excerpt(line)).collect(), ..finding })
     }
 
     fn has_quorum(self) -> bool {

@@ -8,8 +8,8 @@ use std::fmt::Display;
 use super::LAST_START_LOG;
 use crate::{
     cluster::{Cluster, Member},
-    event::{Finding, Severity, Step},
-    findings,
+    event::{Severity, Step},
+    findings::{self, Diagnosis, Wording},
     script::Script,
     steps::configure::env_file,
 };
@@ -30,7 +30,7 @@ pub fn find(
     member: &Member,
     probes: &[String],
     start_log: &[String],
-) -> Vec<Finding> {
+) -> Vec<Diagnosis> {
     let mut found = check_settings(cluster, member, probes);
     found.extend(check_stale_settings(member, probes));
     let waiting_finding = start_log.iter().find_map(|line| check_waiting(member, line));
@@ -41,26 +41,26 @@ pub fn find(
     found.extend(waiting_finding);
     let mut seen = Vec::new();
     found.retain(|f| {
-        let new = !seen.contains(&f.id);
-        seen.push(f.id.clone());
+        let new = !seen.contains(&f.id().to_owned());
+        seen.push(f.id().to_owned());
         new
     });
     found
 }
 
-fn check_waiting(member: &Member, line: &str) -> Option<Finding> {
+fn check_waiting(member: &Member, line: &str) -> Option<Diagnosis> {
     let seconds = line.strip_prefix("starts since ")?;
     Some(finding("start-waits", member, &[("duration", &seconds)], line))
 }
 
 /// Detects an etcd that started before its settings were written, as happens with Debian's package.
-fn check_stale_settings(member: &Member, probes: &[String]) -> Option<Finding> {
+fn check_stale_settings(member: &Member, probes: &[String]) -> Option<Diagnosis> {
     let line = probes.iter().find(|line| line.starts_with("runs with: "))?;
     Some(finding("runs-with-older-settings", member, &[], line))
 }
 
 /// Mistakes in the settings that etcd would report unclearly, or only once it starts.
-fn check_settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Finding> {
+fn check_settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Diagnosis> {
     let expected = env_file::settings(cluster, member);
     let mut found = Vec::new();
     for line in probes {
@@ -86,8 +86,7 @@ fn check_settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<
             &[("key", &key), ("actual", &actual), ("expected", expected)],
             line,
         );
-        // The headline ends with a value to copy, so drop the final period.
-        mistake.says.pop();
+        mistake.wording = Wording::Correction;
         found.push(mistake);
     }
     found
@@ -125,9 +124,9 @@ fn has_port(url: &str) -> bool {
     })
 }
 
-fn finding(id: &str, member: &Member, values: &[(&str, &dyn Display)], line: &str) -> Finding {
+fn finding(id: &str, member: &Member, values: &[(&str, &dyn Display)], line: &str) -> Diagnosis {
     let evidence = vec![line.chars().take(300).collect()];
-    Finding { evidence, ..findings::found(id, Some(&member.name), values) }
+    Diagnosis { evidence, ..findings::found(id, Some(&member.name), values) }
 }
 
 #[cfg(test)]
@@ -165,9 +164,9 @@ mod tests {
             ),
         ] {
             let found = find(&cluster, member, &[line.to_owned()], &[]);
-            assert_eq!(found.iter().map(|f| f.id.as_str()).collect::<Vec<_>>(), [id], "{line}");
-            assert!(found[0].says.contains(fragment), "{}", found[0].says);
-            assert!(!found[0].remedy.is_empty());
+            assert_eq!(found.iter().map(|f| f.id()).collect::<Vec<_>>(), [id], "{line}");
+            assert!(found[0].finding().says.contains(fragment), "{}", found[0].finding().says);
+            assert!(!found[0].finding().remedy.is_empty());
         }
         let expected = format!("is: ETCD_INITIAL_CLUSTER={}", cluster.initial_cluster());
         assert_eq!(find(&cluster, member, &[expected, "is: ETCD_X=$y".to_owned()], &[]), vec![]);
@@ -182,6 +181,6 @@ mod tests {
         ];
         let found = find(&cluster, &cluster.members[0], &[], &start_log.map(str::to_owned));
         assert_eq!(found.len(), 1);
-        assert!(found[0].says.ends_with("for 14 s. Not stuck: waiting for the others."));
+        assert!(found[0].finding().says.ends_with("for 14 s. Not stuck: waiting for the others."));
     }
 }

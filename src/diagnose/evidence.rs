@@ -33,6 +33,12 @@ pub struct Evidence {
     fatal: Option<String>,
     /// The end of the log of etcd's last start, with systemd's lines.
     pub log: Vec<String>,
+    /// The end of the unit's log, if systemd has forgotten its last start. It proves nothing.
+    earlier_log: Vec<String>,
+    /// How many seconds ago etcd ended.
+    pub ended_secs: Option<u64>,
+    /// The data directory has no write-ahead log.
+    pub lacks_data: bool,
     /// The process is stopped by a signal, or its cgroup is frozen.
     pub is_suspended: bool,
     /// systemd's last job for the unit was a start. If etcd is down, nobody has stopped it since.
@@ -77,11 +83,18 @@ pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
         quote(&errors.join("\n")),
         peers.join(" "),
         route::FUNCTION,
-        include_str!("evidence/process.sh"),
+        concat!(include_str!("evidence/unit.sh"), include_str!("evidence/process.sh")),
         include_str!("evidence/paths.sh"),
         include_str!("evidence/network.sh"),
     );
     Script::new(text).with_timeout(Duration::from_secs(20))
+}
+
+/// The quick part of [`script`], for a status poll: only etcd's unit and its log.
+#[must_use]
+pub fn unit_script(cluster: &Cluster) -> Script {
+    let data = layout::quoted_data_dir(cluster);
+    Script::new(format!("data={data}\n{FATAL}{}", include_str!("evidence/unit.sh")))
 }
 
 impl Evidence {
@@ -95,6 +108,9 @@ impl Evidence {
                 "fatal" => evidence.fatal = Some(rest.to_owned()),
                 "log" => evidence.log.push(rest.to_owned()),
                 "process" => evidence.is_suspended = rest.starts_with(['T', 't']),
+                "earlier" => evidence.earlier_log.push(rest.to_owned()),
+                "ended" => evidence.ended_secs = rest.parse().ok(),
+                "data" => evidence.lacks_data = rest == "none",
                 "job" => evidence.was_started = rest == "start",
                 "restarts" => evidence.restarts_repeatedly = true,
                 "blocked" => evidence.dependency = Some(rest.to_owned()),
@@ -134,6 +150,14 @@ impl Evidence {
         }
     }
 
+    /// The lines to show as etcd's log, systemd's last.
+    #[must_use]
+    pub fn recent_log(&self) -> Vec<String> {
+        let (systemd, own): (Vec<_>, Vec<_>) =
+            self.log.iter().cloned().partition(|line| line.contains("etcd.service"));
+        [self.earlier_log.clone(), own, systemd].concat()
+    }
+
     /// Whether systemd has given up waiting for etcd to become ready.
     #[must_use]
     pub fn has_timed_out(&self) -> bool {
@@ -162,13 +186,18 @@ impl Evidence {
         }
     }
 
+    #[must_use]
+    pub fn was_out_of_memory(&self) -> bool {
+        self.property("Result") == Some("oom-kill")
+    }
+
     /// Whether something else ended etcd, so that another start may succeed.
     #[must_use]
     pub fn was_killed(&self) -> bool {
         let is_kill = |line: &String| line.contains("code=killed") && !line.contains("/SEGV");
         self.fatal.is_none()
             && !self.restarts_repeatedly
-            && (self.property("Result") == Some("oom-kill") || self.log.iter().any(is_kill))
+            && (self.was_out_of_memory() || self.log.iter().any(is_kill))
     }
 
     /// The line that says why etcd has ended: its own, or else systemd's.

@@ -2,7 +2,8 @@
 
 use crate::{
     cluster::MemberName,
-    event::{Finding, Hint, Looked, Remedy, RunEvent, Step, TaskId},
+    event::{Finding, Hint, Looked, Remedy, Step, TaskId},
+    record::Entry,
 };
 
 #[derive(Clone, Debug, PartialEq)]
@@ -51,7 +52,7 @@ pub enum RunCommand {
     /// Record a change of view, for replay.
     RecordView(Looked),
     /// Log what the front end did or saw after the verdict: an injected fault, or a poll.
-    Record(Vec<RunEvent>),
+    Record(Vec<Entry>),
     Drill(DrillStep),
     /// Stop after the current change, and end the run.
     Leave,

@@ -4,7 +4,7 @@ pub mod ssh;
 
 use crate::{
     cluster::Member,
-    event::Finding,
+    findings::Diagnosis,
     ssh::{Cancel, Host, connect::AuthMethod},
 };
 
@@ -23,7 +23,7 @@ pub struct ConnectFailure {
     pub reason: String,
     /// The node did not respond, so a retry may succeed.
     pub retryable: bool,
-    pub finding: Finding,
+    pub finding: Diagnosis,
 }
 
 /// Connects to nodes: over SSH, or to simulated ones in tests.

@@ -35,11 +35,14 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    diagnose::case::may_be_a_cause,
-    event::{Ended, Finding, Intent, RunEvent, RunState, Severity, Stamped, Step},
+    engine::scheduler::progress::Phase,
+    event::{Ended, Intent, RunEvent, Severity, Step},
+    findings::{Diagnosis, Tag},
     plan::{Change, ChangeKind, Reconciler},
+    record::{Detail, Entry, Record, change::PlannedChange},
     ssh::{Cancel, frame},
     survey::Facts,
+    view::RunView,
 };
 
 /// The receive timeout when no timer is pending.
@@ -54,9 +57,9 @@ pub(super) struct Coordinator {
     run: RunProgress,
     /// The last survey of each node, even if it is out of date.
     surveyed: BTreeMap<MemberName, Facts>,
-    state: RunState,
+    state: RunView,
     started_at: Instant,
-    events: Sender<Stamped>,
+    events: Sender<Record>,
     workers: BTreeMap<MemberName, (Sender<Job>, JoinHandle<()>)>,
     outputs: OutputBatcher,
     /// Stops the quorum monitor, once it has been started.
@@ -73,14 +76,14 @@ pub(super) struct Coordinator {
     stopping: Cancel,
     /// Only while `up` changes an existing cluster.
     reconciler: Option<Reconciler>,
-    /// The changes in the review, with their descriptions.
-    reviewed: Vec<(Change, String)>,
+    /// The changes in the review, and any that came on top, with their descriptions.
+    reviewed: Vec<(Change, PlannedChange)>,
     /// The last survey of all nodes. `None` while a round is changing them.
     overview: Option<super::evaluate::Overview>,
     /// When the first survey of all nodes was complete, or the first one after the last change.
     surveyed_at: Option<Instant>,
     /// Findings that `check` reports with its verdict, because they may explain a failure.
-    deferred: Vec<Finding>,
+    deferred: Vec<Diagnosis>,
     drill: Option<drill::Drill>,
     /// Kept for starting the drill's clients.
     connector: Option<Arc<dyn Connector>>,
@@ -88,12 +91,12 @@ pub(super) struct Coordinator {
 }
 
 impl Coordinator {
-    pub(super) fn new(config: RunConfig, events: Sender<Stamped>) -> Self {
+    pub(super) fn new(config: RunConfig, events: Sender<Record>) -> Self {
         Self {
             run: RunProgress::new(&config),
             config,
             surveyed: BTreeMap::new(),
-            state: RunState::default(),
+            state: RunView::default(),
             started_at: Instant::now(),
             events,
             workers: BTreeMap::new(),
@@ -123,11 +126,10 @@ impl Coordinator {
         inbox: &SyncSender<Message>,
         messages: &Receiver<Message>,
     ) {
-        self.emit(RunEvent::RunStarted(self.config.start_event(&format!(
-            "{}TEXT{}",
-            frame::PROLOGUE,
-            frame::EPILOGUE
-        ))));
+        let started =
+            self.config.start_event(&format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE));
+        let kind = self.config.request.operation.kind();
+        self.emit(Entry::new(RunEvent::RunStarted(started), Detail::Operation { kind }));
         if self.start_workers(connector, cancel, inbox).is_err() {
             self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });
             return;
@@ -221,7 +223,7 @@ impl Coordinator {
         let starting = |progress: &progress::NodeProgress| {
             progress.is_starting_etcd() || progress.is_in_manual_step(Step::Start)
         };
-        let starting = self.run.round.is_none() && self.run.nodes.values().any(starting);
+        let starting = !self.run.is_changing() && self.run.nodes.values().any(starting);
         match &self.monitor {
             None if starting => {
                 let stop = Cancel::default();
@@ -288,7 +290,7 @@ impl Coordinator {
 
     /// Whether the run waits for the user to confirm the plan or allow more steps.
     fn waits_for_user(&self) -> bool {
-        if self.run.stopping || !self.run.preflight_passed || !self.config.is_mutating() {
+        if self.run.stopping || !self.run.preflight_passed() || !self.config.is_mutating() {
             return false;
         }
         if self.run.nodes.values().any(progress::NodeProgress::has_open_manual_step) {
@@ -312,14 +314,14 @@ impl Coordinator {
     /// Once all nodes were surveyed: reports problems, and decides whether the run can continue.
     fn evaluate_surveys(&mut self) {
         let busy = self.run.nodes.values().any(|progress| progress.busy);
-        if self.run.preflight_passed
+        if self.run.preflight_passed()
             || self.overview.is_some()
             || busy
             || !self.run.all_past(Step::Preflight)
         {
             return;
         }
-        let Some(overview) = self.assess() else { return };
+        let Some(overview) = self.assess_or_survey_again() else { return };
         let (expiry, mut findings) = super::evaluate::before_run(&self.config, &overview);
         findings.extend(super::evaluate::differs_from_review(&self.config, &overview));
         if self.run.has_lock_conflict() {
@@ -332,37 +334,38 @@ impl Coordinator {
         let mut stop = findings.iter().any(|f| f.severity == Severity::Stop);
         for finding in findings {
             let node = finding.node.clone().filter(|_| finding.severity == Severity::Stop);
-            if self.config.intent == Intent::Check && may_be_a_cause(&finding) {
+            if self.config.intent == Intent::Check && finding.has_tag(Tag::PossibleCause) {
                 self.deferred.push(finding);
                 continue;
             }
-            self.emit(RunEvent::Found { finding });
+            self.emit(finding);
             if let Some(node) = node {
                 self.report_differences(node, Vec::new());
             }
         }
-        if self.config.intent == Intent::Up {
-            stop |= overview.plan.refusal().is_some();
-            self.run.reconciles = !overview.plan.has(ChangeKind::SetUp);
-        }
-        if self.run.reconciles {
+        let is_up = self.config.intent == Intent::Up;
+        stop |= is_up && overview.plan.refusal().is_some();
+        let reconciles = is_up && !overview.plan.has(ChangeKind::SetUp);
+        if reconciles {
             // The planner has already accounted for unreachable nodes.
             self.run.absent = self.run.unreachable().into_iter().filter(|_| !stop).collect();
         }
-        let all_passed = self.run.all_ended(Step::Preflight);
-        self.run.preflight_passed = !self.config.is_mutating() || (all_passed && !stop);
-        if self.run.preflight_passed && self.config.is_mutating() {
-            if self.run.reconciles {
+        if !self.config.is_mutating() {
+            self.run.phase = Phase::Steps;
+        } else if self.run.all_ended(Step::Preflight) && !stop {
+            if reconciles {
                 self.review_changes(&overview);
+            } else {
+                self.run.phase = Phase::Steps;
             }
-            if self.config.intent == Intent::Up {
+            if is_up {
                 self.emit(super::evaluate::numbered_plan(&self.config, &overview));
             }
             self.emit(RunEvent::Ready);
             if self.config.approved {
                 self.emit(RunEvent::Went);
             }
-        } else if !self.run.preflight_passed {
+        } else {
             // The run is refused before the first change.
             self.run.stopping = true;
         }
@@ -374,13 +377,14 @@ impl Coordinator {
             self.changing.remove(node);
         }
         match message {
-            Message::Event(event) => {
+            Message::Event(entry) => {
+                let event = entry.event.clone();
                 if let RunEvent::TaskEnded { node, .. } | RunEvent::TaskUndone { node, .. } = &event
                 {
                     let output = self.outputs.flush(node);
                     self.emit_all(output);
                 }
-                self.emit(event.clone());
+                self.emit(entry);
                 if let RunEvent::Drill { what: drill_event } = &event {
                     self.handle_drill_event(drill_event);
                 }
@@ -411,22 +415,23 @@ impl Coordinator {
         let (findings, ended) = super::evaluate::after_run(&self.config, &self.run, &self.state);
         let summary = self.summary().filter(|_| ended == Ended::Incomplete);
         for finding in self.explain(findings).into_iter().chain(summary) {
-            self.emit(RunEvent::Found { finding });
+            self.emit(finding);
         }
         ended
     }
 
-    fn emit_all(&mut self, events: impl IntoIterator<Item = RunEvent>) {
-        for event in events {
-            self.emit(event);
+    fn emit_all(&mut self, entries: impl IntoIterator<Item = impl Into<Entry>>) {
+        for entry in entries {
+            self.emit(entry);
         }
     }
 
-    fn emit(&mut self, event: RunEvent) {
+    fn emit(&mut self, entry: impl Into<Entry>) {
         let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        self.update_lock(&event);
-        self.state.apply(ms, &event);
+        let record = Record::new(ms, entry);
+        self.update_lock(&record.event);
+        self.state.apply(&record);
         // Without a listener, the run still comes to a safe end.
-        let _ = self.events.send(Stamped { ms, event });
+        let _ = self.events.send(record);
     }
 }

@@ -11,20 +11,15 @@ use crate::{
         observe::tls,
         scheduler::progress::{RunProgress, WriteCheck},
     },
-    event::{
-        Ended, Finding, Intent, MemberPlan, Observation, RunEvent, RunState, Severity, StepOutcome,
-    },
-    findings,
+    event::{Ended, Intent, MemberPlan, Observation, RunEvent, Severity, StepOutcome},
+    findings::{self, Diagnosis, Tag},
     plan::{ChangeKind, Plan, Reason, Rules},
     reconcile::{self, Assessment, Inputs, KnownCluster},
     render::plan_text::{Basis, PlanText, review::differences},
     steps::{self, NodeContext, SurveyedNode, preflight, verify},
     survey::records::FileVersion,
+    view::RunView,
 };
-
-/// Findings that do not change the exit code.
-const INFORMATIONAL: [&str; 4] =
-    ["data-not-compared", "etcd-users", "release-kept", "started-together"];
 
 /// The surveys of all nodes, with the assessment and plan derived from them.
 pub struct Overview {
@@ -49,7 +44,7 @@ impl Overview {
 
     /// Converts the planner's reason for stopping into a finding.
     #[must_use]
-    pub fn explain(&self, config: &RunConfig, reason: Reason) -> Finding {
+    pub fn explain(&self, config: &RunConfig, reason: Reason) -> Diagnosis {
         let users = config.vault.node_files().values().filter_map(tls::client_name);
         let users: Vec<_> = users.collect();
         let lock = config.lock.as_ref().map(|lock| lock.path());
@@ -74,7 +69,7 @@ impl Overview {
 
     /// Explains why the plan ends early, unless another finding already does. The result is only a
     /// warning if the plan can still make progress.
-    fn explain_blocker(&self, config: &RunConfig, found: &[Finding]) -> Option<Finding> {
+    fn explain_blocker(&self, config: &RunConfig, found: &[Diagnosis]) -> Option<Diagnosis> {
         let reason = self.plan.blocker?;
         let is_reported = match reason {
             Reason::NotAnswering { .. } | Reason::NotReached(_) => true,
@@ -87,7 +82,7 @@ impl Overview {
         };
         let finding = (!is_reported).then(|| self.explain(config, reason))?;
         let stops = self.plan.refusal().is_some()
-            && (config.is_mutating() || finding.id != "cannot-change");
+            && (config.is_mutating() || !finding.has_tag(Tag::Refusal));
         Some(if stops { finding } else { finding.look() })
     }
 }
@@ -109,7 +104,10 @@ fn inputs<'a>(
 
 /// Runs all preflight checks. Returns the earliest certificate expiry and the findings.
 #[must_use]
-pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observation>, Vec<Finding>) {
+pub fn before_run(
+    config: &RunConfig,
+    overview: &Overview,
+) -> (Option<Observation>, Vec<Diagnosis>) {
     let Overview { surveys, assessment, plan, .. } = overview;
     let bundles = certificates::bundles(config);
     let expiry = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
@@ -126,7 +124,7 @@ pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observatio
         // A reset must not stop an etcd that belongs to another cluster.
         Intent::Reset => {
             found.extend(overview.explain_blocker(config, &found));
-            found.retain(|f| matches!(f.id.as_str(), "foreign-etcd" | "unknown-cluster"));
+            found.retain(|f| matches!(f.id(), "foreign-etcd" | "unknown-cluster"));
             return (expiry, found);
         }
         // The other findings would advise moving one half's data aside.
@@ -146,10 +144,10 @@ pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observatio
     ));
     found.extend(steps::check_across_nodes(&config.cluster, surveys));
     // A missed restore explains why the node's data looks foreign.
-    let missed = found.iter().filter(|f| f.id == "missed-restore");
+    let missed = found.iter().filter(|f| f.id() == "missed-restore");
     let missed: Vec<_> = missed.map(|f| f.node.clone()).collect();
     let symptoms = ["foreign-data", "foreign-etcd", "not-a-member"];
-    found.retain(|f| !(missed.contains(&f.node) && symptoms.contains(&f.id.as_str())));
+    found.retain(|f| !(missed.contains(&f.node) && symptoms.contains(&f.id())));
     (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
 }
 
@@ -184,7 +182,7 @@ pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Obser
 /// The plan with its number, as `quorate plan --live` shows it for a review.
 #[must_use]
 pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> RunEvent {
-    current_plan(config, overview, |plan| RunEvent::Numbered {
+    with_plan_text(config, overview, |plan| RunEvent::Numbered {
         plan: plan.number(),
         text: plan.ticket(),
         files: plan.files().to_vec(),
@@ -193,9 +191,9 @@ pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> RunEvent {
 
 /// Stops the run if the plan has changed since it was reviewed.
 #[must_use]
-pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Finding> {
+pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Diagnosis> {
     let reviewed = config.reviewed.as_ref()?;
-    current_plan(config, overview, |plan| {
+    with_plan_text(config, overview, |plan| {
         let number = plan.number();
         let evidence = match &reviewed.text {
             _ if number == reviewed.number => return None,
@@ -208,18 +206,18 @@ pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Fi
         let name = &config.cluster.name;
         let values: [(&str, &dyn Display); 3] =
             [("number", &number), ("reviewed", &reviewed.number), ("name", name)];
-        Some(Finding { evidence, ..findings::found("plan-changed", None, &values) })
+        Some(Diagnosis { evidence, ..findings::found("plan-changed", None, &values) })
     })
 }
 
-fn current_plan<T>(
+fn with_plan_text<T>(
     config: &RunConfig,
     overview: &Overview,
     read: impl FnOnce(&PlanText<'_>) -> T,
 ) -> T {
     // A reviewed plan covers only the file, not what the user asked for on top of it.
     let mut surveys = overview.surveys.clone();
-    for node in surveys.values_mut().filter(|_| config.request.restore.is_none()) {
+    for node in surveys.values_mut().filter(|_| config.request.operation.snapshot().is_none()) {
         (node.inputs.may_move_aside, node.inputs.request) = (false, Arc::default());
     }
     let materials = config.vault.node_files();
@@ -229,11 +227,15 @@ fn current_plan<T>(
 
 /// Returns the findings of verification and the outcome of the run.
 #[must_use]
-pub fn after_run(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Finding>, Ended) {
+pub fn after_run(
+    config: &RunConfig,
+    run: &RunProgress,
+    state: &RunView,
+) -> (Vec<Diagnosis>, Ended) {
     let verified = run.nodes.values().any(|progress| progress.verified);
     let mut found = if verified { verify::findings(state) } else { Vec::new() };
     found.extend(verify::measurement::findings(state, &run.measurements, config.started_unix));
-    if config.intent == Intent::Up && run.preflight_passed && !run.reconciles {
+    if config.intent == Intent::Up && run.preflight_passed() && !run.reconciles() {
         found.extend(reconcile::ignored_settings(
             run.nodes.values().filter_map(|node| node.surveyed.as_ref()),
         ));
@@ -253,20 +255,18 @@ pub fn after_run(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Ve
     // With authentication enabled, even a healthy cluster denies the test write.
     let write_verified =
         state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
-    let is_informational = |f: &Finding| INFORMATIONAL.contains(&f.id.as_str());
-    let has_warnings = found.iter().chain(&state.findings).any(|f| !is_informational(f));
+    let has_warnings =
+        found.iter().chain(&state.diagnoses()).any(|f| !f.has_tag(Tag::Informational));
     let differs = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Differs));
-    if differs && run.reconciles && agree && completed {
-        let problem = "a node differs from the file in a way that was not in the plan";
-        let remedy = format!("Run `quorate check {}` to see how.", config.cluster.name);
+    if differs && run.reconciles() && agree && completed {
         found.push(findings::found(
-            "cannot-change",
+            "unplanned-difference",
             None,
-            &[("wrong", &problem), ("right", &remedy)],
+            &[("name", &config.cluster.name)],
         ));
     }
     let ended = match config.intent {
-        _ if !run.preflight_passed && config.is_mutating() && !state.stopping => Ended::Refused,
+        _ if !run.preflight_passed() && config.is_mutating() && !state.stopping => Ended::Refused,
         _ if run.lost_lock_race() => Ended::Refused,
         Intent::Up
             if run.write_check == WriteCheck::Finished

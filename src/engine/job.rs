@@ -6,7 +6,8 @@ use super::scheduler::HashRequest;
 use crate::{
     cluster::MemberName,
     diagnose::evidence::Evidence,
-    event::{Finding, Remedy, Step, TaskId, TaskOutcome},
+    event::{Remedy, Step, TaskId, TaskOutcome},
+    findings::Diagnosis,
     script::Task,
     steps::{
         SurveyedNode,
@@ -92,7 +93,7 @@ pub enum JobResult {
     Locked,
     Unlocked,
     /// Another run has locked the node.
-    LockConflict(Box<Finding>),
+    LockConflict(Box<Diagnosis>),
     /// The tasks that are already done.
     Probed(Vec<TaskId>),
     /// Whether the user has completed all tasks of the manual step.

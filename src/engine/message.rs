@@ -2,16 +2,14 @@
 
 use super::{command::RunCommand, job::JobResult};
 use crate::{
-    cluster::MemberName,
-    event::{RunEvent, TaskId},
-    steps::verify::measurement::Measurement,
+    cluster::MemberName, event::TaskId, record::Entry, steps::verify::measurement::Measurement,
     survey::Facts,
 };
 
 #[derive(Debug)]
 pub enum Message {
     /// An event to pass on to the front end.
-    Event(RunEvent),
+    Event(Entry),
     /// A line of output from a task.
     Line(MemberName, TaskId, String),
     /// A failed node's fresh facts, for comparison with its peers. The flag is whether its package

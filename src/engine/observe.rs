@@ -17,7 +17,8 @@ use super::{
 use crate::{
     cluster::{Cluster, Etcd, Member, MemberName},
     diagnose::common_mistakes,
-    event::{Finding, Intent, Step},
+    event::{Intent, Step},
+    findings::Diagnosis,
     reconcile::{KnownCluster, tasks},
     script::{Script, Task, task::probe_passed},
     ssh::{Cancel, Host, HostError, ScriptOutput},
@@ -95,7 +96,7 @@ fn connect_and_survey(
     member: &Member,
     etcd: &Arc<Etcd>,
     connector: &dyn Connector,
-) -> Result<(Connection, SurveyedNode), Box<Finding>> {
+) -> Result<(Connection, SurveyedNode), Box<Diagnosis>> {
     let survey_failed = |reason: &str| Box::new(survey_failed(&member.name, reason));
     let connection = connector.connect(member, &Cancel::default());
     let mut connection = connection.map_err(|failure| Box::new(failure.finding))?;
@@ -132,8 +133,8 @@ pub fn survey_all(
     vault: Option<&Vault>,
     connector: &dyn Connector,
     known: Option<&KnownCluster>,
-) -> Result<BTreeMap<MemberName, SurveyedNode>, Vec<Finding>> {
-    let survey_node = |member: &Member| -> Result<SurveyedNode, Box<Finding>> {
+) -> Result<BTreeMap<MemberName, SurveyedNode>, Vec<Diagnosis>> {
+    let survey_node = |member: &Member| -> Result<SurveyedNode, Box<Diagnosis>> {
         let files = node_files
             .get(&member.name)
             .ok_or_else(|| survey_failed(&member.name, "it has no certificate"))?;
@@ -181,7 +182,7 @@ pub fn first_incomplete_step(
     member: &Member,
     files: &NodeFiles,
     connector: &dyn Connector,
-) -> Result<Option<ObservedStep>, Box<Finding>> {
+) -> Result<Option<ObservedStep>, Box<Diagnosis>> {
     let (mut connection, surveyed) = connect_and_survey(cluster, member, &files.etcd, connector)?;
     let node = NodeContext::new(cluster, member, files, &surveyed);
     let host = connection.host.as_mut();

@@ -181,7 +181,7 @@ fn verify(
 /// barrier.
 fn may_enter(config: &RunConfig, run: &RunProgress, name: &MemberName, step: Step) -> bool {
     let allowed =
-        run.round.is_some() || run.run_until.get(name).is_some_and(|run_until| step <= *run_until);
+        run.is_changing() || run.run_until.get(name).is_some_and(|run_until| step <= *run_until);
     let previous = run.steps(config).iter().take_while(|s| **s != step).last();
     let barrier = match previous {
         None => true,
@@ -190,7 +190,7 @@ fn may_enter(config: &RunConfig, run: &RunProgress, name: &MemberName, step: Ste
         Some(previous) => run.all_past(*previous),
     };
     let stopped = run.stopping && config.is_mutating();
-    allowed && barrier && run.preflight_passed && !stopped
+    allowed && barrier && run.preflight_passed() && !stopped
 }
 
 fn step_after(config: &RunConfig, run: &RunProgress, step: Step) -> Option<Step> {

@@ -1,7 +1,7 @@
 //! Tests of scheduling and coordination, against fake hosts.
 
 #[cfg(test)]
-pub(super) mod fake_host;
+pub(crate) mod fake_host;
 mod manual_step;
 mod peer_copy;
 mod start;
@@ -17,9 +17,10 @@ use self::fake_host::*;
 use super::*;
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, RunEvent, RunState, Step, StepOutcome, TaskOutcome},
+    event::{Ended, Intent, RunEvent, Step, StepOutcome, TaskOutcome},
     render::plan_text::{Basis, PlanText},
     ssh::HostError,
+    view::RunView,
 };
 
 #[test]
@@ -235,19 +236,19 @@ fn promise_8_a_log_replays_to_the_state_it_recorded() {
     let world = Arc::new(FakeCluster::new(&config));
     let mut log = String::new();
     let run = start(config, Arc::new(FakeConnector(no_faults(), world))).unwrap();
-    let mut live = RunState::default();
-    for stamped in &run.events {
-        live.apply(stamped.ms, &stamped.event);
-        log += &(serde_json::to_string(&stamped).unwrap() + "\n");
-        if matches!(stamped.event, RunEvent::RunEnded { .. }) {
+    let mut live = RunView::default();
+    for record in &run.events {
+        live.apply(&record);
+        log += &(serde_json::to_string(&record).unwrap() + "\n");
+        if matches!(record.event, RunEvent::RunEnded { .. }) {
             break;
         }
     }
     run.join();
-    let mut replayed = RunState::default();
+    let mut replayed = RunView::default();
     for line in log.lines() {
-        let stamped: Stamped = serde_json::from_str(line).unwrap();
-        replayed.apply(stamped.ms, &stamped.event);
+        let record: Record = serde_json::from_str(line).unwrap();
+        replayed.apply(&record);
     }
     assert_eq!(replayed, live);
     assert!(!log.contains("PRIVATE KEY"), "no secret is in the log");
@@ -297,7 +298,7 @@ fn a_drill_is_refused_on_an_unhealthy_cluster() {
         }
         _ => {}
     });
-    assert_eq!((refused, state.drill), (1, None));
+    assert_eq!((refused, state.state.drill), (1, None));
     let is_drill = |script: &String| script.contains("quorate-drill");
     assert!(!world.executed.lock().unwrap().iter().any(|(_, script)| is_drill(script)));
 }

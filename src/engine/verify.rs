@@ -23,8 +23,10 @@ use super::{
 };
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
-    event::{Finding, Observation, RunEvent},
+    event::{Observation, RunEvent},
+    findings::Diagnosis,
     pki::Bundle,
+    record::Entry,
     script::Script,
     ssh::{Cancel, Host, HostError, https::TlsFault},
     steps::{
@@ -77,7 +79,7 @@ enum QueryOutcome {
     NoResponse,
 }
 
-type EventSink<'a> = dyn FnMut(RunEvent) + 'a;
+type EventSink<'a> = dyn FnMut(Entry) + 'a;
 
 /// A replaceable SSH connection to the member's node.
 pub struct NodeConnection<'a> {
@@ -93,7 +95,7 @@ impl Verifier {
     ///
     /// # Errors
     /// If the certificate or key is missing or invalid.
-    pub fn new(config: &RunConfig, member: &Member) -> Result<Self, Box<Finding>> {
+    pub fn new(config: &RunConfig, member: &Member) -> Result<Self, Box<Diagnosis>> {
         let unusable =
             |reason: &str| Box::new(failures::unusable_certificate(&member.name, reason));
         let Some(identity) = TlsIdentity::for_member(&config.vault, &member.name) else {
@@ -159,7 +161,7 @@ impl Verifier {
                     measurement.recent_restarts = recent_restarts(&unit);
                     if !ran_for(&unit, elapsed) {
                         let finding = failures::restarted(&self.member.name, &unit);
-                        emit(RunEvent::Found { finding });
+                        emit(finding.into());
                     }
                 }
                 Ok(JobResult::Verified)
@@ -208,12 +210,12 @@ impl Verifier {
                     let settled = seen.leader.is_some() && seen.reads && knows_all;
                     if settled || attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT {
                         let accepted = seen.errors.iter().all(|error| error != response::OLD_CA);
-                        emit(RunEvent::Seen { what: Observation::Member(seen) });
+                        emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
                         measurement.quota_bytes = metrics.quota_bytes;
                         if let Some((p99_us, samples)) = metrics.fsync {
                             let node = self.member.name.clone();
                             let observation = Observation::Fsync { node, p99_us, of: samples };
-                            emit(RunEvent::Seen { what: observation });
+                            emit(RunEvent::Seen { what: observation }.into());
                         }
                         return Ok(if accepted {
                             QueryOutcome::Responded
@@ -249,7 +251,7 @@ impl Verifier {
     ) -> Result<JobResult, HostError> {
         match result {
             Ok(result) => {
-                emit(RunEvent::Seen { what: seen(self.member.name.clone()) });
+                emit(RunEvent::Seen { what: seen(self.member.name.clone()) }.into());
                 Ok(result)
             }
             Err(RequestError::Node(error)) if is_fatal(&error) => Err(error),

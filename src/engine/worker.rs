@@ -36,11 +36,12 @@ use crate::{
     cluster::{EtcdVersion, Member, MemberName},
     diagnose::{
         self, LAST_START_LOG,
-        case::cause_in_log,
         evidence::{self, Evidence},
     },
     event::{Intent, Observation, RunEvent, Step, TaskOutcome},
-    findings, reconcile,
+    findings::{self, Diagnosis},
+    reconcile,
+    record::{Detail, Entry},
     script::{Script, Task, task::probe_passed},
     ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
     steps::{self, NodeContext, start, verify::measurement::Measurement},
@@ -192,16 +193,16 @@ impl Worker {
             HostError::Flooded => {
                 let reason = HostError::Flooded.to_string();
                 let finding = failures::survey_failed(&self.member.name, &reason);
-                self.emit(RunEvent::Found { finding });
+                self.emit(finding);
                 JobResult::Refused
             }
             other => connection_lost(other.to_string()),
         })
     }
 
-    fn emit(&self, event: RunEvent) {
+    fn emit(&self, entry: impl Into<Entry>) {
         // The channel closes only during shutdown.
-        let _ = self.reports.send(Message::Event(event));
+        let _ = self.reports.send(Message::Event(entry.into()));
     }
 
     /// Connects to the node, if necessary. Returns the reason if that failed.
@@ -233,7 +234,7 @@ impl Worker {
                 Some(connection_lost(failure.reason))
             }
             Err(failure) => {
-                self.emit(RunEvent::Found { finding: failure.finding });
+                self.emit(failure.finding);
                 Some(JobResult::Refused)
             }
         }
@@ -380,7 +381,9 @@ impl Worker {
                             return;
                         }
                         let (node, task) = (node.clone(), id.clone());
-                        Message::Event(RunEvent::Progress { node, task, percent, doing: activity })
+                        Message::Event(
+                            RunEvent::Progress { node, task, percent, doing: activity }.into(),
+                        )
                     }
                     None => Message::Line(node.clone(), id.clone(), line.to_owned()),
                 };
@@ -436,7 +439,7 @@ impl Worker {
         if let Some(finding) =
             reconcile::explain_failure(&self.config.cluster.name, &self.member.name, &output)
         {
-            self.emit(RunEvent::Found { finding });
+            self.emit(finding);
             return TaskOutcome::Failed { error, tail: Vec::new() };
         }
         if task.id.step == Step::Start {
@@ -449,20 +452,19 @@ impl Worker {
                 output.extend(answers.iter().flat_map(output_lines));
             }
         }
-        let texts: Vec<_> = output.iter().map(String::as_str).collect();
-        // Mere symptoms of a failed start are explained once all nodes can be compared.
-        let known = if task.id.step == Step::Start {
-            cause_in_log(&self.member.name, &texts).into_iter().collect()
-        } else {
-            findings::journal(&self.member.name, &texts)
-        };
-        for finding in known {
-            self.emit(RunEvent::Found { finding });
+        // A failed start is explained once all nodes can be compared.
+        if task.id.step != Step::Start {
+            let texts: Vec<_> = output.iter().map(String::as_str).collect();
+            for finding in findings::journal(&self.member.name, &texts) {
+                self.emit(finding);
+            }
         }
         if task.id.step == Step::Install {
             self.resurvey();
         }
-        let tail = output.split_off(output.len().saturating_sub(20));
+        // The diagnosis of a start reads its whole log.
+        let kept = if task.id.step == Step::Start { 100 } else { 20 };
+        let tail = output.split_off(output.len().saturating_sub(kept));
         TaskOutcome::Failed { error, tail }
     }
 
@@ -491,7 +493,9 @@ impl Worker {
             &mistake_probe,
         );
         let mistakes = self.last_probe.update_findings(step, mistakes);
-        self.emit(RunEvent::Watched { node, step, wrong: mistakes });
+        let wrong = mistakes.as_ref().map(|all| all.iter().map(Diagnosis::finding).collect());
+        let detail = mistakes.map(|diagnoses| Box::new(Detail::Mistakes { diagnoses }));
+        self.emit(Entry { event: RunEvent::Watched { node, step, wrong }, detail });
         Ok(JobResult::ManualStepChecked(all_done))
     }
 
@@ -522,7 +526,7 @@ impl Worker {
             match Verifier::new(&self.config, &self.member) {
                 Ok(verifier) => self.verifier = Some(verifier),
                 Err(finding) => {
-                    self.emit(RunEvent::Found { finding: *finding });
+                    self.emit(*finding);
                     return Ok(JobResult::Failed);
                 }
             }

@@ -131,6 +131,11 @@ pub struct MemberSeen {
 }
 
 impl MemberSeen {
+    /// Whether the member lists itself as a learner, which has no vote and refuses reads.
+    pub(crate) fn is_learner(&self) -> bool {
+        self.knows.iter().any(|known| known.id == self.id && known.learner)
+    }
+
     /// Whether the member reports an alarm such as `NOSPACE`. Every member reports all of the
     /// cluster's alarms.
     #[must_use]

@@ -12,7 +12,8 @@ use super::{
 };
 use crate::cluster::{MemberId, MemberName, quorum};
 
-/// IDs of the findings that a successful `up` resolves.
+/// The findings that a successful `up` resolves, for programs that use only this module. The list is
+/// frozen with it; quorate itself reads the catalog's tag.
 const RESOLVED_BY_UP: [&str; 10] = [
     "changed-elsewhere",
     "no-way-back",
@@ -92,16 +93,6 @@ impl RunState {
             t.plan.id.step == step && matches!(t.outcome, Some((TaskOutcome::Changed, _)))
         };
         self.nodes.iter().filter(move |n| n.by_hand.contains(&step) || n.tasks.iter().any(changed))
-    }
-
-    /// Whether the run restores a snapshot, which `up` cannot continue.
-    pub(crate) fn is_restore(&self) -> bool {
-        self.restore_loss().is_some()
-    }
-
-    /// The warning whose evidence compares the snapshot with the cluster.
-    pub(crate) fn restore_loss(&self) -> Option<&Finding> {
-        self.findings.iter().find(|finding| finding.id == "restore-loses-writes")
     }
 
     /// The leader, if all queried members report the same one.

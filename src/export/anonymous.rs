@@ -13,7 +13,8 @@ use serde_json::Value;
 use self::replacer::Replacer;
 use crate::{
     cluster::{Address, Identity, MemberName, Token},
-    event::{RunEvent, RunStarted, Stamped, observation::Observation},
+    event::{RunEvent, RunStarted, observation::Observation},
+    record::Record,
 };
 
 /// Names too common to identify a machine.
@@ -46,7 +47,7 @@ pub enum AnonymizeError {
 ///
 /// # Errors
 /// If the start event is missing, or a replacement makes an event invalid.
-pub fn anonymize(events: &[Stamped]) -> Result<Vec<Stamped>, AnonymizeError> {
+pub fn anonymize(events: &[Record]) -> Result<Vec<Record>, AnonymizeError> {
     let started = super::start_event(events).ok_or(AnonymizeError::NoRun)?;
     let mut replacer = Replacer::default();
     collect_names(&mut replacer, started, events);
@@ -61,7 +62,7 @@ pub fn anonymize(events: &[Stamped]) -> Result<Vec<Stamped>, AnonymizeError> {
         .collect()
 }
 
-fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Stamped]) {
+fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record]) {
     let mut members = BTreeMap::new();
     for (nth, member) in (1_u8..).zip(&started.members) {
         let name = format!("node-{nth}");
@@ -86,8 +87,8 @@ fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Stampe
     }
     replacer.add_name_unless(started.cluster.as_str(), "cluster", &GENERIC_NAMES);
     let mut known: Vec<_> = started.members.iter().collect();
-    for stamped in events {
-        match &stamped.event {
+    for record in events {
+        match &record.event {
             // A later run can have members that the first one did not.
             RunEvent::RunStarted(later) => {
                 for member in &later.members {
@@ -144,7 +145,7 @@ fn replace_strings(value: Value, replacer: &mut Replacer) -> Value {
                     return (name, format!("{verb}-{}", replacer.replace(member)).into());
                 }
                 // These values are identifiers of the log format, and must not change.
-                let is_schema_field = matches!(name.as_str(), "is" | "kind" | "step" | "steps" | "task" | "id" if !is_hex_id(&value));
+                let is_schema_field = matches!(name.as_str(), "is" | "kind" | "key" | "remedy_key" | "status" | "fault" | "step" | "steps" | "task" | "id" if !is_hex_id(&value));
                 (name, if is_schema_field { value } else { replace_strings(value, replacer) })
             })
             .collect(),

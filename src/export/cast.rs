@@ -16,14 +16,14 @@ use super::{
     frames::{RenderOptions, render_frames},
     palette,
 };
-use crate::{event::Stamped, history::run_log_reader::Chapter};
+use crate::{history::run_log_reader::Chapter, record::Record};
 
 /// Writes the run as an asciicast.
 ///
 /// # Errors
 /// If writing to `out` fails.
 pub fn write(
-    events: &[Stamped],
+    events: &[Record],
     chapters: &[Chapter],
     options: &RenderOptions,
     out: &mut impl Write,
@@ -57,7 +57,7 @@ impl std::fmt::Display for Seconds {
     }
 }
 
-fn header(events: &[Stamped], options: &RenderOptions) -> serde_json::Value {
+fn header(events: &[Record], options: &RenderOptions) -> serde_json::Value {
     let started = super::start_event(events);
     let started_at = started.and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
     let mut header = serde_json::json!({

@@ -9,8 +9,9 @@ use jiff::tz::Offset;
 use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
 
 use crate::{
-    event::{RunEvent, Stamped},
+    event::RunEvent,
     history::run_log_reader::Chapter,
+    record::Record,
     screen::{Capabilities, Context, Model, Msg, RunMode, replay, update, view},
 };
 
@@ -60,7 +61,7 @@ pub struct Frame<'a> {
 /// # Errors
 /// Returns the first error from `on_frame`.
 pub fn render_frames<E>(
-    events: &[Stamped],
+    events: &[Record],
     chapters: &[Chapter],
     options: &RenderOptions,
     on_frame: impl FnMut(&Frame<'_>) -> Result<(), E>,
@@ -75,8 +76,8 @@ pub fn render_frames<E>(
         let (batch, later) = remaining.split_at(count);
         let ms = batch.iter().map(|s| s.ms).max().unwrap_or(first.ms).max(recorder.run_ms);
         recorder.tick_until(first.ms)?;
-        for stamped in batch {
-            apply_event(&mut recorder.model, stamped);
+        for record in batch {
+            apply_event(&mut recorder.model, record);
         }
         recorder.capture(ms, later.is_empty())?;
         remaining = later;
@@ -86,10 +87,10 @@ pub fn render_frames<E>(
 
 /// Renders the screen as it was `ms` milliseconds into the run.
 #[must_use]
-pub fn render_still(events: &[Stamped], ms: u64, options: &RenderOptions) -> Buffer {
+pub fn render_still(events: &[Record], ms: u64, options: &RenderOptions) -> Buffer {
     let mut model = new_model(options);
-    for stamped in events.iter().take_while(|s| s.ms <= ms) {
-        apply_event(&mut model, stamped);
+    for record in events.iter().take_while(|s| s.ms <= ms) {
+        apply_event(&mut model, record);
     }
     let end = events.last().map_or(0, |s| s.ms);
     render_at(&mut model, ms.min(end), options)
@@ -106,13 +107,12 @@ fn new_model(options: &RenderOptions) -> Model {
 }
 
 /// Applies an event as replay does. Pages catch up in [`render_at`].
-fn apply_event(model: &mut Model, stamped: &Stamped) {
-    if let RunEvent::RunStarted(started) = &stamped.event {
+fn apply_event(model: &mut Model, record: &Record) {
+    if let RunEvent::RunStarted(started) = &record.event {
         model.capabilities = Capabilities::for_intent(started.intent);
         model.mode = if started.practice { RunMode::Practice } else { RunMode::Live };
     }
-    model.run.apply(stamped.ms, &stamped.event);
-    model.changes.apply(stamped.ms, &stamped.event);
+    model.run.apply(&record);
 }
 
 /// Advances the clock and the current page to `ms`, and draws the screen.
@@ -220,11 +220,11 @@ mod tests {
 
     const HEALTHY: &str = include_str!("../../tests/screens/healthy.ndjson");
 
-    fn events(log: &str) -> Vec<Stamped> {
+    fn events(log: &str) -> Vec<Record> {
         log.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    fn times(events: &[Stamped], options: &RenderOptions) -> Vec<(u64, u64)> {
+    fn times(events: &[Record], options: &RenderOptions) -> Vec<(u64, u64)> {
         let mut times = Vec::new();
         let Ok(()) = render_frames(events, &[], options, |frame| {
             times.push((frame.at_ms, frame.run_ms));

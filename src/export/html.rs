@@ -10,7 +10,7 @@ use super::{
     frames::{RenderOptions, render_frames, render_still},
     palette, svg, transcript,
 };
-use crate::{event::Stamped, history::run_log_reader::Chapter, screen::widgets::text::elapsed};
+use crate::{history::run_log_reader::Chapter, record::Record, units::elapsed};
 
 const TEMPLATE: &str = include_str!("../../assets/export/page.html");
 
@@ -19,7 +19,7 @@ const TEMPLATE: &str = include_str!("../../assets/export/page.html");
 /// # Errors
 /// If the recording cannot be encoded.
 pub fn page(
-    events: &[Stamped],
+    events: &[Record],
     chapters: &[Chapter],
     options: &RenderOptions,
 ) -> io::Result<String> {
@@ -65,7 +65,7 @@ fn color_variables() -> String {
 
 /// Renders a button for each chapter, with its playback time.
 fn chapter_list(
-    events: &[Stamped],
+    events: &[Record],
     chapters: &[Chapter],
     options: &RenderOptions,
 ) -> io::Result<String> {

@@ -17,9 +17,10 @@ use super::{
 };
 use crate::{
     cluster::{Address, MemberId, MemberName},
-    event::{RunStarted, Stamped, Step, observation::KnownMember},
+    event::{RunStarted, Step, observation::KnownMember},
+    findings::{Tag, has_tag},
     history::runs::{self, Run},
-    reconcile::COST_FINDING_IDS,
+    record::Record,
     screen::widgets::member_table,
 };
 
@@ -36,7 +37,7 @@ pub enum Detail {
 
 /// Renders the report on all runs in `events` as Markdown.
 #[must_use]
-pub fn markdown(events: &[Stamped], detail: Detail) -> String {
+pub fn markdown(events: &[Record], detail: Detail) -> String {
     let runs = runs::split(events);
     let records: Vec<_> = runs.iter().map(|run| RunRecord::from_events(&run.events)).collect();
     // A run that was left at its review says nothing about the cluster.
@@ -57,7 +58,7 @@ pub fn markdown(events: &[Stamped], detail: Detail) -> String {
     let mut problems = latest.findings.clone();
     problems.retain(|(_, finding)| latest.state.findings.contains(finding));
     // The user has accepted a plan's costs.
-    problems.retain(|(_, finding)| !COST_FINDING_IDS.contains(&finding.id.as_str()));
+    problems.retain(|(_, finding)| !has_tag(&finding.id, Tag::Cost));
     if problems.is_empty() {
         out.push_str("None.\n\n");
     } else {

@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use crate::{
     cluster::MemberName,
     event::{
-        Finding, Observation, RunEvent, RunState, Stamped, Step, TaskId, TaskOutcome, TaskPlan,
-        changes::ChangeProgress, observation::NodeSeen, words,
+        Finding, Observation, RunEvent, Step, TaskId, TaskOutcome, TaskPlan, observation::NodeSeen,
+        words,
     },
-    screen::widgets::text::elapsed,
+    record::Record,
+    units::elapsed,
+    view::RunView,
 };
 
 /// One task's result on one node.
@@ -37,8 +39,7 @@ pub(crate) struct Task {
 #[derive(Debug, Default)]
 pub(crate) struct RunRecord {
     /// The final state.
-    pub(crate) state: RunState,
-    pub(crate) changes: ChangeProgress,
+    pub(crate) state: RunView,
     /// When each change to an existing cluster began, by its number, and the count of members then.
     pub(crate) change_starts: BTreeMap<usize, (u64, String)>,
     /// In planning order.
@@ -52,22 +53,23 @@ pub(crate) struct RunRecord {
 }
 
 impl RunRecord {
-    pub(crate) fn from_events(events: &[Stamped]) -> Self {
+    pub(crate) fn from_events(events: &[Record]) -> Self {
         let mut run = Self::default();
-        for stamped in events {
-            run.state.apply(stamped.ms, &stamped.event);
-            run.apply(stamped.ms, &stamped.event);
+        for record in events {
+            run.state.apply(&record);
+            run.apply(record.ms, &record.event);
         }
         // A drill moves the verdict's time, but is not part of the run's duration.
         let verdict = events.iter().rfind(|s| matches!(s.event, RunEvent::Judged { .. }));
-        run.state.judged_ms = verdict.map(|stamped| stamped.ms).or(run.state.judged_ms);
+        run.state.state.judged_ms = verdict.map(|record| record.ms).or(run.state.judged_ms);
         run
     }
 
     fn apply(&mut self, ms: u64, event: &RunEvent) {
-        self.changes.apply(ms, event);
-        if let Some((number, _)) = self.changes.current() {
-            self.change_starts.entry(number).or_insert_with(|| (ms, self.changes.describe_count()));
+        if let Some((number, _)) = self.state.changes.current() {
+            self.change_starts
+                .entry(number)
+                .or_insert_with(|| (ms, self.state.changes.describe_count()));
         }
         match event {
             RunEvent::StepStarted { node, step } => {

@@ -7,28 +7,27 @@ use super::{
     run_record::{RunRecord, Task, TaskRecord, format_duration, outcome_lines},
 };
 use crate::{
-    event::{
-        Finding, Stamped, Step, StepOutcome, TaskOutcome, changes::ChangeStatus, observation::room,
-        table::observed,
-    },
+    event::{Finding, Step, StepOutcome, TaskOutcome, observation::room, table::observed},
     history::runs,
     plain::summary::{outcome_line, proof_lines},
-    screen::widgets::text::elapsed,
+    record::Record,
+    units::elapsed,
+    view::changes::ChangeStatus,
 };
 
 /// Renders the transcript as Markdown.
 #[must_use]
-pub fn markdown(events: &[Stamped]) -> String {
+pub fn markdown(events: &[Record]) -> String {
     let Some(started) = super::start_event(events) else { return String::new() };
     format!("# {}\n\n{}", escape_markdown(&super::title(started)), render_runs(events))
 }
 
 /// Renders the transcript as an HTML fragment without a title.
-pub(super) fn html_fragment(events: &[Stamped]) -> String {
+pub(super) fn html_fragment(events: &[Record]) -> String {
     html(&render_runs(events))
 }
 
-fn render_runs(events: &[Stamped]) -> String {
+fn render_runs(events: &[Record]) -> String {
     let mut out = String::new();
     for (index, run) in runs::split(events).iter().enumerate() {
         if index > 0 {
@@ -64,12 +63,12 @@ pub(super) fn render_result(run: &RunRecord) -> String {
 
 /// Renders the plan for an existing cluster, and how far it got.
 fn render_changes(run: &RunRecord) -> String {
-    if run.changes.is_empty() {
+    if run.state.changes.is_empty() {
         return String::new();
     }
     let mut out = "## Changes\n\n".to_owned();
     out.push_str(&table_header(&["step", "change", "started", "members before", "result"]));
-    for (number, change) in (1..).zip(run.changes.changes()) {
+    for (number, change) in (1..).zip(run.state.changes.rows()) {
         let start = run.change_starts.get(&number);
         let result = match change.status {
             ChangeStatus::Done { took_ms: Some(ms) } => format!("done in {}", format_duration(ms)),
@@ -79,7 +78,7 @@ fn render_changes(run: &RunRecord) -> String {
         };
         out.push_str(&row([
             number.to_string().as_str(),
-            &escape_markdown(&change.description),
+            &escape_markdown(&change.change.to_string()),
             &start.map(|(ms, _)| elapsed(*ms)).unwrap_or_default(),
             start.map_or("", |(_, count)| count),
             &result,

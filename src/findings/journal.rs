@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::{
+    Diagnosis, Wording,
     catalog::{Explanation, entries},
     pattern,
 };
@@ -14,8 +15,8 @@ const MAX_EVIDENCE_CHARS: usize = 300;
 /// Returns the distinct findings in `lines`, the most specific first. Accepts plain text and JSON
 /// (the default since etcd 3.5), with or without journald's prefix.
 #[must_use]
-pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
-    let mut found: Vec<(usize, Finding)> = Vec::new();
+pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
+    let mut found: Vec<(usize, Diagnosis)> = Vec::new();
     for line in lines {
         let text = message(line);
         let first = entries().iter().enumerate().find_map(|(rank, entry)| {
@@ -24,7 +25,7 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
             (!is_exempt).then(|| (rank, finding(node, entry, captures, &text)))
         });
         let Some((rank, new)) = first else { continue };
-        match found.iter_mut().find(|(_, old)| old.id == new.id && old.says == new.says) {
+        match found.iter_mut().find(|(_, old)| old.is_same_problem(&new)) {
             Some((_, old)) if old.evidence.len() < MAX_EVIDENCE_LINES => {
                 let fresh = new.evidence.into_iter().filter(|line| !old.evidence.contains(line));
                 let fresh: Vec<_> = fresh.collect();
@@ -57,12 +58,12 @@ const SAFE_CAPTURES: [&str; 12] = [
 /// Like [`journal`], but for the user's terminal: drops the evidence and redacts the captures.
 #[must_use]
 pub fn scan_terminal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
-    let redact = |found: &Finding| {
-        let entry = entries().iter().find(|entry| entry.id == found.id)?;
+    let redact = |found: &Diagnosis| {
+        let entry = entries().iter().find(|entry| entry.id == found.id())?;
         let line = found.evidence.first()?;
         let mut captures = entry.patterns.iter().find_map(|p| pattern::find(p, line))?;
         captures.retain(|(_, value)| SAFE_CAPTURES.contains(&value.as_str()));
-        Some(Finding { evidence: Vec::new(), ..finding(node, entry, captures, "") })
+        Some(Finding { evidence: Vec::new(), ..finding(node, entry, captures, "").finding() })
     };
     journal(node, lines).iter().filter_map(redact).collect()
 }
@@ -70,20 +71,11 @@ pub fn scan_terminal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
 fn finding(
     node: &MemberName,
     entry: &Explanation,
-    mut captures: pattern::Captures,
+    captures: pattern::Captures,
     text: &str,
-) -> Finding {
-    captures.push(("node".to_owned(), node.to_string()));
-    let fill = |text: &str| pattern::fill(text, &captures);
-    Finding {
-        id: entry.id.clone(),
-        node: Some(node.clone()),
-        says: format!("{}.", fill(&entry.says)),
-        cause: fill(&format!("{} {}", entry.cause, entry.means)),
-        evidence: vec![text.chars().take(MAX_EVIDENCE_CHARS).collect()],
-        remedy: fill(&entry.remedy),
-        severity: entry.severity,
-    }
+) -> Diagnosis {
+    let evidence = vec![text.chars().take(MAX_EVIDENCE_CHARS).collect()];
+    Diagnosis { evidence, ..Diagnosis::new(&entry.id, Some(node), captures, Wording::LogLine) }
 }
 
 /// Extracts a log line's message, without control characters. For JSON, that is `msg` followed by
@@ -111,6 +103,10 @@ pub fn message(line: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
+        super::journal(node, lines).iter().map(Diagnosis::finding).collect()
+    }
 
     fn node() -> MemberName {
         "icc-etcd-4".parse().unwrap()

@@ -39,10 +39,14 @@ pub(super) fn fill(text: &str, captures: &[(String, String)]) -> String {
     filled
 }
 
+/// The names of the captures in `text`.
+pub(super) fn names(text: &str) -> impl Iterator<Item = &str> {
+    text.split('{').skip(1).filter_map(|piece| Some(piece.split_once('}')?.0))
+}
+
 /// Whether `captures` has a value for every capture in `text`.
 pub(super) fn can_fill(text: &str, captures: &[(String, String)]) -> bool {
-    let mut pieces = text.split('{').skip(1).filter_map(|piece| piece.split_once('}'));
-    pieces.all(|(name, _)| captures.iter().any(|(known, _)| known == name))
+    names(text).all(|name| captures.iter().any(|(known, _)| known == name))
 }
 
 #[cfg(test)]

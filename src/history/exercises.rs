@@ -1,39 +1,14 @@
 //! Reads from run logs which faults were injected for practice, and who repaired them.
-//!
-//! A fault is logged as a task of the drill step. A repair by hand undoes that task; a repair by
-//! quorate is a later run that succeeds.
 
 use jiff::Timestamp;
 
 use super::runs::Run;
 use crate::{
     cluster::MemberName,
-    event::{By, Hint, RunEvent, RunState, Step, TaskId, TaskOutcome},
+    event::{By, Hint, RunState, Step},
+    record::exercise::{ExerciseAction, ExerciseEvent, ExerciseId},
+    view::RunView,
 };
-
-/// Identifies an exercise in the log.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ExerciseId {
-    pub fault: String,
-    /// quorate chose the fault.
-    pub is_surprise: bool,
-}
-
-impl ExerciseId {
-    #[must_use]
-    pub fn task(&self) -> TaskId {
-        let kind = if self.is_surprise { "surprise" } else { "fault" };
-        TaskId::new(Step::Drill, &format!("{kind}-{}", self.fault))
-    }
-
-    /// The inverse of [`Self::task`]; `None` for any other task.
-    #[must_use]
-    pub fn of(task: &TaskId) -> Option<Self> {
-        let (kind, fault) = task.name.split_once('-').filter(|_| task.step == Step::Drill)?;
-        let is_surprise = kind == "surprise";
-        (is_surprise || kind == "fault").then(|| Self { fault: fault.to_owned(), is_surprise })
-    }
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExerciseRecord {
@@ -66,8 +41,8 @@ pub fn list(runs: &[Run]) -> Vec<ExerciseRecord> {
             let time = run.time(run.state.judged_ms.unwrap_or_default());
             record.repair = time.map(|time| (repaired_by(&run.state), time));
         }
-        for stamped in &run.events {
-            apply(&mut records, &stamped.event, || run.time(stamped.ms).unwrap_or_default());
+        for (ms, event) in &run.state.exercise_events {
+            apply(&mut records, event, || run.time(*ms).unwrap_or_default());
         }
     }
     records
@@ -91,39 +66,44 @@ fn unrepaired(records: &mut [ExerciseRecord]) -> Option<&mut ExerciseRecord> {
     records.last_mut().filter(|record| record.repair.is_none())
 }
 
-fn apply(records: &mut Vec<ExerciseRecord>, event: &RunEvent, time: impl Fn() -> Timestamp) {
-    match event {
-        RunEvent::Planned { node, tasks, .. } => {
-            let Some(task) = tasks.first() else { return };
-            let Some(id) = ExerciseId::of(&task.id) else { return };
-            match unrepaired(records).filter(|r| r.id == id && !r.nodes.contains(node)) {
-                Some(record) => record.nodes.push(node.clone()),
-                None => records.push(ExerciseRecord {
-                    id,
-                    title: task.title.clone(),
-                    nodes: vec![node.clone()],
-                    started_at: time(),
-                    help: None,
-                    repair: None,
-                }),
-            }
+/// The fault that is in effect at this point of a recorded run. Its start time is not known.
+#[must_use]
+pub fn in_replay(run: &RunView) -> Option<ExerciseRecord> {
+    let mut records = Vec::new();
+    let mut is_injected = false;
+    for (_, event) in &run.exercise_events {
+        let before = records.len();
+        apply(&mut records, event, Timestamp::default);
+        is_injected =
+            is_injected && records.len() == before || event.action == ExerciseAction::Injected;
+    }
+    records.pop().filter(|record| is_injected && record.repair.is_none())
+}
+
+fn apply(records: &mut Vec<ExerciseRecord>, event: &ExerciseEvent, time: impl Fn() -> Timestamp) {
+    let ExerciseEvent { exercise, node, action } = event;
+    match (action, unrepaired(records).filter(|record| record.id == *exercise)) {
+        (ExerciseAction::Injecting { .. }, Some(record)) if !record.nodes.contains(node) => {
+            record.nodes.push(node.clone());
         }
-        RunEvent::TaskEnded { node, task, outcome: TaskOutcome::Failed { .. }, .. } => {
-            if let Some(record) = unrepaired(records).filter(|record| record.id.task() == *task) {
-                record.nodes.retain(|known| known != node);
-            }
+        (ExerciseAction::Injecting { title }, _) => records.push(ExerciseRecord {
+            id: exercise.clone(),
+            title: title.clone(),
+            nodes: vec![node.clone()],
+            started_at: time(),
+            help: None,
+            repair: None,
+        }),
+        (ExerciseAction::InjectionFailed, Some(record)) => {
+            record.nodes.retain(|known| known != node);
             records.retain(|record| !record.nodes.is_empty());
         }
-        RunEvent::Hinted { task, hint, .. } => {
-            if let Some(record) = unrepaired(records).filter(|record| record.id.task() == *task) {
-                record.help = record.help.max(Some(*hint));
-            }
+        (ExerciseAction::Helped { hint }, Some(record)) => {
+            record.help = record.help.max(Some(*hint))
         }
-        RunEvent::TaskUndone { task, .. } => {
-            if let Some(record) = unrepaired(records).filter(|record| record.id.task() == *task) {
-                record.repair = Some((By::Person, time()));
-            }
+        (ExerciseAction::RepairedByHand, Some(record)) => {
+            record.repair = Some((By::Person, time()))
         }
-        _ => {}
+        (ExerciseAction::Injected, _) | (_, None) => {}
     }
 }

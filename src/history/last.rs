@@ -7,11 +7,11 @@ use std::{
 };
 
 use super::{paths::state_dir, run_log_reader};
-use crate::{cluster::ClusterName, event::RunState};
+use crate::{cluster::ClusterName, view::RunView};
 
 /// Returns the final state of the cluster's most recent run, if any.
 #[must_use]
-pub fn last_run(cluster: &ClusterName) -> Option<RunState> {
+pub fn last_run(cluster: &ClusterName) -> Option<RunView> {
     let dir = state_dir().ok()?.join("runs").join(cluster.as_str());
     let files = fs::read_dir(dir).ok()?.flatten().map(|file| file.path());
     // Names start with a timestamp. Another log from the same second gets the suffix `-2`.
@@ -21,13 +21,13 @@ pub fn last_run(cluster: &ClusterName) -> Option<RunState> {
 }
 
 /// Folds a log into a state, stopping at the first unreadable line.
-fn replay(log: &Path) -> Option<RunState> {
-    let mut state = RunState::default();
+fn replay(log: &Path) -> Option<RunView> {
+    let mut state = RunView::default();
     for line in BufReader::new(File::open(log).ok()?).lines() {
-        let Some(stamped) = line.ok().and_then(|line| run_log_reader::parse_event(&line)) else {
+        let Some(record) = line.ok().and_then(|line| run_log_reader::parse_event(&line)) else {
             break;
         };
-        state.apply(stamped.ms, &stamped.event);
+        state.apply(&record);
     }
     state.started.is_some().then_some(state)
 }

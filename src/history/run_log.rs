@@ -12,10 +12,7 @@ use std::{
 };
 
 use super::paths::state_dir;
-use crate::{
-    cluster::ClusterName,
-    event::{RunEvent, Stamped},
-};
+use crate::{cluster::ClusterName, event::RunEvent, record::Record};
 
 /// Beyond this size, output and progress events are dropped. A long run takes less than 10 MB.
 const SOFT_LIMIT_BYTES: u64 = 64 << 20;
@@ -78,7 +75,7 @@ impl RunLog {
     ///
     /// # Errors
     /// If writing to the file fails.
-    pub fn write(&mut self, event: &Stamped) -> io::Result<()> {
+    pub fn write(&mut self, event: &Record) -> io::Result<()> {
         if self.bytes >= SOFT_LIMIT_BYTES && !is_essential(&event.event)
             || self.bytes >= HARD_LIMIT_BYTES && !is_final(event)
         {
@@ -89,17 +86,15 @@ impl RunLog {
         let was_full = self.bytes >= SOFT_LIMIT_BYTES;
         self.append(&line)?;
         if !was_full && self.bytes >= SOFT_LIMIT_BYTES {
-            let mark = Stamped {
-                ms: event.ms,
-                event: RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() },
-            };
+            let mark =
+                Record::new(event.ms, RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() });
             self.append(&serde_json::to_vec(&mark)?)?;
         }
         self.out.flush()
     }
 
     /// Moves an event from its run's clock to the log's.
-    fn restamp(&mut self, Stamped { ms, mut event }: Stamped) -> Stamped {
+    fn restamp(&mut self, Record { ms, mut event, detail }: Record) -> Record {
         if let RunEvent::RunStarted(started) = &mut event {
             if let Some((origin, at)) = &self.origin {
                 let elapsed = u64::try_from(origin.elapsed().as_millis()).unwrap_or_default();
@@ -111,7 +106,7 @@ impl RunLog {
             }
         }
         self.last_ms = self.offset_ms.saturating_add(ms);
-        Stamped { ms: self.last_ms, event }
+        Record { ms: self.last_ms, event, detail }
     }
 
     fn append(&mut self, line: &[u8]) -> io::Result<()> {
@@ -127,7 +122,7 @@ fn is_essential(event: &RunEvent) -> bool {
     !matches!(event, RunEvent::Output { .. } | RunEvent::Progress { .. } | RunEvent::Watched { .. })
 }
 
-fn is_final(event: &Stamped) -> bool {
+fn is_final(event: &Record) -> bool {
     matches!(event.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. })
 }
 
@@ -135,8 +130,9 @@ fn is_final(event: &Stamped) -> bool {
 mod tests {
     use super::*;
     use crate::{
-        event::{Ended, RunState, Step, TaskId},
+        event::{Ended, Step, TaskId},
         history::run_log_reader::RunLogReader,
+        view::RunView,
     };
 
     #[test]
@@ -153,14 +149,14 @@ mod tests {
         assert_eq!(reader.notes(), Vec::<String>::new());
         let events: Vec<_> = reader.events(0).map(Result::unwrap).collect();
         assert_eq!(events.len(), setup.lines().count() + repair.lines().count());
-        let mut played = RunState::default();
-        for (index, stamped) in events.iter().enumerate() {
-            played.apply(stamped.ms, &stamped.event);
-            if let RunEvent::RunStarted(started) = &stamped.event {
+        let mut played = RunView::default();
+        for (index, record) in events.iter().enumerate() {
+            played.apply(&record);
+            if let RunEvent::RunStarted(started) = &record.event {
                 assert_eq!((&started.at, played.ended), (&reader.started().at, None));
             }
-            if index % 9 == 0 && events.get(index + 1).is_none_or(|next| next.ms > stamped.ms) {
-                assert!(reader.state_at(stamped.ms) == played, "at {}", stamped.ms);
+            if index % 9 == 0 && events.get(index + 1).is_none_or(|next| next.ms > record.ms) {
+                assert!(reader.state_at(record.ms) == played, "at {}", record.ms);
             }
         }
         let ends = reader.chapters().iter().filter(|chapter| chapter.key == "end");
@@ -176,17 +172,17 @@ mod tests {
         let lines = vec!["x".repeat(1 << 20)];
         let flood = RunEvent::Output { node, task, lines, left_out: 0 };
         for ms in 0..200 {
-            log.write(&Stamped { ms, event: flood.clone() }).unwrap();
+            log.write(&Record::new(ms, flood.clone())).unwrap();
         }
-        log.write(&Stamped { ms: 200, event: RunEvent::Ready }).unwrap();
+        log.write(&Record::new(200, RunEvent::Ready)).unwrap();
         let end = RunEvent::RunEnded { ended: Ended::Well };
-        log.write(&Stamped { ms: 201, event: end.clone() }).unwrap();
+        log.write(&Record::new(201, end.clone())).unwrap();
         assert!(fs::metadata(&path).unwrap().len() < SOFT_LIMIT_BYTES + (2 << 20));
         let text = fs::read_to_string(&path).unwrap();
-        let last: Vec<Stamped> =
+        let last: Vec<Record> =
             text.lines().rev().take(3).map(|line| serde_json::from_str(line).unwrap()).collect();
         let mark = RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() };
-        let last: Vec<_> = last.into_iter().map(|stamped| stamped.event).collect();
+        let last: Vec<_> = last.into_iter().map(|record| record.event).collect();
         assert_eq!(last, [end, RunEvent::Ready, mark]);
     }
 }

@@ -20,9 +20,10 @@ use self::{
     source::{Lines, Source},
 };
 pub use super::chapters::Chapter;
-use crate::event::{
-    self, MemberPlan, RunEvent, RunStarted, RunState, Stamped, changes::ChangeProgress,
-    state::NodeState,
+use crate::{
+    event::{self, MemberPlan, RunEvent, RunStarted, RunState, state::NodeState},
+    record::Record,
+    view::RunView,
 };
 
 /// The read size for sequential access.
@@ -32,17 +33,17 @@ const SEEK_CHUNK_BYTES: usize = 1 << 12;
 
 /// Splits `events` into chapters.
 #[must_use]
-pub fn chapters(events: &[Stamped]) -> Vec<Chapter> {
+pub fn chapters(events: &[Record]) -> Vec<Chapter> {
     let mut chapters = super::chapters::ChapterBuilder::default();
-    for stamped in events {
-        chapters.apply(stamped.ms, &stamped.event);
+    for record in events {
+        chapters.apply(record.ms, &record.event);
     }
     chapters.all
 }
 
 /// Parses one line of an untrusted log.
 #[must_use]
-pub fn parse_event(line: &str) -> Option<Stamped> {
+pub fn parse_event(line: &str) -> Option<Record> {
     read::event(line.as_bytes())
 }
 
@@ -216,7 +217,7 @@ impl RunLogReader {
 
     /// Returns the state after all events up to and including `ms`.
     #[must_use]
-    pub fn state_at(&self, ms: u64) -> RunState {
+    pub fn state_at(&self, ms: u64) -> RunView {
         self.seek(ms).0
     }
 
@@ -234,26 +235,17 @@ impl RunLogReader {
         }
     }
 
-    /// Returns the state at `ms`, and the events after it.
+    /// Returns the view at `ms`, and the records after it.
     #[must_use]
-    pub fn seek(&self, ms: u64) -> (RunState, Events) {
-        let (state, _, events) = self.seek_with_changes(ms);
-        (state, events)
-    }
-
-    /// Like [`RunLogReader::seek`], with the progress of the changes to an existing cluster.
-    #[must_use]
-    pub fn seek_with_changes(&self, ms: u64) -> (RunState, ChangeProgress, Events) {
+    pub fn seek(&self, ms: u64) -> (RunView, Events) {
         let snapshot = self.snapshot(ms);
-        let mut changes = snapshot.map(|s| s.changes.clone()).unwrap_or_default();
         let mut events = self.reader(snapshot);
         let mut state = snapshot.map(|s| s.state.clone()).unwrap_or_default();
         let mut output_offsets: Vec<Vec<u64>> = vec![Vec::new(); self.scan.output_offsets.len()];
         // On a read error, keep the state built so far.
-        while let Ok(Some((offset, stamped))) = events.next_until(ms) {
-            state.apply(stamped.ms, &stamped.event);
-            changes.apply(stamped.ms, &stamped.event);
-            defer_output(&mut state, &mut output_offsets, offset);
+        while let Ok(Some((offset, record))) = events.next_until(ms) {
+            state.apply(&record);
+            defer_output(&mut state.state, &mut output_offsets, offset);
         }
         for (index, after) in output_offsets.iter().enumerate() {
             let before = snapshot.and_then(|s| s.outputs.get(index)).cloned().unwrap_or_default();
@@ -262,11 +254,11 @@ impl RunLogReader {
                 .output_offsets
                 .get(index)
                 .and_then(|output_offsets| output_offsets.get(before));
-            if let Some(node) = state.nodes.get_mut(index) {
+            if let Some(node) = state.state.nodes.get_mut(index) {
                 node.log = self.node_log(&node.plan, before.unwrap_or_default(), after);
             }
         }
-        (state, changes, events)
+        (state, events)
     }
 
     /// Rebuilds the tail of a node's log from output offsets `before` and `after` a snapshot.
@@ -283,11 +275,11 @@ impl RunLogReader {
                 Ok(None) => lines.tail(),
                 Err(_) => continue,
             };
-            let Some(stamped) = read::event(line.bytes) else { continue };
-            if let RunEvent::Output { lines, .. } = &stamped.event {
+            let Some(record) = read::event(line.bytes) else { continue };
+            if let RunEvent::Output { lines, .. } = &record.event {
                 line_count += lines.len();
             }
-            events.push(stamped.event);
+            events.push(record.event);
         }
         // Replay the events into a one-node state, which builds the same log as the real run.
         let mut started = self.started.clone();
@@ -322,7 +314,7 @@ pub struct Events {
     /// The latest timestamp, used to keep time monotonic.
     ms: u64,
     /// The next event and its offset, read ahead for its timestamp.
-    peeked: Option<(u64, Stamped)>,
+    peeked: Option<(u64, Record)>,
     finished: bool,
 }
 
@@ -340,18 +332,18 @@ impl Events {
         if self.peeked.is_none() {
             self.peeked = self.read()?;
         }
-        Ok(self.peeked.as_ref().map(|(_, stamped)| stamped.ms))
+        Ok(self.peeked.as_ref().map(|(_, record)| record.ms))
     }
 
     /// Returns the next event if it is at or before `ms`.
     ///
     /// # Errors
     /// If reading the log fails.
-    pub fn until(&mut self, ms: u64) -> io::Result<Option<Stamped>> {
-        Ok(self.next_until(ms)?.map(|(_, stamped)| stamped))
+    pub fn until(&mut self, ms: u64) -> io::Result<Option<Record>> {
+        Ok(self.next_until(ms)?.map(|(_, record)| record))
     }
 
-    fn next_until(&mut self, ms: u64) -> io::Result<Option<(u64, Stamped)>> {
+    fn next_until(&mut self, ms: u64) -> io::Result<Option<(u64, Record)>> {
         let due = self.next_ms()?.is_some_and(|next_ms| next_ms <= ms);
         Ok(if due { self.peeked.take() } else { None })
     }
@@ -364,7 +356,7 @@ impl Events {
         Ok(skips)
     }
 
-    fn read(&mut self) -> io::Result<Option<(u64, Stamped)>> {
+    fn read(&mut self) -> io::Result<Option<(u64, Record)>> {
         while !self.finished {
             let (offset, parsed) = if let Some(line) = self.lines.next()? {
                 (line.offset, read::event(line.bytes))
@@ -377,9 +369,9 @@ impl Events {
                 self.lines.consume_tail();
                 (offset, parsed)
             };
-            let Some(mut stamped) = parsed else { continue };
-            let is_start = matches!(stamped.event, RunEvent::RunStarted(_));
-            if is_start && self.seen_start && stamped.ms <= self.ms {
+            let Some(mut record) = parsed else { continue };
+            let is_start = matches!(record.event, RunEvent::RunStarted(_));
+            if is_start && self.seen_start && record.ms <= self.ms {
                 self.finished = true;
                 return Ok(None);
             }
@@ -387,16 +379,16 @@ impl Events {
                 continue;
             }
             self.seen_start = true;
-            stamped.ms = stamped.ms.max(self.ms);
-            self.ms = stamped.ms;
-            return Ok(Some((offset, stamped)));
+            record.ms = record.ms.max(self.ms);
+            self.ms = record.ms;
+            return Ok(Some((offset, record)));
         }
         Ok(None)
     }
 }
 
 impl Iterator for Events {
-    type Item = io::Result<Stamped>;
+    type Item = io::Result<Record>;
 
     fn next(&mut self) -> Option<Self::Item> {
         self.until(u64::MAX).transpose()

@@ -7,16 +7,20 @@ use std::{collections::BTreeMap, ffi::OsStr, fs, path::Path, time::Duration};
 use jiff::Timestamp;
 
 use super::run_log_reader::RunLogReader;
-use crate::event::{Ended, Intent, Observation, RunEvent, RunStarted, RunState, Stamped};
+use crate::{
+    event::{Ended, Intent, Observation, RunEvent, RunStarted},
+    record::Record,
+    view::RunView,
+};
 
 /// One run, timed from its own start.
 #[derive(Clone, Debug)]
 pub struct Run {
     /// As announced, with the IDs that the cluster file predicts.
     pub started: RunStarted,
-    pub events: Vec<Stamped>,
+    pub events: Vec<Record>,
     /// The final state.
-    pub state: RunState,
+    pub state: RunView,
 }
 
 impl Run {
@@ -40,8 +44,8 @@ impl Run {
     /// Whether the first survey found nothing of etcd on any node.
     pub(super) fn began_on_fresh_nodes(&self) -> bool {
         let mut fresh = BTreeMap::new();
-        for stamped in &self.events {
-            if let RunEvent::Seen { what: Observation::Node(seen) } = &stamped.event {
+        for record in &self.events {
+            if let RunEvent::Seen { what: Observation::Node(seen) } = &record.event {
                 fresh.entry(&seen.node).or_insert(seen.there.is_empty());
             }
         }
@@ -63,10 +67,10 @@ fn add_ms(at: &str, ms: u64) -> Option<Timestamp> {
 
 /// Splits events into runs, oldest first.
 #[must_use]
-pub fn split(events: &[Stamped]) -> Vec<Run> {
+pub fn split(events: &[Record]) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
     let mut start_ms = 0;
-    for Stamped { ms, event } in events {
+    for Record { ms, event, detail } in events {
         let mut event = event.clone();
         if let RunEvent::RunStarted(started) = &mut event {
             start_ms = if runs.is_empty() { 0 } else { *ms };
@@ -74,12 +78,12 @@ pub fn split(events: &[Stamped]) -> Vec<Run> {
                 started.at = time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
             }
             let started = started.clone();
-            runs.push(Run { started, events: Vec::new(), state: RunState::default() });
+            runs.push(Run { started, events: Vec::new(), state: RunView::default() });
         }
         if let Some(run) = runs.last_mut() {
-            let ms = ms.saturating_sub(start_ms);
-            run.state.apply(ms, &event);
-            run.events.push(Stamped { ms, event });
+            let record = Record { ms: ms.saturating_sub(start_ms), event, detail: detail.clone() };
+            run.state.apply(&record);
+            run.events.push(record);
         }
     }
     runs
@@ -123,8 +127,8 @@ mod tests {
 
     #[test]
     fn a_later_run_in_a_log_is_timed_from_its_own_start() {
-        let first: Vec<Stamped> = SETUP.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
-        let second = first.iter().map(|s| Stamped { ms: s.ms + 90_000, ..s.clone() });
+        let first: Vec<Record> = SETUP.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
+        let second = first.iter().map(|s| Record { ms: s.ms + 90_000, ..s.clone() });
         let runs = split(&first.iter().cloned().chain(second).collect::<Vec<_>>());
         assert_eq!(runs.len(), 2);
         assert_eq!(runs[1].state.judged_ms, runs[0].state.judged_ms);

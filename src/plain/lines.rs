@@ -1,11 +1,14 @@
 //! Formats run events as lines of text: time, node, step and message.
 
-use crate::event::{
-    Finding, Intent, Observation, RunEvent, RunState, Severity, Stamped, Step, StepOutcome,
-    TaskOutcome,
-    changes::ChangeProgress,
-    observation::{NodeSeen, room},
-    state::NodeState,
+use crate::{
+    event::{
+        Finding, Intent, Observation, RunEvent, Severity, Step, StepOutcome, TaskOutcome,
+        observation::{NodeSeen, room},
+        state::NodeState,
+    },
+    record::Record,
+    units,
+    view::{RunView, changes::Changes},
 };
 
 /// Applies ANSI colors if enabled. Color never carries information that the text lacks.
@@ -40,7 +43,7 @@ impl Paint {
 
 /// Formats an event, which must already be applied to `state`.
 #[must_use]
-pub fn format_event(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> Vec<String> {
+pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool) -> Vec<String> {
     let row = |node: &str, step: &str, text: &str| {
         let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
         format!("{:>6}  {node:width$}  {step:12}  {text}", format_elapsed(event.ms))
@@ -64,25 +67,25 @@ pub fn format_event(state: &RunState, event: &Stamped, paint: Paint, verbose: bo
         {
             vec![row(seen.node.as_str(), Step::Preflight.id(), &format_survey(seen))]
         }
-        RunEvent::Seen { what: Observation::Changes { changes } }
-            if !state.went && !changes.is_empty() =>
+        RunEvent::Seen { what: Observation::Changes { .. } }
+            if !state.went && !state.changes.is_empty() =>
         {
-            let numbered = changes.iter().zip(1..);
-            let numbered = numbered.map(|(change, n)| format!("  {n:>2}. {change}"));
+            let numbered = state.changes.rows().iter().zip(1..);
+            let numbered = numbered.map(|(row, n)| format!("  {n:>2}. {}", row.change));
             let heading = format!("{}:", crate::event::words::plan_heading(state.is_restore()));
             std::iter::once(heading).chain(numbered).collect()
         }
         RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
         | RunEvent::StepEnded { step: Step::Members, outcome: StepOutcome::Done, .. } => Vec::new(),
         RunEvent::StepEnded { outcome: StepOutcome::Differs | StepOutcome::Unchanged, .. }
-            if is_check(state) && !verbose =>
+            if state.has_intent(Intent::Check) && !verbose =>
         {
             Vec::new()
         }
         RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
             let node_state = state.node(node);
             let text = format_step_outcome(node_state, *step, *outcome, paint);
-            vec![row(node.as_str(), step.id(), &format!("{text}  {}", format_duration(*took_ms)))]
+            vec![row(node.as_str(), step.id(), &format!("{text}  {}", units::seconds(*took_ms)))]
         }
         RunEvent::TaskEnded { node, task, outcome, took_ms } => {
             let row = |text: &str| row(node.as_str(), task.step.id(), text);
@@ -104,7 +107,7 @@ pub fn format_event(state: &RunState, event: &Stamped, paint: Paint, verbose: bo
                     message.iter().map(|s| row(s)).collect()
                 }
                 TaskOutcome::Changed if verbose || task.step == Step::Members => {
-                    vec![row(&format!("{title}  {}", format_duration(*took_ms)))]
+                    vec![row(&format!("{title}  {}", units::seconds(*took_ms)))]
                 }
                 TaskOutcome::Unchanged if verbose => {
                     vec![row(&format!("{title}: no change needed"))]
@@ -149,23 +152,18 @@ pub fn format_event(state: &RunState, event: &Stamped, paint: Paint, verbose: bo
 
 /// Announces the current change, with the members that are up before it.
 #[must_use]
-pub fn format_change(changes: &ChangeProgress, ms: u64, paint: Paint) -> Option<String> {
-    let (number, change) = changes.current()?;
-    let title = paint.bold(&format!("Change {number} of {}: {}", changes.len(), change.title()));
+pub fn format_change(changes: &Changes, ms: u64, paint: Paint) -> Option<String> {
+    let (number, row) = changes.current()?;
+    let title = paint.bold(&format!("Change {number} of {}: {}", changes.len(), row.change.title));
     Some(format!("{:>6}  {title} ({})", format_elapsed(ms), changes.describe_count()))
 }
 
-fn is_on_fresh_node(state: &RunState, finding: &Finding) -> bool {
+fn is_on_fresh_node(state: &RunView, finding: &Finding) -> bool {
     let node = finding.node.as_ref().and_then(|name| state.node(name));
     node.and_then(|n| n.seen.as_ref()).is_some_and(|seen| seen.there.is_empty())
 }
 
-/// A check prints its results at the end.
-fn is_check(state: &RunState) -> bool {
-    state.started.as_ref().is_some_and(|started| started.intent == Intent::Check)
-}
-
-fn format_header(state: &RunState, paint: Paint) -> Vec<String> {
+fn format_header(state: &RunView, paint: Paint) -> Vec<String> {
     let Some(started) = &state.started else { return Vec::new() };
     let (count, quorum) = (state.nodes.len(), state.quorum());
     let kind = if started.practice { "PRACTICE" } else { "LIVE" };
@@ -250,19 +248,7 @@ fn format_finding_after(finding: &Finding, earlier: Option<&Finding>, paint: Pai
     lines
 }
 
-/// Formats a duration as `12.3 s` or `4 min 5 s`.
-#[must_use]
-pub fn format_duration(ms: u64) -> String {
-    match ms {
-        0..100_000 => format!("{}.{} s", ms / 1000, ms % 1000 / 100),
-        _ => format!("{} min {} s", ms / 60_000, ms / 1000 % 60),
-    }
-}
-
 /// Formats a time for the narrow first column, as `12.3 s` or `4:05`.
 fn format_elapsed(ms: u64) -> String {
-    match ms {
-        0..100_000 => format_duration(ms),
-        _ => format!("{}:{:02}", ms / 60_000, ms / 1000 % 60),
-    }
+    if ms < 60_000 { units::seconds(ms) } else { units::elapsed(ms) }
 }

@@ -2,23 +2,26 @@
 
 use std::fmt::Write;
 
-use super::lines::{Paint, format_duration};
+use super::lines::Paint;
 use crate::{
     cluster::{ClusterName, kubeadm},
     event::{
-        Ended, Intent, RunStarted, RunState, Severity, Step, StepOutcome,
+        Ended, Intent, RunStarted, Severity, Step, StepOutcome,
         observation::PathSeen,
         state::NodeState,
         words::{all, number},
     },
+    findings::{Fix, Tag, has_tag},
+    units,
+    view::{Repair, RunView},
 };
 
 /// Summarizes a run's outcome and duration in one line.
 #[must_use]
-pub fn outcome_line(state: &RunState) -> String {
+pub fn outcome_line(state: &RunView) -> String {
     let Some(started) = &state.started else { return "The log is empty.".to_owned() };
     let name = &started.cluster;
-    let duration = format_duration(state.judged_ms.unwrap_or(state.ms));
+    let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
     let Some(ended) = state.ended else {
         return format!("The log ends before the run on {name} does.");
     };
@@ -35,7 +38,7 @@ pub fn outcome_line(state: &RunState) -> String {
 }
 
 /// Describes the cluster's state after the run.
-fn verdict(state: &RunState, started: &RunStarted, ended: Ended) -> String {
+fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
     let name = &started.cluster;
     let count = state.nodes.len();
     match (started.intent, ended) {
@@ -58,7 +61,7 @@ fn verdict(state: &RunState, started: &RunStarted, ended: Ended) -> String {
 }
 
 /// Describes a cluster that failed its check.
-fn describe_failure(state: &RunState, name: &ClusterName) -> String {
+fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     let count = state.nodes.len();
     let members: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
     let answered = members.len();
@@ -76,7 +79,7 @@ fn describe_failure(state: &RunState, name: &ClusterName) -> String {
     let has_errors = members.iter().any(|member| !member.errors.is_empty());
     let headline = match (answered, quorum) {
         // Clients that connect by host name may still work.
-        (0, _) if state.findings.iter().any(|f| f.says.contains("is for other addresses")) => {
+        (0, _) if state.diagnoses().iter().any(|found| found.has_variant("other-address")) => {
             return format!("{name} could not be checked: its certificates lack the addresses.");
         }
         (0, _) => format!("{name} is down: no member answered."),
@@ -90,32 +93,28 @@ fn describe_failure(state: &RunState, name: &ClusterName) -> String {
             "{name} is degraded: {answered} of {count} members answered. Writes still work."
         ),
     };
-    // A finding begins its remedy with `up` only if the planner has a change that helps.
-    let blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
-    let cleans_apt_cache = state.findings.iter().any(|f| f.id == "apt-cache-full");
-    let mut causes =
-        blockers.filter(|f| !matches!(f.id.as_str(), "no-read" | "no-leader")).peekable();
-    let repairable = causes.peek().is_some()
-        && causes.all(|f| {
-            f.remedy.starts_with("Run `quorate up`") || f.id == "data-disk-full" && cleans_apt_cache
-        });
-    if repairable { format!("{headline} To repair: quorate up {name}") } else { headline }
+    match state.repair() {
+        Repair::Complete => {
+            format!("{headline} To repair: {}", Fix::Up.command(Some(name.as_str())))
+        }
+        Repair::Partial | Repair::Nothing => headline,
+    }
 }
 
 /// Whether a member answered a linearizable read: only one that reaches a quorum can.
-fn has_quorum(state: &RunState) -> bool {
+fn has_quorum(state: &RunView) -> bool {
     state.nodes.iter().filter_map(|n| n.member.as_ref()).any(|member| member.reads)
 }
 
 /// Summarizes the result of a check in one line.
 #[must_use]
-pub fn check_verdict(state: &RunState, ended: Ended) -> String {
+pub fn check_verdict(state: &RunView, ended: Ended) -> String {
     state.started.as_ref().map(|started| verdict(state, started, ended)).unwrap_or_default()
 }
 
 /// Formats the closing lines of a run's output. `table` is shown if a member has responded.
 #[must_use]
-pub fn summary(state: &RunState, ended: Ended, table: &str, paint: Paint) -> String {
+pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint) -> String {
     let mut out = String::new();
     let Some(started) = &state.started else { return out };
     if started.intent == Intent::Check {
@@ -134,7 +133,7 @@ pub fn summary(state: &RunState, ended: Ended, table: &str, paint: Paint) -> Str
             } else {
                 ""
             };
-            let duration = format_duration(state.judged_ms.unwrap_or(state.ms));
+            let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
             paint.green(&format!("✓ {prefix}{verdict} Done in {duration}."))
         }
         Ended::Well => paint.green(&format!("✓ {}", verdict(state, started, ended))),
@@ -153,7 +152,7 @@ pub fn summary(state: &RunState, ended: Ended, table: &str, paint: Paint) -> Str
     out
 }
 
-fn write_proofs(state: &RunState, table: &str, out: &mut String) {
+fn write_proofs(state: &RunView, table: &str, out: &mut String) {
     // Writing to a String cannot fail.
     let _ = writeln!(out, "\n{table}");
     let answered: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
@@ -197,7 +196,7 @@ fn write_proofs(state: &RunState, table: &str, out: &mut String) {
 
 /// Lists each verification check, with the number of members that passed it.
 #[must_use]
-pub fn proof_lines(state: &RunState) -> Vec<String> {
+pub fn proof_lines(state: &RunView) -> Vec<String> {
     let count = state.nodes.len();
     let members = || state.nodes.iter().filter_map(|n| Some((n, n.member.as_ref()?)));
     let matching_ids = members().filter(|(n, m)| m.id == n.plan.id).count();
@@ -235,7 +234,7 @@ pub fn proof_lines(state: &RunState) -> Vec<String> {
 
 /// Describes what failed, what has changed, and how to continue.
 fn describe_unfinished(
-    state: &RunState,
+    state: &RunView,
     started: &RunStarted,
     ended: Ended,
     paint: Paint,
@@ -250,7 +249,7 @@ fn describe_unfinished(
         })
         .collect();
     let blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
-    let (observed, problems): (Vec<_>, Vec<_>) = blockers.partition(|f| f.id == "unfinished");
+    let problems: Vec<_> = blockers.filter(|f| f.id != "unfinished").collect();
     let headline = match (ended, problems.len()) {
         (Ended::Stopped, _) => paint.yellow("! Stopped, as you asked."),
         _ if !failed.is_empty() => paint.red(&format!("✗ Not finished: {}.", failed.join(", "))),
@@ -261,9 +260,9 @@ fn describe_unfinished(
         }
     };
     let _ = writeln!(out, "{headline}");
-    if let Some(observed) = observed.last() {
+    if let Some(observed) = state.final_state() {
         let _ = writeln!(out, "  now       {}", observed.says);
-        let rolled_back = problems.iter().filter(|f| f.id.starts_with("rolled-back"));
+        let rolled_back = problems.iter().filter(|f| has_tag(&f.id, Tag::Rollback));
         let rolled_back =
             rolled_back.filter_map(|f| Some(format!("rolled back: {}", f.node.as_ref()?)));
         for line in observed.evidence.iter().cloned().chain(rolled_back) {
@@ -283,16 +282,13 @@ fn describe_unfinished(
     out
 }
 
-fn describe_changes(state: &RunState) -> String {
+fn describe_changes(state: &RunView) -> String {
     let count = state.nodes.len();
-    let steps = state.started.iter().flat_map(|s| &s.steps);
-    let parts: Vec<_> = steps
-        .map(|step| (step, state.changed(*step).count()))
-        .filter(|(_, n)| *n > 0)
-        .map(|(step, n)| match n {
-            n if n == count => format!("{} on {}", step.id(), all(n, "node")),
-            n => format!("{} on {n} of {count} nodes", step.id()),
-        })
-        .collect();
+    let describe = |(step, done): (Step, usize)| match done {
+        0 => format!("part of {}", step.id()),
+        _ if done == count => format!("{} on {}", step.id(), all(done, "node")),
+        _ => format!("{} on {done} of {count} nodes", step.id()),
+    };
+    let parts: Vec<_> = state.changed_steps().into_iter().map(describe).collect();
     if parts.is_empty() { "nothing".to_owned() } else { parts.join(", ") }
 }

@@ -93,14 +93,14 @@ fn healthy_voters(
 ) -> usize {
     let others = || members.iter().filter(|member| !member.learner && Some(member.id) != without);
     let healthy = || others().filter(|member| situation.is_healthy(member.id));
-    if healthy().any(|member| is_in_place(situation, member)) {
+    if healthy().any(|member| serves_at_listed_address(situation, member)) {
         healthy().count()
     } else {
         healthy().count().min(1)
     }
 }
 
-fn is_in_place(situation: Situation<'_>, member: &MemberEntry) -> bool {
+fn serves_at_listed_address(situation: Situation<'_>, member: &MemberEntry) -> bool {
     situation
         .report(member.id)
         .is_some_and(|answer| answer.consistent && answer.location == MemberLocation::Listed)
@@ -142,7 +142,7 @@ fn keep_one_in_place(
 ) -> Result<(), Reason> {
     let mut others = members.iter().filter(|member| Some(member.id) != freed && !member.learner);
     let alone = voters(members) == 1;
-    if alone || others.any(|member| is_in_place(situation, member)) {
+    if alone || others.any(|member| serves_at_listed_address(situation, member)) {
         Ok(())
     } else {
         Err(Reason::TooFewHealthy { healthy: 1, needed: quorum(voters(members)) })

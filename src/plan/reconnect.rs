@@ -25,11 +25,11 @@ pub(super) fn change(
     let needed = quorum(voters(members));
     let moved = || nodes.iter().filter(|(_, node, _)| node.old_address.is_some());
     // Members that restarted at new addresses still need one peer at its listed address.
-    let is_in_place = |(index, node, data): &Voter<'_>| {
+    let serves_at_listed_address = |(index, node, data): &Voter<'_>| {
         node.old_address.is_none()
             && members.iter().any(|member| member.id == data.member && member.node == Some(*index))
     };
-    let in_place = nodes.iter().filter(|voter| is_in_place(voter)).count();
+    let in_place = nodes.iter().filter(|voter| serves_at_listed_address(voter)).count();
     // With too few such peers, only they can lead, and they may be behind. An old address that is
     // still free is the better way then.
     let is_enough = in_place + 1 >= needed || !moved().any(can_stay);
@@ -48,8 +48,13 @@ pub(super) fn change(
     }
     // A restart at the new addresses would only lose track of the old ones.
     let stays = *stays.ok_or(Reason::Disconnected)?;
-    let nodes =
-        [stays.0].into_iter().chain(to_restart(situation, &nodes, stays, needed, is_in_place));
+    let nodes = [stays.0].into_iter().chain(to_restart(
+        situation,
+        &nodes,
+        stays,
+        needed,
+        serves_at_listed_address,
+    ));
     Ok(Some(Change::for_nodes(ChangeKind::BringBackAddress, nodes.collect())))
 }
 
@@ -64,7 +69,7 @@ fn to_restart(
     nodes: &[Voter<'_>],
     stays: Voter<'_>,
     needed: usize,
-    is_in_place: impl Fn(&Voter<'_>) -> bool,
+    serves_at_listed_address: impl Fn(&Voter<'_>) -> bool,
 ) -> Vec<NodeIndex> {
     // A member that waits for a quorum may only lack the old address. A restart would give it
     // settings that no member has run with, and cannot be rolled back, so that is the second attempt.
@@ -86,8 +91,10 @@ fn to_restart(
     while down.len() > missing {
         let active = [chosen.as_slice(), &down].concat();
         // If only one member is at a listed address, every quorum includes it.
-        let is_hub =
-            !up.iter().chain(&down).any(|voter| is_in_place(voter) || voter.1.second_address);
+        let is_hub = !up
+            .iter()
+            .chain(&down)
+            .any(|voter| serves_at_listed_address(voter) || voter.1.second_address);
         let mut exposed = nodes.iter().filter(|member| !is_hub || may_be_older(&stays, member));
         if !exposed.any(|member| can_outvote(&active, member, needed)) {
             break;
@@ -97,7 +104,7 @@ fn to_restart(
     // The member at its old address may be too far behind to lead. Any other leader needs the rest
     // of its quorum at listed addresses, so that many stranded members keep their files for another
     // attempt.
-    let in_place = up.iter().chain(&down).filter(|voter| is_in_place(voter)).count();
+    let in_place = up.iter().chain(&down).filter(|voter| serves_at_listed_address(voter)).count();
     let listed = 1 + in_place + up.iter().filter(|(_, node, _)| node.second_address).count();
     for _ in listed + 1..needed {
         let last = down

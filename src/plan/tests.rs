@@ -139,17 +139,13 @@ fn a_stopped_cluster_starts_with_its_newest_data() {
 }
 
 #[test]
-fn a_refusal_says_what_would_be_right() {
+fn too_few_disks_are_refused() {
     let mut observed = healthy();
     observed.reports.clear();
     for node in observed.nodes.iter_mut().take(3).flatten() {
         (node.unit, node.data) = (Unit::Failed, None);
     }
-    let (wrong, right) = formatter::PlanFormatter::new(&lab())
-        .describe_reason(planned(&observed).refusal().unwrap());
-    let want = "too few members still have their data for a quorum; bring back their disks, or \
-                run `quorate restore`";
-    assert_eq!(format!("{wrong}; {right}"), want);
+    assert_eq!(planned(&observed).refusal(), Some(Reason::QuorumDataLost));
 }
 
 fn with_old_settings() -> Observed {

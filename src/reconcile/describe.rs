@@ -5,44 +5,64 @@ use std::{collections::BTreeMap, fmt::Display};
 use super::{Assessment, restore, takeover};
 use crate::{
     cluster::{Cluster, Member, MemberName},
-    event::Finding,
-    findings::found,
+    findings::{Diagnosis, found},
     plan::{CaStage, Change, ChangeKind, Plan, Trust, formatter::PlanFormatter},
+    record::change::{Cost, Difference, PlannedChange, Subject},
     steps::{NodeInputs, SurveyedNode, configure::env_file},
     survey::{Facts, settings},
 };
 
-/// Describes each change in one line.
+/// Lists the differences that each change removes.
 #[must_use]
 pub fn describe(
     cluster: &Cluster,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     plan: &Plan,
-) -> Vec<String> {
+) -> Vec<PlannedChange> {
     let names = PlanFormatter::new(cluster);
     let mut configured = Vec::new();
-    let line = |change: &Change| {
-        let mut details = Vec::new();
+    let describe = |(serial, change): (usize, &Change)| {
+        let mut differences = Vec::new();
         for index in &change.nodes {
             let Some(member) = cluster.members.get(*index) else { continue };
             let Some(SurveyedNode { facts, inputs }) = surveys.get(&member.name) else { continue };
             let is_first = !configured.contains(index);
             if is_first && (change.kind.switches() || change.kind.starts()) {
                 configured.push(*index);
-                details.extend(new_settings(cluster, member, facts, inputs, change));
+                differences.extend(new_settings(cluster, member, facts, inputs, change));
             }
-            let reasons = reasons(facts, inputs, change, is_first && details.is_empty());
-            details.extend(reasons);
+            let reasons = reasons(facts, inputs, change, is_first && differences.is_empty());
+            differences.extend(reasons);
         }
-        details.sort();
-        details.dedup();
-        let title = match removed_name(surveys, change) {
+        differences.sort_by_cached_key(ToString::to_string);
+        differences.dedup();
+        let removes = removed_name(surveys, change).map(str::to_owned);
+        let title = match &removes {
             Some(name) => format!("Remove {name}"),
             None => names.describe_change(change),
         };
-        if details.is_empty() { title } else { format!("{title}: {}", details.join("; ")) }
+        PlannedChange { serial, title, differences, removes }
     };
-    plan.changes.iter().map(line).collect()
+    plan.changes.iter().enumerate().map(describe).collect()
+}
+
+fn difference(
+    change: &Change,
+    subject: Subject,
+    old: Option<&str>,
+    new: Option<&str>,
+) -> Difference {
+    let cost = match change.kind.switches() {
+        _ if change.pauses_writes => Cost::WritePause,
+        true => Cost::Restart,
+        false => Cost::Nothing,
+    };
+    Difference {
+        subject,
+        old: old.map(str::to_owned),
+        new: new.map(str::to_owned),
+        cost: Some(cost),
+    }
 }
 
 fn removed_name<'a>(
@@ -66,7 +86,7 @@ fn new_settings(
     facts: &Facts,
     inputs: &NodeInputs,
     change: &Change,
-) -> Vec<String> {
+) -> Vec<Difference> {
     let mut inputs = inputs.clone();
     inputs.follow_renames(facts, change.version);
     let old = |key: &str| match &facts.process {
@@ -87,63 +107,48 @@ fn new_settings(
         .filter(|(key, new)| {
             old(key) != *new && !settings::is_bootstrap_setting(key) && !is_implied(key)
         })
-        .map(|(key, new)| {
-            format!(
-                "{} {} → {}",
-                flag(key),
-                old(key).unwrap_or("default"),
-                new.unwrap_or("default")
-            )
-        })
+        .map(|(key, new)| difference(change, Subject::Setting { flag: flag(key) }, old(key), new))
         .collect()
 }
 
-/// Details of a change other than settings. `needs_reason` is set if nothing explains the change
+/// A change's differences other than settings. `needs_reason` is set if nothing explains the change
 /// yet.
-fn reasons(facts: &Facts, inputs: &NodeInputs, change: &Change, needs_reason: bool) -> Vec<String> {
+fn reasons(
+    facts: &Facts,
+    inputs: &NodeInputs,
+    change: &Change,
+    needs_reason: bool,
+) -> Vec<Difference> {
     let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
-    let probes = facts.drift.iter().flatten().filter_map(|(_, lines)| lines.first().cloned());
-    match change.kind {
-        ChangeKind::Upgrade => {
-            let versions = facts.installed.zip(change.version);
-            versions.map(|(old, new)| format!("etcd {old} → {new}")).into_iter().collect()
+    let only = |subject| vec![difference(change, subject, None, None)];
+    let probes = facts.drift.iter().flatten().filter_map(|(task, lines)| {
+        Some(difference(change, Subject::Task { task: task.clone() }, Some(lines.first()?), None))
+    });
+    match (change.kind, facts.installed.zip(change.version)) {
+        (ChangeKind::Upgrade, Some((old, new))) => {
+            let (old, new) = (old.to_string(), new.to_string());
+            vec![difference(change, Subject::EtcdVersion, Some(&old), Some(&new))]
         }
-        ChangeKind::TakeOver => {
-            let kept: Vec<_> =
+        (ChangeKind::TakeOver, _) => {
+            let flags: Vec<_> =
                 takeover::kept_settings(facts, inputs).map(|(key, _)| flag(key)).collect();
-            (!kept.is_empty()).then(|| format!("keeps {}", kept.join(", "))).into_iter().collect()
+            if flags.is_empty() { Vec::new() } else { only(Subject::KeptSettings { flags }) }
         }
-        ChangeKind::Restart if change.ca_stage != CaStage::OnlyNew => Vec::new(),
-        ChangeKind::Restart if has_old_ca => vec!["it stops accepting the old CA".to_owned()],
-        ChangeKind::Restart | ChangeKind::Repair if needs_reason => probes.collect(),
-        ChangeKind::Repair
+        (ChangeKind::Restart, _) if change.ca_stage != CaStage::OnlyNew => Vec::new(),
+        (ChangeKind::Restart, _) if has_old_ca => only(Subject::OldCa),
+        (ChangeKind::Restart | ChangeKind::Repair, _) if needs_reason => probes.collect(),
+        (ChangeKind::Repair, _)
             if facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign() =>
         {
-            vec!["remove the package".to_owned()]
+            only(Subject::Package)
         }
         _ => Vec::new(),
     }
 }
 
-/// The cost that needs a confirmation of its own.
-pub const NEW_CA_FINDING_ID: &str = "clients-need-new-ca";
-
-/// The IDs of the findings from [`costs`].
-pub const COST_FINDING_IDS: [&str; 9] = [
-    "writes-pause",
-    NEW_CA_FINDING_ID,
-    "no-way-back",
-    "restart-clients",
-    "restore-loses-writes",
-    "snapshot-of-other-cluster",
-    "snapshot-corrupt",
-    "members-left-behind",
-    "history-discarded",
-];
-
 /// The consequences, other than restarts, that the user accepts by starting the plan.
 #[must_use]
-pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Finding> {
+pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
     let mut costs = Vec::new();
     if plan.changes.iter().any(|change| change.pauses_writes) {
         costs.push(found("writes-pause", None, &[]));
@@ -152,7 +157,7 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Fin
     let is_member = |trust, has_data| has_data && trust != Trust::New;
     if plan.has(ChangeKind::Restart) && nodes.any(|node| is_member(node.trust, node.data.is_some()))
     {
-        costs.push(found(NEW_CA_FINDING_ID, None, &[]));
+        costs.push(found("clients-need-new-ca", None, &[]));
     }
     let last = plan.changes.iter().rfind(|change| change.kind == ChangeKind::Upgrade);
     if let Some((last, old)) = last.zip(assessment.situation().version())
@@ -177,7 +182,7 @@ pub fn summary(
     assessment: &Assessment,
     finished: &[Change],
     failed: Option<&Change>,
-) -> Finding {
+) -> Diagnosis {
     let (names, observed) = (PlanFormatter::new(cluster), &assessment.observed);
     let mut groups: BTreeMap<_, Vec<&str>> = BTreeMap::new();
     for (member, node) in cluster.members.iter().zip(&observed.nodes) {
@@ -193,6 +198,7 @@ pub fn summary(
         groups.entry(group).or_default().push(member.name.as_str());
     }
     let groups = groups.iter().map(|((_, label), nodes)| format!("{label}: {}", nodes.join(", ")));
+    let groups: Vec<_> = groups.collect();
     let done = finished.iter().map(|change| format!("done: {}", names.describe_change(change)));
     let is_restore = failed.is_some_and(|change| change.kind == ChangeKind::Restore);
     let failed = failed.map(|change| format!("not done: {}", names.describe_change(change)));
@@ -201,7 +207,16 @@ pub fn summary(
     } else {
         "did not answer a consistent read"
     };
-    let values: [(&str, &dyn Display); 2] = [("state", &state), ("name", &cluster.name)];
+    // The screen summarizes the run with the last two.
+    let values: [(&str, &dyn Display); 4] = [
+        ("state", &state),
+        ("name", &cluster.name),
+        ("done", &finished.len()),
+        ("members", &groups.join("; ")),
+    ];
     let key = if is_restore { "unfinished/restore" } else { "unfinished" };
-    Finding { evidence: groups.chain(done).chain(failed).collect(), ..found(key, None, &values) }
+    Diagnosis {
+        evidence: groups.into_iter().chain(done).chain(failed).collect(),
+        ..found(key, None, &values)
+    }
 }

@@ -69,7 +69,7 @@ fn newest(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<&FileVersion> 
 pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
     let Some((known, newest)) = inputs.known.zip(newest(surveys)) else { return false };
     let has_seen_it = known.file.as_ref().is_some_and(|file| file.serial >= newest.serial);
-    !has_seen_it && newest.digest != *inputs.digest && !inputs.request.accept_older_file
+    !has_seen_it && newest.digest != *inputs.digest && !inputs.request.consents.accept_older_file
 }
 
 /// Whether the file is behind and unedited. An edited one may still be the newest, since a pipeline

@@ -9,13 +9,14 @@ use std::{
 use super::{
     Assessment, Inputs, divergence, file_version,
     observe::{Observer, damage},
+    refusal::{needs_version, refusal},
     restore,
 };
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
-    event::{Finding, observation::KnownMember, words::capitalize},
-    findings::found,
-    plan::{ChangeKind, MemberEntry, NodeIndex, Plan, Reason, formatter::PlanFormatter, voters},
+    event::observation::KnownMember,
+    findings::{Diagnosis, found},
+    plan::{ChangeKind, MemberEntry, NodeIndex, Plan, Reason, voters},
     script::quote,
     steps::{ExistingCluster, Role, SurveyedNode},
     survey::Facts,
@@ -31,13 +32,13 @@ pub fn findings(
     surveys: &Surveys,
     plan: &Plan,
     changes: bool,
-) -> Vec<Finding> {
+) -> Vec<Diagnosis> {
     let cluster = inputs.cluster;
     let nodes = || cluster.members.iter().filter_map(|m| Some((m, surveys.get(&m.name)?)));
     let mut findings: Vec<_> =
         nodes().filter_map(|(m, node)| foreign_etcd(cluster, m, node)).collect();
     if let Some(snapshot) =
-        inputs.request.restore.as_ref().filter(|_| plan.has(ChangeKind::Restore))
+        inputs.request.operation.snapshot().filter(|_| plan.has(ChangeKind::Restore))
     {
         findings.extend(restore::findings(inputs, assessment, surveys, snapshot));
     }
@@ -73,16 +74,20 @@ pub fn findings(
         // Only a warning if `up` will resolve the difference, or if a node has just not joined yet.
         let calm = |id: &str| changes || matches!(id, "not-a-member" | "removed-member");
         findings.extend(
-            finding.map(|finding| if calm(&finding.id) { finding.look() } else { finding }),
+            finding.map(|finding| if calm(finding.id()) { finding.look() } else { finding }),
         );
     }
     let staying =
         existing.extra_members().filter(|other| !assessment.request.remove.contains(&other.id));
     findings.extend(staying.map(|other| unlisted_member(cluster, other, members)));
     let observer = Observer { inputs, surveys, existing: Some(existing) };
-    let unknown =
-        inputs.request.remove.iter().filter_map(|word| observer.resolve_removal(word).err());
-    findings.extend(unknown.map(|(wrong, right)| cannot_change(&wrong, right).look()));
+    let unknown = inputs
+        .request
+        .consents
+        .remove
+        .iter()
+        .filter_map(|word| observer.resolve_removal(word).err());
+    findings.extend(unknown.map(|problem| problem.look()));
     findings
 }
 
@@ -102,12 +107,11 @@ pub fn reason(
     surveys: &Surveys,
     reason: Reason,
     local: LocalNames<'_>,
-) -> Finding {
+) -> Diagnosis {
     let (cluster, existing) = (inputs.cluster, assessment.existing.as_deref());
     let name = &cluster.name;
     let node = |index: NodeIndex| surveys.get_key_value(&cluster.members.get(index)?.name);
     let special = || match reason {
-        Reason::OlderFile => Some(found("older-file", None, &[("name", name)])),
         Reason::AccessDenied => {
             let users: BTreeSet<_> = local.users.iter().map(|user| quote(user)).collect();
             let grant = |user| {
@@ -126,10 +130,7 @@ pub fn reason(
         Reason::NeedsVersion { node: index, cluster: version } => {
             let (node, SurveyedNode { facts, inputs: node_inputs }) = node(index)?;
             let gets = node_inputs.etcd.version.or(facts.installed).or(facts.offered)?;
-            let wrong = format!("the cluster runs etcd {version}, but {node} would get {gets}");
-            (gets != version).then(|| {
-                cannot_change(&wrong, &PlanFormatter::new(cluster).describe_reason(reason).1)
-            })
+            (gets != version).then(|| needs_version(node.as_str(), version, &gets))
         }
         Reason::NotMounted(index) => {
             let (node, SurveyedNode { facts, .. }) = node(index)?;
@@ -142,15 +143,13 @@ pub fn reason(
         Reason::Damaged(index) => {
             let (node, SurveyedNode { facts, .. }) = node(index)?;
             let differs = || divergence::compare(surveys).finding(name);
-            damage(node, facts)
-                .or_else(differs)
-                .or_else(|| Some(found("damaged-data", Some(node), &[])))
+            damage(node, facts).or_else(differs)
         }
         Reason::QuorumDataLost | Reason::DataUnknown(_) if existing.is_some() => {
             Some(lost_quorum(inputs, assessment, surveys, None))
         }
-        Reason::RestoreInterrupted => Some(found("restore-interrupted", None, &[])),
-        _ if inputs.request.restore.is_some() => None,
+        Reason::OlderFile | Reason::RestoreInterrupted => None,
+        _ if inputs.request.operation.snapshot().is_some() => None,
         _ if existing.is_none() => no_data_left(cluster, surveys).or_else(|| {
             let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
             let members: Vec<_> = inputs.known?.members.iter().map(member).collect();
@@ -162,17 +161,14 @@ pub fn reason(
         }),
         _ => None,
     };
-    special().unwrap_or_else(|| {
-        let (wrong, right) = PlanFormatter::new(cluster).describe_reason(reason);
-        cannot_change(&wrong, &right)
-    })
+    special().unwrap_or_else(|| refusal(cluster, reason))
 }
 
-fn cannot_change(wrong: &str, right: &str) -> Finding {
-    found("cannot-change", None, &[("wrong", &wrong), ("right", &capitalize(right))])
-}
-
-fn incompatible_version(surveys: &Surveys, installed: EtcdVersion, wanted: EtcdVersion) -> Finding {
+fn incompatible_version(
+    surveys: &Surveys,
+    installed: EtcdVersion,
+    wanted: EtcdVersion,
+) -> Diagnosis {
     let (has, remedy) = if surveys.values().any(|node| node.facts.upstream == Some(installed)) {
         (installed.to_string(), format!("set version = \"{installed}\" under [etcd]"))
     } else {
@@ -192,7 +188,7 @@ fn member_finding(
     member: &Member,
     facts: &Facts,
     role: Role,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let (id, listed) = match role {
         Role::Member(id) if facts.runs_on_deleted_data() => ("deleted-data", Some(id)),
         Role::Joining(_) if facts.data.is_some() => ("old-data", None),
@@ -210,7 +206,7 @@ fn member_finding(
     Some(found(id, Some(&member.name), &[("id", &listed), ("name", name), ("mount", &mount)]))
 }
 
-fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> Finding {
+fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> Diagnosis {
     let url = other.peer_urls.join(", ");
     if !other.name.is_empty() {
         let host = url.split("://").nth(1).and_then(|rest| rest.rsplit_once(':'));
@@ -245,7 +241,7 @@ fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMembe
 }
 
 /// An unconfirmed cluster may be a different one that shares machines with this file.
-fn unknown_cluster(cluster: &Cluster, existing: &ExistingCluster) -> Finding {
+fn unknown_cluster(cluster: &Cluster, existing: &ExistingCluster) -> Diagnosis {
     let listed = existing.members.iter().flatten().map(|member| member.name.as_str());
     let listed: Vec<_> = listed.collect();
     let held = existing.roles.iter().filter(|(_, role)| matches!(role, Role::Member(_)));
@@ -259,7 +255,7 @@ fn unknown_cluster(cluster: &Cluster, existing: &ExistingCluster) -> Finding {
 }
 
 /// Reports a running etcd of another cluster, except the unused one that Debian's package starts.
-fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Option<Finding> {
+fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Option<Diagnosis> {
     let SurveyedNode { facts, inputs } = node;
     let running = inputs.foreign_etcd(cluster, facts)?;
     if inputs.may_move_aside {
@@ -280,7 +276,7 @@ fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Opti
     let names: Vec<_> = running.members.iter().map(|member| member.name.as_str()).collect();
     let mut evidence = vec![format!("its members: {}", names.join(", "))];
     evidence.extend(running.revision.map(|revision| format!("its revision: {revision}")));
-    Some(Finding { evidence, ..finding })
+    Some(Diagnosis { evidence, ..finding })
 }
 
 fn other_data_dir(
@@ -288,14 +284,14 @@ fn other_data_dir(
     member: &Member,
     facts: &Facts,
     existing: &ExistingCluster,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let own = existing.other_data_dir(facts)?;
     let values: [(&str, &dyn Display); 2] =
         [("own", &own.display()), ("dir", &cluster.data_dir.display())];
     Some(found("other-data-dir", Some(&member.name), &values))
 }
 
-fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Finding> {
+fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Diagnosis> {
     let members: Vec<_> = existing
         .roles
         .iter()
@@ -315,7 +311,7 @@ fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Fin
 }
 
 /// Reports a member that rejects the local certificate, unless a CA rotation would fix that.
-fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> Option<Finding> {
+fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
     if surveys
         .values()
         .filter_map(|node| node.facts.tls.as_ref())
@@ -331,7 +327,7 @@ fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> O
 }
 
 /// Reports the members of a stopped cluster that lost their data and will rejoin.
-fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> Vec<Finding> {
+fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> Vec<Diagnosis> {
     let has_data = |member: &&Member| matches!(existing.role(&member.name), Role::Member(_));
     let others: Vec<_> = cluster.members.iter().filter(has_data).map(|m| m.name.as_str()).collect();
     let others = others.join(", ");
@@ -349,7 +345,7 @@ fn lost_quorum(
     assessment: &Assessment,
     surveys: &Surveys,
     survivor: Option<NodeIndex>,
-) -> Finding {
+) -> Diagnosis {
     let (cluster, nodes) = (inputs.cluster, &assessment.observed.nodes);
     let observer = Observer { inputs, surveys, existing: assessment.existing.as_deref() };
     let members = assessment.situation().last_known_members();
@@ -398,11 +394,11 @@ fn lost_quorum(
     )
 }
 
-/// Reports that all data is gone, although settings with `existing` show that members had joined.
+/// Reports that all data is gone, although `ETCD_INITIAL_CLUSTER_STATE` shows that members had joined.
 fn no_data_left(
     cluster: &Cluster,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let joined = |f: &Facts| {
         f.settings_lines.iter().any(|line| line == "ETCD_INITIAL_CLUSTER_STATE=existing")
     };

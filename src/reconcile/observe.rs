@@ -9,16 +9,16 @@ use super::{
 };
 use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
-    event::{Finding, Step, TaskId, observation::KnownMember},
-    findings,
+    event::{Step, TaskId, observation::KnownMember},
+    findings::{self, Diagnosis},
     plan::{
         self, Certificate, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
         MemberReport, Node, NodeIndex, Observed, OldAddress, Request, RestoreProgress,
         RestoreRequest, Rule, Rules, Settings, Space, Trust, Unit, placeholder_id,
     },
     steps::{
-        ExistingCluster, NodeInputs, Role, SurveyedNode, configure::env_file,
-        members::placeholder_url, request::Defragment, start::START_TASK,
+        ExistingCluster, NodeInputs, Operation, OperationKind, Role, SurveyedNode,
+        configure::env_file, members::placeholder_url, request::Defragment, start::START_TASK,
     },
     survey::{
         Facts,
@@ -67,27 +67,30 @@ impl<'a> Observer<'a> {
     /// The user's request, with IDs instead of names.
     pub(super) fn request(self) -> Request {
         let (asked, members) = (self.inputs.request, &self.inputs.cluster.members);
-        let replaced =
-            self.member_list().into_iter().flatten().filter(|known| {
-                asked.replace.as_ref().is_some_and(|name| name.as_str() == known.name)
-            });
-        let remove = asked.remove.iter().filter_map(|word| self.resolve_removal(word).ok());
+        let replaced = self.member_list().into_iter().flatten().filter(|known| {
+            asked.operation.replaced().is_some_and(|name| name.as_str() == known.name)
+        });
+        let remove =
+            asked.consents.remove.iter().filter_map(|word| self.resolve_removal(word).ok());
         // Machines declared gone count as former members, even without a member list.
-        let gone = asked.gone.iter().zip(members.len()..).flat_map(|(word, index)| {
+        let gone = asked.consents.gone.iter().zip(members.len()..).flat_map(|(word, index)| {
             let named = self.entries().filter(|known| matches_selector(known, word));
             let ids: Vec<_> = named.map(|known| known.id).collect();
             if ids.is_empty() { vec![placeholder_id(index)] } else { ids }
         });
-        let agreed = members.iter().enumerate().filter(|(_, m)| asked.move_aside.contains(&m.name));
+        let agreed =
+            members.iter().enumerate().filter(|(_, m)| asked.consents.move_aside.contains(&m.name));
         Request {
             replace: replaced.map(|known| known.id).collect(),
             remove: remove.collect(),
             move_aside: agreed.map(|(at, _)| at).collect(),
             gone: gone.collect(),
-            recover: asked.recover,
+            recover: asked.operation == Operation::Recover,
             restore: self.restore_request(),
-            compact: asked.defragment == Some(Defragment::Compact),
-            defragment: asked.defragment.iter().flat_map(|_| 0..members.len()).collect(),
+            compact: asked.operation == Operation::Defragment(Defragment::Compact),
+            defragment: (0..members.len())
+                .filter(|_| asked.operation.kind() == OperationKind::Defragment)
+                .collect(),
             has_backup: false,
         }
     }
@@ -133,7 +136,7 @@ impl<'a> Observer<'a> {
 
     /// An interrupted restore starts over, unless clients may already be using its result.
     fn restore_request(self) -> Option<RestoreRequest> {
-        let snapshot = self.inputs.request.restore.as_ref()?;
+        let snapshot = self.inputs.request.operation.snapshot()?;
         let is_in_use = self.restored().is_some_and(|record| {
             let on_nodes = self.nodes().filter_map(|(member, _)| self.pending_snapshot(member));
             record.pending.iter().chain(on_nodes).any(|digest| *digest == snapshot.file.digest)
@@ -157,26 +160,19 @@ impl<'a> Observer<'a> {
         ids
     }
 
-    /// Resolves an argument of `--remove`. The error is a problem and its remedy.
-    pub(super) fn resolve_removal(self, word: &str) -> Result<MemberId, (String, &'static str)> {
+    /// Resolves an argument of `--remove`.
+    pub(super) fn resolve_removal(self, word: &str) -> Result<MemberId, Box<Diagnosis>> {
         let listed = self.member_list().or(self.lock().map(|lock| &lock.members));
-        let found: Vec<_> =
+        let matching: Vec<_> =
             listed.into_iter().flatten().filter(|m| matches_selector(m, word)).collect();
-        match found.as_slice() {
+        let key = match matching.as_slice() {
             // The member may have left in an interrupted run.
-            [] => Err((
-                format!("the cluster has no member {word}"),
-                "run `quorate members` to see who is in it",
-            )),
-            [known] if self.member_with(known.id).is_some() => {
-                Err((format!("{word} is in the cluster file"), "remove it from the file first"))
-            }
-            [known] => Ok(known.id),
-            _ => Err((
-                format!("{} members are called {word}", found.len()),
-                "use the ID of the one that should leave: `quorate members` lists them",
-            )),
-        }
+            [] => "removal-unclear",
+            [known] if self.member_with(known.id).is_some() => "removal-unclear/in-file",
+            [known] => return Ok(known.id),
+            _ => "removal-unclear/ambiguous",
+        };
+        Err(Box::new(findings::found(key, None, &[("member", &word), ("count", &matching.len())])))
     }
 
     /// The entries of all member lists, old ones included.
@@ -227,7 +223,7 @@ impl<'a> Observer<'a> {
         let expected = [
             None,
             Some(calculated),
-            self.inputs.request.adopt,
+            self.inputs.request.consents.adopt,
             self.restored().map(|record| record.cluster),
         ];
         // The token is chosen when a cluster is set up, and no other cluster should have it.
@@ -237,7 +233,8 @@ impl<'a> Observer<'a> {
         };
         // The settings may have stayed while the disk changed. A restore replaces that data, so it
         // does not trust the token against `cluster.lock`.
-        let trusts_token = self.inputs.request.restore.is_none() || self.inputs.known.is_none();
+        let trusts_token =
+            self.inputs.request.operation.snapshot().is_none() || self.inputs.known.is_none();
         let is_ours = trusts_token && self.nodes().any(|(_, facts)| has_token(facts));
         self.lock().is_none() && !expected.contains(&self.cluster()) && !is_ours
     }
@@ -450,9 +447,10 @@ impl<'a> Observer<'a> {
         })?;
         let is_dispensable = facts.never_written
             || facts.running.as_ref().is_some_and(RunningEtcd::is_fresh)
-            || self.inputs.request.move_aside.contains(&member.name)
+            || self.inputs.request.consents.move_aside.contains(&member.name)
             || self.restored().is_some_and(|record| record.supersedes(facts))
-            || self.inputs.request.restore.is_some() && self.lineage().contains(&cluster);
+            || self.inputs.request.operation.snapshot().is_some()
+                && self.lineage().contains(&cluster);
         if Some(cluster) != self.cluster() && is_dispensable {
             return None;
         }
@@ -495,15 +493,15 @@ pub fn addresses_to_query(
 }
 
 /// The finding with etcd's own line, if etcd cannot use the node's data.
-pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Finding> {
+pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Diagnosis> {
     // etcd takes some damage in its log for a torn last write, and drops everything after it.
     failure(node, facts, &["damaged-data", "member-forgot-its-log"])
 }
 
 /// The finding for etcd's last failure, if it has one of these IDs.
-fn failure(node: &MemberName, facts: &Facts, ids: &[&str]) -> Option<Finding> {
+fn failure(node: &MemberName, facts: &Facts, ids: &[&str]) -> Option<Diagnosis> {
     let lines: Vec<_> = facts.inspection.failures.iter().map(String::as_str).collect();
-    findings::journal(node, &lines).into_iter().find(|finding| ids.contains(&finding.id.as_str()))
+    findings::journal(node, &lines).into_iter().find(|finding| ids.contains(&finding.id()))
 }
 
 /// Whether the quota in the file leaves a tenth free. A negative quota means unlimited.

@@ -5,15 +5,14 @@ use std::{collections::BTreeSet, fmt::Display};
 use super::{address::old_address, observe::fits_quota, takeover};
 use crate::{
     cluster::etcd::variable,
-    event::Finding,
-    findings::found,
+    findings::{Diagnosis, found},
     steps::{NodeContext, NodeInputs, SurveyedNode, configure::env_file},
     survey::Facts,
 };
 
 /// Checks all members, and reports shared problems once.
 #[must_use]
-pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding> {
+pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
     let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
     let mut findings: Vec<_> = members.iter().filter_map(takeover::obstacle).collect();
     if findings.is_empty() {
@@ -31,7 +30,7 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding
 
 /// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.
 #[must_use]
-pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a SurveyedNode>) -> Vec<Finding> {
+pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a SurveyedNode>) -> Vec<Diagnosis> {
     rejected_settings(surveys.map(|node| (&node.facts, &node.inputs)), |_, _| true)
 }
 
@@ -40,7 +39,7 @@ pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a SurveyedNode>) -> 
 fn rejected_settings<'a>(
     mut nodes: impl Iterator<Item = (&'a Facts, &'a NodeInputs)>,
     is_in_use: impl Fn(&str, &str) -> bool,
-) -> Vec<Finding> {
+) -> Vec<Diagnosis> {
     let judge = nodes.find(|(facts, inputs)| {
         facts.installed.is_some() && inputs.etcd.version.or(facts.installed) == facts.installed
     });
@@ -51,13 +50,13 @@ fn rejected_settings<'a>(
         let id = if is_ignored { "ignored-setting" } else { "rejected-setting" };
         let values: [(&str, &dyn Display); 3] =
             [("flag", flag), ("value", value), ("version", &version)];
-        Some(Finding { evidence: vec![message.clone()], ..found(id, None, &values) })
+        Some(Diagnosis { evidence: vec![message.clone()], ..found(id, None, &values) })
     };
     facts.inspection.rejected.iter().filter_map(finding).collect()
 }
 
 /// Checks the quota against the database size, which a rehearsal on empty data cannot do.
-fn quota(node: &NodeContext<'_>) -> Option<Finding> {
+fn quota(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let NodeContext { facts, inputs, .. } = *node;
     let key = "ETCD_QUOTA_BACKEND_BYTES";
     let wanted = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
@@ -71,7 +70,7 @@ fn quota(node: &NodeContext<'_>) -> Option<Finding> {
 
 /// Reports names that the new certificates would drop. Peers and clients need those in the member
 /// list, and may use others.
-fn lost_names(members: &[NodeContext<'_>]) -> Option<Finding> {
+fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
     let old = members.iter().filter_map(|node| old_address(node.member, node.facts));
     let old: Vec<_> = old.map(|address| address.to_string()).collect();
     let (mut needed, mut others) = (BTreeSet::new(), BTreeSet::new());

@@ -5,8 +5,8 @@ use std::time::Duration;
 use super::takeover;
 use crate::{
     cluster::{ClusterName, Digest, MemberName},
-    event::{Finding, Step},
-    findings::{found, journal::message},
+    event::Step,
+    findings::{Diagnosis, found, journal::message},
     plan::ChangeKind,
     script::{
         Script, Task, here_doc,
@@ -191,9 +191,12 @@ pub fn explain_failure(
     cluster: &ClusterName,
     node: &MemberName,
     lines: &[String],
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let (id, reason) = lines.iter().find_map(|line| {
         FAILURE_PREFIXES.iter().find_map(|(prefix, id)| Some((*id, line.strip_prefix(prefix)?)))
     })?;
-    Some(Finding { evidence: vec![message(reason)], ..found(id, Some(node), &[("name", cluster)]) })
+    Some(Diagnosis {
+        evidence: vec![message(reason)],
+        ..found(id, Some(node), &[("name", cluster)])
+    })
 }

@@ -8,8 +8,8 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, ClusterId, EtcdVersion, Identity, MemberName},
-    event::{Finding, observation::KnownMember},
-    findings::found,
+    event::observation::KnownMember,
+    findings::{Diagnosis, found},
     plan::{Change, ChangeKind},
     script::layout::MIN_FREE_KIB,
     steps::{
@@ -17,10 +17,10 @@ use crate::{
         backup::{
             record::highest_revision,
             snapshot::{Alarm, Snapshot, SnapshotMember},
-            status::age,
         },
     },
     survey::records::RestoreRecord,
+    units::age,
 };
 
 type Surveys = BTreeMap<MemberName, SurveyedNode>;
@@ -48,7 +48,7 @@ pub(super) fn record(
     match change.kind {
         ChangeKind::Restore => {
             let snapshot =
-                surveys.values().find_map(|node| node.inputs.request.restore.as_ref())?;
+                surveys.values().find_map(|node| node.inputs.request.operation.snapshot())?;
             Some(RestoreRecord { pending: Some(snapshot.file.digest.clone()), ..new()? })
         }
         ChangeKind::ContinueAlone if bumps_revision(assessment, change) => {
@@ -71,7 +71,7 @@ pub(super) fn findings(
     assessment: &Assessment,
     surveys: &Surveys,
     snapshot: &Snapshot,
-) -> Vec<Finding> {
+) -> Vec<Diagnosis> {
     let bytes = snapshot.file.bytes as u64;
     let mut findings: Vec<_> =
         surveys.iter().filter_map(|(name, node)| disk_space(name, node, bytes)).collect();
@@ -94,7 +94,7 @@ pub(super) fn findings(
 }
 
 /// The uploaded file and the restored data are on the node at the same time.
-fn disk_space(name: &MemberName, node: &SurveyedNode, bytes: u64) -> Option<Finding> {
+fn disk_space(name: &MemberName, node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
     let needed_kib = 2 * (bytes >> 10) + MIN_FREE_KIB;
     let (free_kib, _) = node.facts.disk.as_ref().filter(|(free_kib, _)| *free_kib < needed_kib)?;
     let values: [(&str, &dyn Display); 2] =
@@ -102,7 +102,12 @@ fn disk_space(name: &MemberName, node: &SurveyedNode, bytes: u64) -> Option<Find
     Some(found("no-space-to-restore", Some(name), &values))
 }
 
-fn loss(assessment: &Assessment, surveys: &Surveys, snapshot: &Snapshot, is_ours: bool) -> Finding {
+fn loss(
+    assessment: &Assessment,
+    surveys: &Surveys,
+    snapshot: &Snapshot,
+    is_ours: bool,
+) -> Diagnosis {
     let revision = snapshot.content.revision;
     let taken = snapshot
         .taken_unix
@@ -126,7 +131,7 @@ fn loss(assessment: &Assessment, surveys: &Surveys, snapshot: &Snapshot, is_ours
         }
         None => "cluster: its revision cannot be read".to_owned(),
     });
-    Finding { evidence, ..found("restore-loses-writes", None, &[("revision", &revision)]) }
+    Diagnosis { evidence, ..found("restore-loses-writes", None, &[("revision", &revision)]) }
 }
 
 /// A snapshot has no cluster ID, so without its metadata file, the members identify it.
@@ -134,7 +139,7 @@ fn other_cluster(
     observer: Observer<'_>,
     assessment: &Assessment,
     snapshot: &Snapshot,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let members = &snapshot.content.members;
     let predicted = Identity::predict(observer.inputs.cluster).members.into_values();
     let on_disks =
@@ -152,7 +157,7 @@ fn other_cluster(
 }
 
 /// Reports members that the restore does not reach.
-fn left_behind(observer: Observer<'_>) -> Option<Finding> {
+fn left_behind(observer: Observer<'_>) -> Option<Diagnosis> {
     let is_restored = |entry: &&KnownMember| {
         observer
             .inputs
@@ -166,8 +171,11 @@ fn left_behind(observer: Observer<'_>) -> Option<Finding> {
                 .any(|node| node.facts.owner().is_some_and(|(id, _)| id == entry.id))
     };
     let outside = observer.entries().filter(|entry| !entry.name.is_empty() && !is_restored(entry));
-    let mut names: Vec<_> =
-        outside.map(|entry| &entry.name).chain(&observer.inputs.request.gone).cloned().collect();
+    let mut names: Vec<_> = outside
+        .map(|entry| &entry.name)
+        .chain(&observer.inputs.request.consents.gone)
+        .cloned()
+        .collect();
     names.sort();
     names.dedup();
     (!names.is_empty())
@@ -180,7 +188,7 @@ pub(super) fn missed_restore(
     assessment: &Assessment,
     name: &MemberName,
     node: &SurveyedNode,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let (record, existing) = assessment.restored.as_ref().zip(assessment.existing.as_ref())?;
     let (_, owner) = node.facts.owner().filter(|_| !node.inputs.may_move_aside)?;
     (existing.id == record.cluster && record.replaces.contains(&owner))

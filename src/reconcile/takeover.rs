@@ -2,8 +2,7 @@
 
 use crate::{
     cluster::{Address, PEER_PORT},
-    event::Finding,
-    findings::found,
+    findings::{Diagnosis, Fix, found},
     script::here_doc,
     steps::{NodeContext, NodeInputs, configure::env_file},
     survey::{Facts, settings},
@@ -41,7 +40,7 @@ pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> String {
 }
 
 /// Refuses a member that quorate cannot manage at all.
-pub(super) fn obstacle(node: &NodeContext<'_>) -> Option<Finding> {
+pub(super) fn obstacle(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let why = obstacle_in(node.facts)?;
     Some(found("cannot-take-over", Some(&node.member.name), &[("why", &why)]))
 }
@@ -76,14 +75,14 @@ pub fn obstacle_in(facts: &Facts) -> Option<String> {
 }
 
 /// Asks once for all members that would be taken over, and lists what each would lose.
-pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Finding> {
+pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
     let foreign: Vec<_> = members.iter().filter(|node| node.facts.is_foreign()).collect();
     let name = &foreign.iter().find(|node| !node.inputs.may_move_aside)?.cluster.name;
     let names: Vec<_> = foreign.iter().map(|node| node.member.name.as_str()).collect();
-    let flags = format!("--move-aside {}", names.join(" --move-aside "));
-    let finding =
-        found("takeover", None, &[("nodes", &names.join(", ")), ("name", name), ("flags", &flags)]);
-    Some(Finding { evidence: foreign.into_iter().flat_map(losses).collect(), ..finding })
+    let nodes = foreign.iter().map(|node| node.member.name.clone()).collect();
+    let finding = found("takeover", None, &[("nodes", &names.join(", ")), ("name", name)])
+        .with_fix(Fix::TakeOver { nodes });
+    Some(Diagnosis { evidence: foreign.into_iter().flat_map(losses).collect(), ..finding })
 }
 
 fn losses(node: &NodeContext<'_>) -> Vec<String> {

@@ -86,7 +86,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::ScheduleBackups => schedule::task(node).into_iter().collect(),
         Action::SaveSnapshot => vec![save::before_upgrade(node)],
         Action::StageRestore => {
-            let restores = assignment.restore.iter().zip(&node.inputs.request.restore);
+            let restores = assignment.restore.iter().zip(node.inputs.request.operation.snapshot());
             let tasks = restores.map(|(record, snapshot)| restore::stage(node, record, snapshot));
             [data_dir::create(node.cluster)].into_iter().chain(tasks).collect()
         }

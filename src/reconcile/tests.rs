@@ -11,7 +11,7 @@ use crate::{
     cluster::{EtcdVersion, Identity, Member, MemberId, Release, file::tests::lab},
     event::Severity,
     plan::{Access, Certificate, ChangeKind, Reason, Trust},
-    steps::members::placeholder_url,
+    steps::{Consents, members::placeholder_url},
     survey::{
         Facts,
         facts::{Data, RunningEtcd, Tls},
@@ -199,11 +199,13 @@ impl World {
         });
         let local = LocalNames { users: &[], lock: None };
         found.extend(refusal.map(|why| reason(inputs, &assessment, &self.surveys, why, local)));
-        let told = |finding: &crate::event::Finding| {
+        let told = |finding: &crate::findings::Diagnosis| {
             let mark = if finding.severity == Severity::Stop { "!" } else { "" };
             let node = finding.node.as_ref().map(|node| format!(" {node}")).unwrap_or_default();
-            assert!(!finding.remedy.contains("--move-aside") || finding.id != "lost-data");
-            format!("{mark}{}{node}", finding.id)
+            assert!(
+                !finding.finding().remedy.contains("--move-aside") || finding.id() != "lost-data"
+            );
+            format!("{mark}{}{node}", finding.id())
         };
         found.iter().map(told).collect()
     }
@@ -498,7 +500,7 @@ fn a_member_joins_in_the_version_that_the_cluster_runs() {
         world.findings(true)
     };
     assert_eq!(joins("3.5.24"), ["not-a-member icc-etcd-5"]);
-    assert_eq!(joins("3.6.17"), ["not-a-member icc-etcd-5", "!cannot-change"]);
+    assert_eq!(joins("3.6.17"), ["not-a-member icc-etcd-5", "!node-needs-version"]);
 }
 
 /// Members with the newest data start first: a disk from a backup must not outvote the last writes.
@@ -521,7 +523,8 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
         }
     }
     let unknown = |surveys: &BTreeMap<_, _>, adopt, known: Option<ClusterId>| {
-        let request = Request { adopt, ..Request::default() };
+        let request =
+            Request { consents: Consents { adopt, ..Consents::default() }, ..Request::default() };
         let known = known.map(|cluster| KnownCluster {
             cluster,
             members: Vec::new(),

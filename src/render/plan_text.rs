@@ -10,9 +10,10 @@ use std::{collections::BTreeMap, fmt, sync::Arc};
 use crate::{
     cluster::{Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release, kubeadm},
     event::{
-        FileChange, Finding, Step, TaskPlan,
+        FileChange, Step, TaskPlan,
         table::{member_table, predicted},
     },
+    findings::Diagnosis,
     plan::{ChangeKind, Plan, Round},
     reconcile::{self, Assessment, tasks},
     script::{Script, Task},
@@ -72,7 +73,7 @@ struct Changes<'a> {
     lines: Vec<String>,
     /// The tasks of each change, predicted from the current facts.
     tasks: Vec<Vec<(&'a Member, Task)>>,
-    costs: Vec<Finding>,
+    costs: Vec<Diagnosis>,
 }
 
 impl<'a> PlanText<'a> {
@@ -165,7 +166,10 @@ impl<'a> PlanText<'a> {
             stages.flatten().filter_map(node_tasks).flatten().collect()
         });
         let changes = Changes {
-            lines: reconcile::describe(cluster, surveys, &plan),
+            lines: reconcile::describe(cluster, surveys, &plan)
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
             tasks: tasks.collect(),
             costs: reconcile::costs(cluster, assessment, &plan),
             plan,
@@ -333,7 +337,11 @@ impl<'a> PlanText<'a> {
                 format!("    {number}. {line}\n{tasks}")
             });
         let restarts = changes.plan.changes.iter().filter(|change| change.kind.switches()).count();
-        let costs = changes.costs.iter().map(|cost| format!("{} {}\n", cost.says, cost.remedy));
+        let costs = changes
+            .costs
+            .iter()
+            .map(Diagnosis::finding)
+            .map(|cost| format!("{} {}\n", cost.says, cost.remedy));
         format!(
             "\n{}:\n{}\nRestarts of running members: {restarts}.\n{}",
             crate::event::words::plan_heading(changes.plan.has(ChangeKind::Restore)),

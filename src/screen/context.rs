@@ -11,17 +11,18 @@ use std::{
 use jiff::tz::Offset;
 
 use super::{
-    Dialog, Effect, PageId, RunCommand,
+    Dialog, Effect, Exit, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
     backups, live,
     pages::welcome::MenuItem,
     replay,
 };
 use crate::{
-    cluster::{EtcdVersion, MemberName},
-    event::{Ended, Intent, RunState, Step, changes::ChangeProgress, state::NodeState},
+    cluster::EtcdVersion,
+    event::{Ended, Intent, Step, state::NodeState},
     ssh::host_keys::EntryLocation,
     steps::Request,
+    view::RunView,
 };
 
 /// The kind of machines that a run targets.
@@ -155,7 +156,7 @@ pub struct Context {
     pub is_rootless: bool,
     pub capabilities: Capabilities,
     pub page: PageId,
-    pub run: RunState,
+    pub run: RunView,
     /// When the first event arrived. The elapsed time keeps running between events.
     pub run_started_at: Option<Duration>,
     /// How long the run took to reach its verdict. The time on the screen after that does not count.
@@ -190,15 +191,9 @@ pub struct Context {
     /// The current status of the cluster.
     pub live: live::State,
     pub backups: backups::State,
-    /// The planned changes to an existing cluster, and its voting members.
-    pub changes: ChangeProgress,
-    /// The slowest disk's average flush time in microseconds, and its node.
-    pub slowest_disk: Option<(u64, MemberName)>,
     /// The issuer of the members' certificates.
     pub signer: Option<String>,
-    /// etcd was already running before this run, so its steps cannot be undone.
-    pub was_running: bool,
-    /// The operations requested in addition to the cluster file.
+    /// What this run was asked to do, or else the next one, after [`Exit::Requested`](super::Exit).
     pub request: Arc<Request>,
 }
 
@@ -210,6 +205,20 @@ impl Context {
         self.run_until = Some(step);
         let nodes = self.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
         vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
+    }
+
+    /// Closes the screen for another run, which shows its plan first.
+    pub(crate) fn start(&mut self, request: impl Into<Request>) -> Vec<Effect> {
+        self.request = Arc::new(request.into());
+        vec![Effect::Exit(Exit::Requested)]
+    }
+
+    /// The time of day, counted from the run's start.
+    pub(crate) fn timestamp(&self) -> jiff::Timestamp {
+        let started_at =
+            self.run.started.as_ref().and_then(|run| run.at.parse::<jiff::Timestamp>().ok());
+        let elapsed = self.now.saturating_sub(self.run_started_at.unwrap_or_default());
+        started_at.and_then(|time| time.checked_add(elapsed).ok()).unwrap_or_default()
     }
 
     /// Whether the plan can be saved, for `up --plan`. It covers only the cluster file.
@@ -241,7 +250,7 @@ impl Context {
 
     /// Selects the node that a change works on, so that the output pane follows it.
     pub(crate) fn select_busy_node(&mut self) {
-        let busy = self.changes.busy_node();
+        let busy = self.run.changes.busy_node();
         let index = self.run.nodes.iter().position(|node| Some(&node.plan.name) == busy);
         self.node = index.unwrap_or(self.node);
     }

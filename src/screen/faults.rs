@@ -3,6 +3,7 @@
 use crate::{
     cluster::MemberName,
     event::{Ended, Finding, Severity, Step, TaskOutcome, state::Link},
+    findings::{Tag, has_tag},
     screen::Context,
 };
 
@@ -76,19 +77,13 @@ pub fn faults(cx: &Context) -> Vec<Fault> {
         }
     }
     // A certificate on this computer has nothing to do with its node.
-    for fault in faults.iter_mut().filter(|fault| !fault.id.starts_with("certificate-")) {
+    for fault in faults.iter_mut().filter(|fault| !has_tag(&fault.id, Tag::Local)) {
         if let Some(node) = fault.node.as_ref().and_then(|node| run.node(node)) {
             fault.differences.clone_from(&node.unlike);
             fault.ruled_out.clone_from(&node.ruled_out);
         }
     }
     faults
-}
-
-/// The last observation of an existing cluster, after a run that did not finish.
-#[must_use]
-pub fn final_state(cx: &Context) -> Option<&Finding> {
-    cx.run.findings.iter().rfind(|finding| finding.id == "unfinished")
 }
 
 /// Summarizes the run's changes so far, for the "Changed" row.
@@ -98,29 +93,26 @@ pub fn describe_changes(cx: &Context) -> String {
     if !run.went {
         return "nothing. Only read-only commands ran.".to_owned();
     }
-    if let Some(state) = final_state(cx) {
-        let done = state.evidence.iter().filter(|line| line.starts_with("done: ")).count();
-        let members = state.evidence.iter().filter(|line| !line.contains("done: "));
-        let members: String = members.map(|line| format!("; {line}")).collect();
-        return format!("{done} of {} planned changes{members}.", cx.changes.len());
+    if let Some(state) = run.final_state().map(|finding| run.diagnosis(finding))
+        && let Some((done, members)) = state.value("done").zip(state.value("members"))
+    {
+        return format!("{done} of {} planned changes; {members}.", run.changes.len());
     }
-    let total = run.nodes.len();
-    let done = |step| run.changed(step).filter(|n| n.is_past(step)).count();
-    let parts: Vec<_> = [
-        (Step::Certificates, "certificates"),
-        (Step::Install, "packages"),
-        (Step::Configure, "settings"),
-        (Step::Start, "etcd started"),
-    ]
-    .into_iter()
-    .map(|(step, label)| (done(step), label))
-    .filter(|(count, _)| *count > 0)
-    .map(|(count, label)| format!("{label} on {count} of {total}"))
-    .collect();
-    let started = Step::BOOTSTRAP.iter().any(|step| run.changed(*step).next().is_some());
+    let (total, changed) = (run.nodes.len(), run.changed_steps());
+    let describe = |(step, done): &(Step, usize)| {
+        let label = match step {
+            Step::Certificates => "certificates",
+            Step::Install => "packages",
+            Step::Configure => "settings",
+            Step::Start => "etcd started",
+            _ => return None,
+        };
+        (*done > 0).then(|| format!("{label} on {done} of {total}"))
+    };
+    let parts: Vec<_> = changed.iter().filter_map(describe).collect();
     let files = match parts.as_slice() {
-        [] if started => "no step is complete".to_owned(),
-        [] => "nothing so far".to_owned(),
+        [] if changed.is_empty() => "nothing so far".to_owned(),
+        [] => "no step is complete".to_owned(),
         parts => parts.join(", "),
     };
     let had_etcd =

@@ -17,8 +17,8 @@ use super::{
 };
 use crate::{
     cluster::{Address, Cluster, MemberName},
-    engine::status::Status,
     practice::Check,
+    status::Status,
     training::faults::InjectedFault,
 };
 

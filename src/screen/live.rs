@@ -2,29 +2,24 @@
 //! seconds with read-only client requests.
 
 pub mod exercise;
-pub(crate) mod recording;
 pub mod repair_shell;
 
 use std::time::Duration;
 
 pub use self::{exercise::Exercise, repair_shell::RepairShell};
-pub use crate::engine::status::{Health, MemberStatus, Status};
+pub use crate::status::{Health, MemberStatus, Status};
 use crate::{
     cluster::MemberName,
-    diagnose::why_down::DownCause,
     event::{observation::NodeSeen, state::NodeState},
-    history::exercises::ExerciseRecord,
+    history::exercises::{self, ExerciseRecord},
     screen::{Context, Effect, Job, PageId, RunCommand},
+    status::DownCause,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct State {
-    /// The latest status, and when it arrived, in milliseconds since the run began.
-    last: Option<(u64, Status)>,
-    /// Some member was down while this page was open.
-    was_unhealthy: bool,
     polled_at: Option<Duration>,
     /// The last poll has not returned yet.
     poll_pending: bool,
@@ -61,7 +56,7 @@ fn can_poll(cx: &Context) -> bool {
 /// Whether there is a cluster to poll. No member responds before the first setup is done.
 fn cluster_exists(cx: &Context) -> bool {
     let is_running = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
-    cx.succeeded() || cx.was_running || cx.run.nodes.iter().any(is_running)
+    cx.succeeded() || cx.run.was_running || cx.run.nodes.iter().any(is_running)
 }
 
 /// Starts a poll if one is due.
@@ -90,16 +85,30 @@ fn time_until_poll(cx: &Context) -> Duration {
 
 pub(crate) fn on_status(cx: &mut Context, status: Status) -> Vec<Effect> {
     let health = status.health();
-    let changes = recording::changes(&cx.run, &status);
+    let is_news = match &cx.run.status {
+        Some((_, previous)) => !status.has_same_state(previous),
+        // The run's verdict has recorded a healthy cluster already.
+        None => health != Health::Healthy || !cx.succeeded(),
+    };
+    let record = is_news.then(|| Effect::Send(RunCommand::Record(vec![status.clone().into()])));
     let elapsed = cx.now.saturating_sub(cx.run_started_at.unwrap_or_default());
-    let ms = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
-    (cx.live.poll_pending, cx.live.last) = (false, Some((ms, status)));
-    if health == Health::Unknown {
-        return Vec::new();
-    }
-    cx.live.was_unhealthy |= health != Health::Healthy;
-    let record = (!changes.is_empty()).then_some(Effect::Send(RunCommand::Record(changes)));
-    record.into_iter().chain(exercise::on_poll(cx, health == Health::Healthy)).collect()
+    cx.run.set_status(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX), status);
+    cx.live.poll_pending = false;
+    let exercise =
+        (health != Health::Unknown).then(|| exercise::on_poll(cx, health == Health::Healthy));
+    record.into_iter().chain(exercise.into_iter().flatten()).collect()
+}
+
+/// Shows the status and the exercise that a recorded run has at this moment.
+pub(crate) fn follow_recording(cx: &mut Context) {
+    let exercise = cx.run.status.as_ref().and_then(|_| exercises::in_replay(&cx.run));
+    cx.live = State { is_recorded: true, ..State::resume(exercise) };
+}
+
+/// Whether a run of `up` may help a cluster that a poll has found unhealthy.
+#[must_use]
+pub fn may_repair(cx: &Context) -> bool {
+    if_unhealthy(cx).is_some_and(|status| !status.is_partitioned())
 }
 
 /// The leader at the last poll, or else at the end of the run.
@@ -113,7 +122,7 @@ fn leader(cx: &Context) -> Option<MemberName> {
 /// The latest status; `None` if no member could be queried.
 #[must_use]
 pub fn status(cx: &Context) -> Option<&Status> {
-    let (_, status) = cx.live.last.as_ref().filter(|_| is_visible(cx))?;
+    let (_, status) = cx.run.status.as_ref().filter(|_| is_visible(cx))?;
     (status.health() != Health::Unknown).then_some(status)
 }
 
@@ -179,11 +188,11 @@ pub fn quota(cx: &Context) -> Option<u64> {
 /// When the latest status arrived, as `17:04:10`.
 #[must_use]
 pub fn last_poll_time(cx: &Context) -> Option<String> {
-    cx.clock(cx.live.last.as_ref()?.0)
+    cx.clock(cx.run.status.as_ref()?.0)
 }
 
 /// Whether members were down, and all are up again.
 #[must_use]
 pub fn recovered(cx: &Context) -> bool {
-    cx.live.was_unhealthy && status(cx).is_some_and(|status| status.health() == Health::Healthy)
+    cx.run.was_unhealthy && status(cx).is_some_and(|status| status.health() == Health::Healthy)
 }

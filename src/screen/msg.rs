@@ -10,9 +10,9 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Finding, Stamped, Step},
+    event::{Finding, Step},
     history::{chapters::Chapter, timeline::Timeline},
-    reconcile::operation::Operation,
+    record::Record,
     ssh::prompt::{PresentedHostKey, Prompt, Reply},
 };
 
@@ -25,7 +25,7 @@ pub enum Msg {
     /// Pasted text, as the terminal sent it.
     Paste(String),
     /// An event of the run.
-    Run(Box<Stamped>),
+    Run(Box<Record>),
     /// The result of [`Effect::Seek`].
     SeekDone(Box<SeekResult>),
     /// The result of [`Effect::OpenReplay`].
@@ -144,12 +144,6 @@ pub enum Exit {
     Check,
     /// Repair what a check has found; the plan is shown first.
     Repair,
-    /// Run an operation; its plan is shown first.
-    Operate {
-        operation: &'static Operation,
-        /// Index of the selected node.
-        node: usize,
-    },
     /// Carry out [`super::Context::request`]; the plan is shown first.
     Requested,
     /// The user chose what to do next: [`super::Context::menu_choice`].
@@ -168,7 +162,6 @@ impl Exit {
             | Self::Rerun
             | Self::Check
             | Self::Repair
-            | Self::Operate { .. }
             | Self::Requested => true,
             Self::Quit | Self::Saved | Self::Back | Self::MenuChoice | Self::Terminated => false,
         }

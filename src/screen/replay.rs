@@ -10,12 +10,14 @@ use super::{
     input::{key_hints::KeyHint, keymap::Command},
 };
 use crate::{
-    event::{Looked, RunState, Stamped, changes::ChangeProgress},
-    history::{chapters::Chapter, exercises::ExerciseId, timeline::Timeline},
+    event::Looked,
+    history::{chapters::Chapter, timeline::Timeline},
+    record::Record,
     screen::{
         Capabilities, Effect, Exit, Model, Page, RunMode, StepStatus, live, pages::by_hand::ByHand,
         run_events::needs_review,
     },
+    view::RunView,
 };
 
 /// How far Left and Right seek.
@@ -68,9 +70,9 @@ pub struct SeekResult {
 #[derive(Clone, Debug)]
 pub enum StateUpdate {
     /// Replace the state.
-    Replace(Box<RunState>, ChangeProgress),
+    Replace(Box<RunView>),
     /// Apply the events since the previous moment.
-    Apply(Vec<Stamped>),
+    Apply(Vec<Record>),
 }
 
 impl State {
@@ -111,7 +113,7 @@ impl State {
 
 /// A screen that replays a run; `playing` starts it at once.
 #[must_use]
-pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Model {
+pub fn open(mut model: Model, state: State, run: RunView, playing: bool) -> Model {
     let day = run.started.as_ref().and_then(|started| {
         let time: jiff::Timestamp = started.at.parse().ok()?;
         let time = model.offset.unwrap_or(jiff::tz::Offset::UTC).to_datetime(time);
@@ -127,14 +129,12 @@ pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Mod
 
 /// Restores the page and node that were shown during the run, as far as the log records them.
 pub fn follow(model: &mut Model) {
-    model.was_running = model.changes.was_running();
     // The pages look as they did in the run, but their commands are not offered.
     let intent = model.run.started.as_ref().map(|started| started.intent);
     model.capabilities = intent.map(Capabilities::for_intent).unwrap_or_default();
-    live::recording::restore(model);
+    live::follow_recording(model);
     let run = &model.run;
-    let mut tasks = run.nodes.iter().flat_map(|node| &node.tasks);
-    let has_moved_on = run.over || tasks.any(|task| ExerciseId::of(&task.plan.id).is_some());
+    let has_moved_on = run.over || !run.exercise_events.is_empty();
     let view = run.looked.clone();
     model.page = match (run.ended, &view) {
         // The result of a drill stays visible until the run is over, or an exercise begins.
@@ -226,11 +226,10 @@ fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
 
 pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect> {
     match result.update {
-        StateUpdate::Replace(run, changes) => (model.run, model.changes) = (*run, changes),
+        StateUpdate::Replace(run) => model.run = *run,
         StateUpdate::Apply(events) => {
-            for stamped in &events {
-                model.run.apply(stamped.ms, &stamped.event);
-                model.changes.apply(stamped.ms, &stamped.event);
+            for record in &events {
+                model.run.apply(&record);
             }
         }
     }

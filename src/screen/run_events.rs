@@ -3,23 +3,20 @@
 use std::time::Duration;
 
 use super::{Destination, Effect, Exit, Model, PageId, live::exercise};
-use crate::event::{Ended, Intent, Observation, RunEvent, Stamped, drill::Drilled};
+use crate::{
+    event::{Ended, Intent, RunEvent, drill::Drilled},
+    record::Record,
+};
 
-pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
-    let now = Duration::from_millis(stamped.ms);
+pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
+    let now = Duration::from_millis(record.ms);
     let started_at = model.now.saturating_sub(now);
     model.run_started_at.get_or_insert(started_at);
     // `RunEnded` must not reopen the result if `Judged` has already shown it.
     let had_verdict = model.run.ended.is_some();
-    model.run.apply(stamped.ms, &stamped.event);
-    model.changes.apply(stamped.ms, &stamped.event);
-    match &stamped.event {
-        RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
-            let slowest = (*average_us, node.clone());
-            model.slowest_disk = model.slowest_disk.take().max(Some(slowest));
-        }
+    model.run.apply(&record);
+    match &record.event {
         RunEvent::Ready => {
-            model.was_running = model.changes.was_running();
             exercise::on_surveyed(model);
             if model.page == PageId::Run && needs_review(model) {
                 return vec![Effect::Open(Destination::Page(PageId::Review))];
@@ -34,13 +31,13 @@ pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
             return vec![Effect::Exit(Exit::Rerun)];
         }
         RunEvent::Judged { .. } => {
-            model.finished_ms = Some(stamped.ms);
+            model.finished_ms = Some(record.ms);
             return exercise::on_verdict(model).into_iter().chain(show_result(model)).collect();
         }
         RunEvent::RunEnded { .. } if !had_verdict => return show_result(model),
         _ => {}
     }
-    model.pages.by_hand.on_event(&mut model.cx, &stamped.event)
+    model.pages.by_hand.on_event(&mut model.cx, &record.event)
 }
 
 /// Whether this run resets the cluster, so that the review comes next.

@@ -91,7 +91,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Key(key) => return on_key(model, &key),
         Msg::Paste(text) => return on_paste(model, &text),
         Msg::HostKey(presented) => return access::on_host_key(cx, &presented),
-        Msg::Run(stamped) => return run_events::apply(model, &stamped),
+        Msg::Run(record) => return run_events::apply(model, &record),
         Msg::EngineExited => return on_engine_exited(model),
         Msg::Prompt { id, prompt } if cx.page == PageId::Access => {
             return access::on_prompt(cx, id, prompt);

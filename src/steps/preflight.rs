@@ -12,8 +12,8 @@ use super::{
 };
 use crate::{
     cluster::{Digest, EtcdVersion, Member},
-    event::{Finding, observation::NodeSeen},
-    findings::found,
+    event::observation::NodeSeen,
+    findings::{Diagnosis, found},
     script::layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
     steps::preflight::layout::MIN_FREE_KIB,
     survey::facts::{Data, PortState},
@@ -24,7 +24,7 @@ const RECOMMENDED_FREE_KIB: u64 = 2 << 20;
 
 /// Runs all preflight checks for one node.
 #[must_use]
-pub fn check_node(node: &NodeContext<'_>) -> Vec<Finding> {
+pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
     let checks = [
         check_os(node),
         check_hostname(node),
@@ -42,18 +42,18 @@ pub fn check_node(node: &NodeContext<'_>) -> Vec<Finding> {
     checks.into_iter().flatten().chain(obstacles).chain(check_ports(node)).collect()
 }
 
-fn node_finding(node: &NodeContext<'_>, key: &str, values: &[(&str, &dyn Display)]) -> Finding {
+fn node_finding(node: &NodeContext<'_>, key: &str, values: &[(&str, &dyn Display)]) -> Diagnosis {
     found(key, Some(&node.member.name), values)
 }
 
-fn check_os(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_os(node: &NodeContext<'_>) -> Option<Diagnosis> {
     if matches!(node.facts.os.as_str(), "debian" | "ubuntu") {
         return None;
     }
     Some(node_finding(node, "no-debian", &[("system", &node.facts.system())]))
 }
 
-fn check_hostname(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
     if node.facts.hostname == node.member.name.as_str() {
         return None;
     }
@@ -70,7 +70,7 @@ fn check_hostname(node: &NodeContext<'_>) -> Option<Finding> {
     Some(node_finding(node, "other-hostname", &[("hostname", &node.facts.hostname)]))
 }
 
-fn check_address(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_address(node: &NodeContext<'_>) -> Option<Diagnosis> {
     if node.facts.addresses.is_empty() || node.facts.addresses.contains(&node.member.address.ip()) {
         return None;
     }
@@ -82,7 +82,7 @@ fn check_address(node: &NodeContext<'_>) -> Option<Finding> {
     ))
 }
 
-fn check_disk(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_disk(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let (free, _) = node.facts.disk.as_ref().filter(|(free, _)| *free < RECOMMENDED_FREE_KIB)?;
     let space = match free >> 10 {
         0 => "no disk space left".to_owned(),
@@ -94,7 +94,7 @@ fn check_disk(node: &NodeContext<'_>) -> Option<Finding> {
     } else if *free < MIN_FREE_KIB {
         let largest = node.facts.largest_dirs.iter();
         let dir = node.cluster.data_dir.display();
-        Finding {
+        Diagnosis {
             evidence: largest.map(|(kib, path)| format!("{} MB in {path}", kib >> 10)).collect(),
             ..node_finding(node, "disk-full", &[("space", &space), ("dir", &dir)])
         }
@@ -103,12 +103,12 @@ fn check_disk(node: &NodeContext<'_>) -> Option<Finding> {
     })
 }
 
-fn check_apt_lock(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_apt_lock(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let (pid, name) = node.facts.apt_lock.as_ref()?;
     Some(node_finding(node, "apt-locked", &[("program", name), ("pid", pid)]))
 }
 
-fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Finding> {
+fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Diagnosis> {
     let main_pid = node.facts.unit.get("MainPID");
     let member = node.facts.process.as_ref().filter(|_| node.is_member());
     let others = node.facts.listeners.iter().filter(move |(pid, _)| {
@@ -117,7 +117,7 @@ fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Finding> {
     others.map(|(pid, name)| node_finding(node, "port-taken", &[("program", name), ("pid", pid)]))
 }
 
-fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Diagnosis> {
     if node.facts.installed.is_some() || node.facts.offered.is_some() || !node.facts.has_apt_lists {
         return None;
     }
@@ -128,14 +128,14 @@ fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 /// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
-fn check_client_ca(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_client_ca(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let version = node.facts.installed.or(node.facts.offered)?;
     let is_unsupported =
         node.inputs.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
     is_unsupported.then(|| node_finding(node, "client-ca-unsupported", &[("version", &version)]))
 }
 
-fn check_peer_ports(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let is_blocked =
         |result: &PortState| matches!(result, PortState::Timeout | PortState::Unreachable);
     let blocked: Vec<_> = node
@@ -154,7 +154,7 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Finding> {
     });
     let is_dropped = node.facts.peer_ports.values().any(|state| *state == PortState::Timeout);
     let finding = match unusual {
-        Some((anomaly, line)) => Finding {
+        Some((anomaly, line)) => Diagnosis {
             evidence: vec![line],
             ..node_finding(
                 node,
@@ -176,7 +176,7 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Finding> {
     Some(if node.inputs.existing.is_some() { finding.look() } else { finding })
 }
 
-fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
+fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     // Data that no client has written to is safe to replace, and a running etcd has its own
     // finding.
     let harmless = node.facts.never_written || node.facts.running.is_some();
@@ -197,7 +197,7 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
         ("foreign-data", "etcd is not running")
     };
     let dir = node.cluster.data_dir.display();
-    Some(Finding {
+    Some(Diagnosis {
         evidence: vec![
             state.to_owned(),
             format!("{} is part of cluster {}", node.member.name, node.cluster_id()),
@@ -207,13 +207,13 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 /// Reports data in another directory, which the new cluster will not include.
-fn data_elsewhere(node: &NodeContext<'_>) -> Option<Finding> {
+fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let is_new = node.inputs.existing.is_none() && node.facts.running.is_none();
     let dir = node.facts.elsewhere.as_ref().filter(|_| is_new)?.dir.display();
     Some(node_finding(node, "data-elsewhere", &[("dir", &dir)]))
 }
 
-fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
+fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let others = conflicting_files(node);
     let existing = node.inputs.existing.as_ref();
     // Never suggest moving aside the files of an etcd that is in use.

@@ -1,35 +1,39 @@
-//! The user's requests and confirmations beyond the cluster file.
+//! What the user asks for beyond the cluster file: one operation, and consents.
 
 use std::collections::BTreeSet;
 
-use crate::{
-    cluster::{ClusterId, MemberName},
-    steps::backup::snapshot::Snapshot,
-};
+use serde::{Deserialize, Serialize};
+
+use super::backup::snapshot::Snapshot;
+use crate::cluster::{ClusterId, MemberName};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
-    /// Nodes whose conflicting data and files may be moved aside.
-    pub move_aside: BTreeSet<MemberName>,
-    /// A member with a new machine. If its address is new, too, the old entry leaves the cluster.
-    pub replace: Option<MemberName>,
-    /// Members to remove that are not in the cluster file: names, IDs or peer URLs.
-    pub remove: Vec<String>,
-    /// The ID of an unknown running cluster that the user has confirmed.
-    pub adopt: Option<ClusterId>,
+    pub operation: Operation,
+    pub consents: Consents,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Operation {
+    /// Make the cluster match its file.
+    #[default]
+    Apply,
     /// Restart the members that were started before this Unix time.
-    pub restart_unix: Option<i64>,
-    /// If too few members have their data, the cluster continues with the newest that is left.
-    pub recover: bool,
+    Restart {
+        before_unix: i64,
+    },
+    /// Move a member to a new machine, which may have another host key. If its address is new, too,
+    /// the old entry leaves the cluster.
+    Replace(MemberName),
+    /// If too few members have their data, continue with the newest that is left.
+    Recover,
     /// Replace all data with this snapshot.
-    pub restore: Option<Snapshot>,
-    pub defragment: Option<Defragment>,
-    /// Members whose machines are off for good: names or IDs.
-    pub gone: Vec<String>,
-    /// Apply this file although another copy of it has changed the cluster since.
-    pub accept_older_file: bool,
-    /// `reset` removes the packages too.
-    pub remove_packages: bool,
+    Restore(Snapshot),
+    Defragment(Defragment),
+    /// Undo the setup.
+    Reset {
+        remove_packages: bool,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,4 +41,71 @@ pub enum Defragment {
     KeepHistory,
     /// Discard old revisions first.
     Compact,
+}
+
+/// An [`Operation`] without its arguments, as the log names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum OperationKind {
+    Apply,
+    Restart,
+    Replace,
+    Recover,
+    Restore,
+    Defragment,
+    Reset,
+    /// From a newer version.
+    #[serde(other)]
+    Other,
+}
+
+/// What quorate would refuse without the user's word.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Consents {
+    /// Nodes whose conflicting data and files may be moved aside.
+    pub move_aside: BTreeSet<MemberName>,
+    /// Members to remove that are not in the cluster file: names, IDs or peer URLs.
+    pub remove: Vec<String>,
+    /// The ID of an unknown running cluster that the user has confirmed.
+    pub adopt: Option<ClusterId>,
+    /// Members whose machines are off for good: names or IDs.
+    pub gone: Vec<String>,
+    /// Apply this file although another copy of it has changed the cluster since.
+    pub accept_older_file: bool,
+}
+
+impl From<Operation> for Request {
+    fn from(operation: Operation) -> Self {
+        Self { operation, consents: Consents::default() }
+    }
+}
+
+impl Operation {
+    #[must_use]
+    pub fn kind(&self) -> OperationKind {
+        match self {
+            Self::Apply => OperationKind::Apply,
+            Self::Restart { .. } => OperationKind::Restart,
+            Self::Replace(_) => OperationKind::Replace,
+            Self::Recover => OperationKind::Recover,
+            Self::Restore(_) => OperationKind::Restore,
+            Self::Defragment(_) => OperationKind::Defragment,
+            Self::Reset { .. } => OperationKind::Reset,
+        }
+    }
+
+    #[must_use]
+    pub fn restart_before(&self) -> Option<i64> {
+        if let Self::Restart { before_unix } = self { Some(*before_unix) } else { None }
+    }
+
+    #[must_use]
+    pub fn replaced(&self) -> Option<&MemberName> {
+        if let Self::Replace(name) = self { Some(name) } else { None }
+    }
+
+    #[must_use]
+    pub fn snapshot(&self) -> Option<&Snapshot> {
+        if let Self::Restore(snapshot) = self { Some(snapshot) } else { None }
+    }
 }

@@ -16,7 +16,7 @@ use crate::{
         layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, STATE_DIR},
         move_aside,
     },
-    steps::switch::file_functions,
+    steps::{Operation, switch::file_functions},
 };
 
 const STEP: Step = Step::Reset;
@@ -38,7 +38,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     tasks.extend(tarball::reset(node));
     tasks.extend(node.facts.backup_timer.is_some().then(|| schedule::remove(STEP)));
     tasks.extend(node.facts.has_state_dir.then(remove_state_dir));
-    if node.inputs.request.remove_packages {
+    if node.inputs.request.operation == (Operation::Reset { remove_packages: true }) {
         tasks.push(remove_packages());
     }
     tasks

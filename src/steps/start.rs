@@ -154,7 +154,7 @@ pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
     if node.inputs.etcd.client_ca.is_some() {
         ca_checks += &check_ca(CLIENT_CA);
     }
-    let restart_check = node.inputs.request.restart_unix.map_or_else(String::new, |since| {
+    let restart_check = node.inputs.request.operation.restart_before().map_or_else(String::new, |since| {
         let since_ms = since * 1000 + node.facts.ahead_ms;
         // Accurate to one 10 ms tick: etcd's start time is compared with that of a new process.
         format!(

@@ -76,7 +76,7 @@ fn log_in_and_survey(
 }
 
 fn failed_login_stage(failure: &ConnectFailure) -> LoginStage {
-    match failure.finding.id.as_str() {
+    match failure.finding.id() {
         "host-key-unknown" => LoginStage::NewKey,
         "host-key-changed" | "host-key-revoked" | "known-hosts" => LoginStage::ChangedKey,
         "login-refused" => LoginStage::Login,

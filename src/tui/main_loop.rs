@@ -77,7 +77,7 @@ mod tests {
     use ratatui::backend::TestBackend;
 
     use super::*;
-    use crate::event::{RunEvent, Stamped};
+    use crate::{event::RunEvent, record::Record};
 
     #[test]
     fn a_key_that_starts_another_run_is_answered_before_the_screen_closes() {
@@ -120,8 +120,8 @@ mod tests {
     fn a_flood_of_events_costs_few_frames_and_loses_none() {
         let (messages, inbox) = channel();
         for ms in 0..5000 {
-            let stamped = Stamped { ms, event: RunEvent::Marked { text: "x".to_owned() } };
-            messages.send(Msg::Run(Box::new(stamped))).unwrap();
+            let record = Record::new(ms, RunEvent::Marked { text: "x".to_owned() });
+            messages.send(Msg::Run(Box::new(record))).unwrap();
         }
         messages.send(Msg::Terminate).unwrap();
         let mut screen = Terminal::new(TestBackend::new(80, 24)).unwrap();

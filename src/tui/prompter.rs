@@ -17,9 +17,9 @@ use crate::{
 };
 
 /// A question with the channel for its answer, or a host key to display.
-pub struct Question(Request);
+pub struct Question(Inquiry);
 
-enum Request {
+enum Inquiry {
     Prompt(Prompt, SyncSender<Reply>),
     HostKey(PresentedHostKey),
 }
@@ -38,14 +38,14 @@ pub fn prompter() -> (ScreenPrompter, Receiver<Question>) {
 impl Prompter for ScreenPrompter {
     fn ask(&self, prompt: &Prompt) -> Option<Reply> {
         let (answer, reply) = sync_channel(1);
-        self.0.send(Question(Request::Prompt(prompt.clone(), answer))).ok()?;
+        self.0.send(Question(Inquiry::Prompt(prompt.clone(), answer))).ok()?;
         // Fails once the screen is closed.
         reply.recv().ok()
     }
 
     fn report_host_key(&self, key: &PresentedHostKey) {
         // The send fails once the screen is closed.
-        drop(self.0.send(Question(Request::HostKey(key.clone()))));
+        drop(self.0.send(Question(Inquiry::HostKey(key.clone()))));
     }
 }
 
@@ -133,8 +133,8 @@ pub(crate) fn forward(
     thread::Builder::new().name("questions".to_owned()).spawn(move || {
         for (id, question) in (0..).zip(questions) {
             let msg = match question.0 {
-                Request::HostKey(key) => Msg::HostKey(key),
-                Request::Prompt(prompt, answer) => {
+                Inquiry::HostKey(key) => Msg::HostKey(key),
+                Inquiry::Prompt(prompt, answer) => {
                     pending.add(id, answer);
                     Msg::Prompt { id, prompt }
                 }

@@ -9,15 +9,15 @@ use std::{
 
 use super::{Session, effects::EffectRunner};
 use crate::{
-    event::Stamped,
     history::{
         narration::Narration,
         run_log_reader::{Chapter, Events, RunLogReader},
         timeline::Timeline,
     },
+    record::Record,
     screen::{
-        Exit, Model, Msg, replay,
-        replay::{SeekResult, State, StateUpdate, nested::LoadedReplay},
+        Exit, Model, Msg,
+        replay::{self, SeekResult, State, StateUpdate, nested::LoadedReplay},
         view,
     },
 };
@@ -62,12 +62,11 @@ impl ReplayOptions {
 /// If the terminal cannot be set up or written to.
 pub fn replay(
     session: &mut Session,
-    mut model: Model,
+    model: Model,
     mut reader: RunLogReader,
     options: &ReplayOptions,
 ) -> io::Result<Exit> {
-    let (LoadedReplay { state, run, changes }, mut events) = initial_state(&reader, options)?;
-    model.changes = changes;
+    let (LoadedReplay { state, run }, mut events) = initial_state(&reader, options)?;
     let (following, pause_at_chapters, position_ms) =
         (state.following, state.pause_at_chapters, state.run_ms());
     let mut model = replay::open(model, state, run, !pause_at_chapters);
@@ -108,8 +107,7 @@ fn initial_state(
         from => from.map_or(0, |(chapter, _)| chapter.ms),
     };
     let first_event_ms = reader.events(0).next_ms()?.unwrap_or_default();
-    let (run, changes, mut events) =
-        reader.seek_with_changes(timeline.to_run_ms(position_ms).max(first_event_ms));
+    let (run, mut events) = reader.seek(timeline.to_run_ms(position_ms).max(first_event_ms));
     let next_ms = events.next_ms()?;
     let (speed, pause_at_chapters) =
         (options.speed_percent, options.pause_at_chapters && !following);
@@ -124,7 +122,7 @@ fn initial_state(
         next_ms,
         ..State::default()
     };
-    Ok((LoadedReplay { state, run, changes }, events))
+    Ok((LoadedReplay { state, run }, events))
 }
 
 /// Starts the thread for a replay inside another screen. The returned sender takes seek positions,
@@ -168,9 +166,9 @@ fn serve_seeks(
         let update = if incremental {
             StateUpdate::Apply(batch)
         } else {
-            let (run, changes, rest) = reader.seek_with_changes(to_ms);
+            let (run, rest) = reader.seek(to_ms);
             events = rest;
-            StateUpdate::Replace(Box::new(run), changes)
+            StateUpdate::Replace(Box::new(run))
         };
         position_ms = to_ms;
         let next_ms = events.next_ms().ok().flatten();
@@ -201,10 +199,10 @@ fn next_seek(
 }
 
 /// Reads events up to `to_ms`. Returns `false` if `batch` fills up first.
-fn read_until(events: &mut Events, to_ms: u64, batch: &mut Vec<Stamped>) -> bool {
+fn read_until(events: &mut Events, to_ms: u64, batch: &mut Vec<Record>) -> bool {
     while batch.len() < MAX_BATCH_EVENTS {
         match events.until(to_ms) {
-            Ok(Some(stamped)) => batch.push(stamped),
+            Ok(Some(record)) => batch.push(record),
             _ => return true,
         }
     }

@@ -19,9 +19,10 @@ use std::{
 
 use quorate::{
     cluster::file,
-    event::{Ended, Stamped, table},
+    event::{Ended, table},
     export::frames::{Frame, RenderOptions, render_frames},
     history::cluster_lock,
+    record::Record,
 };
 use ratatui::buffer::Cell;
 
@@ -57,7 +58,7 @@ fn assert_has_line(text: &str, parts: &[&str]) {
 /// are on the screen together.
 #[track_caller]
 fn assert_replay_shows(log: &str, moments: &[&[&str]]) {
-    let parse = |line| serde_json::from_str::<Stamped>(line).unwrap();
+    let parse = |line| serde_json::from_str::<Record>(line).unwrap();
     let events: Vec<_> = text(&sample(log)).lines().map(parse).collect();
     let mut remaining = moments.iter().peekable();
     let on_frame = |frame: &Frame<'_>| {

@@ -13,7 +13,7 @@ use quorate::{
     },
     script::LocalFile,
     steps::{
-        Request,
+        Operation,
         backup::{
             snapshot::{Snapshot, SnapshotContent},
             status::{BackupEntry, BackupStatus},
@@ -119,10 +119,10 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::Open(_)))]));
     let effects = report(&mut model, BackupReport::Opened(verified()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Requested)]));
-    assert_eq!(model.request.restore, Some(verified()));
+    assert_eq!(model.request.operation, Operation::Restore(verified()));
 
     let mut model = model_at(HEALTHY, 500);
-    model.request = Arc::new(Request { restore: Some(verified()), ..Request::default() });
+    model.request = Arc::new(Operation::Restore(verified()).into());
     (0..4).for_each(|_| key(&mut model, KeyCode::Right));
     for _ in 0..2 {
         assert!(enter(&mut model).is_empty());

@@ -3,7 +3,8 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
-    event::{Finding, RunEvent, Severity, Stamped, Step, TaskId, TaskPlan},
+    event::{Finding, RunEvent, Severity, Step, TaskId, TaskPlan},
+    record::Record,
     screen::{Appearance, Effect, Model, Msg, PageId, RunCommand, pages::guided, update},
 };
 
@@ -34,7 +35,7 @@ fn a_step_in_the_persons_own_hands() {
     };
     let tell = |model: &mut Model, event| {
         let ms = model.run.ms + 100;
-        update(model, Msg::Run(Box::new(Stamped { ms, event })));
+        update(model, Msg::Run(Box::new(Record::new(ms, event))));
     };
     let watch = |model: &mut Model, step, ticks: &[(&str, bool, &str)]| {
         let look = None;

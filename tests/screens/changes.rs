@@ -1,13 +1,10 @@
 //! *Make changes*: what can be done to a running cluster.
 
 use crossterm::event::KeyCode;
-use quorate::{
-    reconcile::operation::OPERATIONS,
-    screen::{
-        Effect, Exit, Model, Msg, PageId,
-        pages::cluster::{ClusterAction, choices},
-        update,
-    },
+use quorate::screen::{
+    Effect, Exit, Model, Msg, PageId, operations,
+    pages::cluster::{ClusterAction, choices},
+    update,
 };
 
 use super::{HEALTHY, draw, key, model_at, snapshot};
@@ -29,13 +26,13 @@ fn every_operation_is_offered_and_enter_leads_to_its_plan() {
     snapshot("changes", changes());
     let mut model = changes();
     let screen = draw(&model, 80, 24).backend().to_string();
-    for operation in OPERATIONS {
-        assert!(screen.contains(operation.title), "{screen}");
+    let menu = operations::menu(&model);
+    assert_eq!(menu.len(), 5);
+    for operation in menu {
+        assert!(screen.contains(&operations::label(&operation).0), "{screen}");
         let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-        let [Effect::Exit(Exit::Operate { operation: chosen, .. })] = effects.as_slice() else {
-            panic!("the plan");
-        };
-        assert_eq!(*chosen, operation);
+        assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
+        assert_eq!(model.request.operation, operation);
         key(&mut model, KeyCode::Down);
     }
     key(&mut model, KeyCode::Esc);

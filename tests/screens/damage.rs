@@ -5,7 +5,6 @@ use std::{collections::HashSet, fs, io::Write, sync::LazyLock};
 
 use proptest::prelude::*;
 use quorate::{
-    event::{RunState, Stamped},
     export::{
         frames::{RenderOptions, render_frames, render_still},
         report, transcript,
@@ -15,7 +14,12 @@ use quorate::{
         run_log_reader::{RunLogError, RunLogReader},
         timeline::Timeline,
     },
-    screen::{Model, replay, replay::State},
+    record::Record,
+    screen::{
+        Model,
+        replay::{self, State},
+    },
+    view::RunView,
 };
 
 use super::draw;
@@ -141,10 +145,10 @@ fn render_all(bytes: &[u8]) -> Result<usize, RunLogError> {
         assert!(error.to_string().starts_with(&file.path().display().to_string()), "{error}");
     })?;
     let (events, mut played) =
-        (reader.events(0).collect::<Result<Vec<_>, _>>(), RunState::default());
-    let events: Vec<Stamped> = events.expect("read");
-    for stamped in &events {
-        played.apply(stamped.ms, &stamped.event);
+        (reader.events(0).collect::<Result<Vec<_>, _>>(), RunView::default());
+    let events: Vec<Record> = events.expect("read");
+    for record in &events {
+        played.apply(record);
     }
     assert!(reader.state_at(u64::MAX) == played, "seeking to the end is playing to it");
     let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));

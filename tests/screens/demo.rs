@@ -3,11 +3,11 @@
 use std::convert::Infallible;
 
 use quorate::{
-    event::Stamped,
     export::frames::{RenderOptions, render_frames},
     history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
+    record::Record,
     screen::{
-        Context, Model, PageId,
+        Model, PageId,
         replay::{self, State},
     },
 };
@@ -82,8 +82,8 @@ fn the_demo_shows_live_progress_then_the_table_a_failure_and_its_repair() {
     for position_ms in (0..start.length()).step_by(SAMPLE_INTERVAL_MS).chain([start.length()]) {
         let state = State { position_ms, ..start.clone() };
         let chapter = &start.chapters[state.chapter().expect("a chapter")].0.key;
-        let (run, changes, _) = reader.seek_with_changes(state.run_ms());
-        let model = Model::from(Context { changes, ..Context::default() });
+        let (run, _) = reader.seek(state.run_ms());
+        let model = Model::default();
         let model = replay::open(model, state, run, true);
         let screen = ui_text(&model);
         assert_presentable(chapter, &screen);
@@ -104,7 +104,7 @@ fn the_demo_shows_live_progress_then_the_table_a_failure_and_its_repair() {
 #[test]
 fn every_exported_frame_is_presentable() {
     let reader = demo();
-    let events: Vec<Stamped> = reader.events(0).map(|event| event.expect("an event")).collect();
+    let events: Vec<Record> = reader.events(0).map(|event| event.expect("an event")).collect();
     let options = RenderOptions { frame_interval_ms: 400, ..RenderOptions::default() };
     let mut chapter = String::new();
     let Ok(()) = render_frames(&events, reader.chapters(), &options, |frame| {

@@ -3,7 +3,8 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::{Ended, RunEvent, Stamped, Step, drill::Drilled},
+    event::{Ended, RunEvent, Step, drill::Drilled},
+    record::Record,
     screen::{
         Dialog, DrillStep, Effect, Exit, Job, JobResult, Model, Msg, PageId, ReplaySource,
         RunCommand, RunMode,
@@ -37,9 +38,9 @@ pub(crate) fn drill(ms: u64) -> Model {
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Drill);
     for line in DRILL.lines() {
-        let stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
-        if stamped.ms > 8_000 && stamped.ms <= ms {
-            update(&mut model, Msg::Run(Box::new(stamped)));
+        let record: Record = serde_json::from_str(line).expect("an event of a run");
+        if record.ms > 8_000 && record.ms <= ms {
+            update(&mut model, Msg::Run(Box::new(record)));
         }
     }
     let now = std::time::Duration::from_millis(model.run.ms);
@@ -49,7 +50,7 @@ pub(crate) fn drill(ms: u64) -> Model {
 
 fn emit(model: &mut Model, what: Drilled) {
     let (ms, event) = (model.run.ms + 10, RunEvent::Drill { what });
-    update(model, Msg::Run(Box::new(Stamped { ms, event })));
+    update(model, Msg::Run(Box::new(Record::new(ms, event))));
 }
 
 fn enter(model: &mut Model) -> Vec<Effect> {
@@ -176,7 +177,7 @@ fn a_stop_that_fails_is_told() {
     }
     // The run ends during the drill.
     let ended = RunEvent::RunEnded { ended: Ended::Well };
-    update(&mut model, Msg::Run(Box::new(Stamped { ms: 20_000, event: ended })));
+    update(&mut model, Msg::Run(Box::new(Record::new(20_000, ended))));
     update(&mut model, Msg::EngineExited);
     draw(&model, 80, 24);
 }
@@ -188,17 +189,14 @@ fn the_run_once_more_and_back() {
     (0..3).for_each(|_| key(&mut model, KeyCode::Right));
     assert!(matches!(enter(&mut model).as_slice(), [Effect::OpenReplay(ReplaySource::CurrentRun)]));
     let early = model_at(DRILL, 3_000);
-    let opened = || LoadedReplay {
-        state: State { speed: 100, ..State::default() },
-        run: early.run.clone(),
-        changes: early.changes.clone(),
-    };
+    let opened =
+        || LoadedReplay { state: State { speed: 100, ..State::default() }, run: early.run.clone() };
     for code in [KeyCode::Esc, KeyCode::Char('q')] {
         update(&mut model, Msg::ReplayLoaded(Ok(Box::new(opened()))));
         assert!(matches!(model.mode, RunMode::Replay(_)) && model.parent.is_some());
         update(&mut model, Msg::Resized(100, 30));
         let marked = RunEvent::Marked { text: "x".to_owned() };
-        update(&mut model, Msg::Run(Box::new(Stamped { ms: 9_999, event: marked })));
+        update(&mut model, Msg::Run(Box::new(Record::new(9_999, marked))));
         assert!(model.run.ms < 9_999);
         let effects = update(&mut model, Msg::Key(code.into()));
         assert!(effects.is_empty(), "the run is not left");

@@ -6,13 +6,13 @@ use crossterm::event::KeyCode;
 use quorate::{
     event::{Finding, Severity},
     findings::found,
-    reconcile::{NEW_CA_FINDING_ID, operation::REPLACE},
     screen::{
         Context, Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, Overlay, PageId, RunCommand,
         edits::{ClusterFile, EditJob, EditKind, EditReport},
         update,
     },
     spec::Spec,
+    steps::Operation,
 };
 
 use super::{
@@ -90,7 +90,7 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
         let effects = update(&mut model, Msg::Done(JobResult::Edit(EditReport::Done)));
         assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
         assert_eq!(
-            model.request.remove,
+            model.request.consents.remove,
             Vec::from_iter((kind == EditKind::RemoveMember).then_some(answers))
         );
     }
@@ -146,7 +146,7 @@ fn after_a_failed_write_the_answers_apply_to_the_newest_file() {
 fn a_member_that_was_deleted_from_the_file_is_counted_and_can_be_removed() {
     let mut model = model_at(HEALTHY, u64::MAX);
     model.capabilities.edit = true;
-    model.run.nodes.pop();
+    model.run.state.nodes.pop();
     let screen = ui_text(&model);
     for text in ["5 members · quorum 3", "two of its five members", "▸ Remove icc-etcd-5"] {
         assert!(screen.contains(text), "{text}\n{screen}");
@@ -160,7 +160,7 @@ fn a_member_that_was_deleted_from_the_file_is_counted_and_can_be_removed() {
         matches!(&effects[..], [Effect::Job(Job::Edit(EditJob::Write { after, .. }))] if after == text)
     );
     update(&mut model, Msg::Done(JobResult::Edit(EditReport::Done)));
-    assert_eq!(model.request.remove, ["icc-etcd-5"]);
+    assert_eq!(model.request.consents.remove, ["icc-etcd-5"]);
 }
 
 #[test]
@@ -171,7 +171,7 @@ fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
             update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
         }
     }
-    model.run.nodes.pop();
+    model.run.state.nodes.pop();
     let screen = super::draw(&model, 80, 40).backend().to_string();
     assert!(screen.contains("not in the file    icc-etcd-5   stays until"), "{screen}");
 }
@@ -185,10 +185,9 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
         model
     };
     snapshot("member-selected", on_member());
-    let effects = enter(&mut on_member());
-    assert!(
-        matches!(effects[..], [Effect::Exit(Exit::Operate { operation, node: 2 })] if *operation == REPLACE)
-    );
+    let mut model = on_member();
+    assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
+    assert_eq!(model.request.operation, Operation::Replace(model.run.nodes[2].plan.name.clone()));
     let effects = update(&mut on_member(), Msg::Key(KeyCode::Char('s').into()));
     assert!(
         effects
@@ -206,7 +205,7 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
 #[test]
 fn a_new_ca_needs_the_name_of_the_cluster() {
     let mut model = model_at(NO_PACKAGES, 500);
-    model.run.findings.push(found(NEW_CA_FINDING_ID, None, &[]));
+    model.run.state.findings.push(found("clients-need-new-ca", None, &[]).finding());
     assert!(!ui_text(&model).contains("Guided"));
     let starts =
         |effects: Vec<Effect>| effects.iter().any(|e| matches!(e, Effect::Send(RunCommand::Go)));
@@ -222,9 +221,9 @@ fn refused_with(id: &str) -> Model {
     let mut model = model_at(FOREIGN_DATA, u64::MAX);
     (model.capabilities.rerun, model.capabilities.renew) = (true, true);
     let node = Some(model.run.nodes[0].plan.name.clone());
-    model.run.nodes[0].ruled_out = vec!["clock".to_owned()];
+    model.run.state.nodes[0].ruled_out = vec!["clock".to_owned()];
     let first = model.run.findings[0].clone();
-    model.run.findings =
+    model.run.state.findings =
         vec![Finding { id: id.to_owned(), node, severity: Severity::Stop, ..first }];
     model
 }
@@ -235,7 +234,7 @@ fn a_refusal_offers_the_renewal_or_takeover_that_resolves_it() {
     assert!(screen.contains("▸ Renew certificates") && !screen.contains("Ruled out"), "{screen}");
     let mut model = refused_with("takeover");
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
-    assert_eq!(model.request.move_aside.len(), model.run.nodes.len());
+    assert_eq!(model.request.consents.move_aside.len(), model.run.nodes.len());
 }
 
 #[test]
@@ -248,4 +247,14 @@ fn a_change_that_failed_leads_back_to_the_cluster_but_a_setup_does_not() {
         let effects = update(&mut model, Msg::Key(KeyCode::Esc.into()));
         assert_eq!(matches!(effects[..], [Effect::Exit(Exit::Back)]), goes_back);
     }
+}
+
+#[test]
+fn data_in_the_way_can_be_moved_aside_but_not_by_enter_alone() {
+    let mut model = refused_with("foreign-data");
+    assert!(ui_text(&model).contains("▸ Try again"));
+    key(&mut model, KeyCode::Down);
+    assert!(ui_text(&model).contains("▸ Move aside on icc-etcd-1"));
+    assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
+    assert_eq!(model.request.consents.move_aside, [model.run.nodes[0].plan.name.clone()].into());
 }

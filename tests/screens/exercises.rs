@@ -5,12 +5,13 @@ use std::time::Duration;
 use crossterm::event::KeyCode::{self, Char, Down, Enter, F};
 use quorate::{
     engine::etcd::RequestError,
-    event::{Ended, Intent, RunEvent, Stamped, Step, TaskOutcome, TaskPlan},
+    event::{Ended, Intent, RunEvent, Step, TaskOutcome, TaskPlan},
     export::{
         frames::{RenderOptions, render_still},
         report::{self, Detail},
     },
     history::{exercises, runs},
+    record::{Entry, Record},
     screen::{
         Capabilities, Context, Effect, Exit, Job, JobResult, Model, Msg, RunCommand, RunMode, live,
         pages::cluster::{ClusterAction, choices},
@@ -27,7 +28,7 @@ use super::{AGREES, HEALTHY, draw, live::status, ui_text};
 /// The cluster page of a run that is still open. Stands in for the engine and the fault service.
 struct Lab {
     model: Model,
-    log: Vec<Stamped>,
+    log: Vec<Record>,
     typed: String,
     exit: Option<Exit>,
     /// The answer to the fault's checks.
@@ -40,7 +41,7 @@ impl Lab {
     }
 
     /// Plays a run that follows the `earlier` events.
-    fn resume(log: &str, earlier: &[Stamped]) -> Self {
+    fn resume(log: &str, earlier: &[Record]) -> Self {
         let log =
             log.replace("run_ended", "judged").replace(r#""practice":false"#, r#""practice":true"#);
         let intent = if log.contains(r#""intent":"check""#) { Intent::Check } else { Intent::Up };
@@ -53,17 +54,18 @@ impl Lab {
         let mut lab =
             Self { model, log: Vec::new(), typed: String::new(), exit: None, passed: Vec::new() };
         for line in log.lines() {
-            let Stamped { ms, event } = serde_json::from_str(line).expect("an event");
+            let Record { ms, event, .. } = serde_json::from_str(line).expect("an event");
             lab.model.now = Duration::from_millis(ms);
             lab.emit(event);
         }
         lab
     }
 
-    fn emit(&mut self, event: RunEvent) {
+    fn emit(&mut self, entry: impl Into<Entry>) {
         let ms = u64::try_from(self.model.now.as_millis()).expect("a short test");
-        self.log.push(Stamped { ms, event: event.clone() });
-        self.send(Msg::Run(Box::new(Stamped { ms, event })));
+        let record = Record::new(ms, entry);
+        self.log.push(record.clone());
+        self.send(Msg::Run(Box::new(record)));
     }
 
     fn send(&mut self, msg: Msg) {
@@ -73,9 +75,6 @@ impl Lab {
                     for event in events {
                         self.emit(event);
                     }
-                }
-                Effect::Send(RunCommand::RecordHint { node, task, hint }) => {
-                    self.emit(RunEvent::Hinted { node, task, hint });
                 }
                 Effect::Job(Job::InjectFault(exercise)) => self.inject(&exercise),
                 Effect::Job(Job::ProbeFault { node, .. }) => {
@@ -256,7 +255,7 @@ fn a_replay_shows_each_kind_of_problem_as_the_screen_did() {
         let mut lab = Lab::new(HEALTHY);
         let mut status = status(&lab.model, &[]);
         match (error, &mut status.members[2].response) {
-            (Some(error), response) => *response = Err(error),
+            (Some(error), response) => *response = Err(error.into()),
             (None, response) => response.as_mut().expect("it is up").reads = false,
         }
         lab.send(Msg::Done(JobResult::Refreshed(Box::new(status.clone()))));
@@ -275,8 +274,8 @@ fn a_replay_shows_each_kind_of_problem_as_the_screen_did() {
 fn a_poll_that_returns_during_a_replay_reaches_the_live_page() {
     let mut lab = Lab::new(HEALTHY);
     let status = status(&lab.model, &[4]);
-    let (run, changes) = (lab.model.run.clone(), lab.model.changes.clone());
-    let loaded = LoadedReplay { state: replay::State::default(), run, changes };
+    let run = lab.model.run.clone();
+    let loaded = LoadedReplay { state: replay::State::default(), run };
     lab.send(Msg::ReplayLoaded(Ok(Box::new(loaded))));
     lab.send(Msg::Done(JobResult::Refreshed(Box::new(status))));
     lab.assert_shows(&["REPLAY"], &["is down"]);

@@ -3,12 +3,13 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
-    event::{Remedy, RunEvent, Stamped, Step},
-    reconcile::operation::RECOVER,
+    event::{Remedy, RunEvent, Step},
+    record::Record,
     screen::{
         Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, StepStatus, faults,
         pages::cluster::failure::FailureAction, update,
     },
+    steps::Operation,
 };
 
 use super::{NO_PACKAGES, draw, key, snapshot};
@@ -22,12 +23,12 @@ pub(crate) fn failure() -> Model {
     (model.capabilities.shell, model.capabilities.save, model.capabilities.rerun) =
         (true, true, true);
     for line in NO_PACKAGES.lines().filter(|line| !line.contains("\"is\":\"run_ended\"")) {
-        let mut stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
-        if let RunEvent::Found { finding } = &mut stamped.event {
+        let mut record: Record = serde_json::from_str(line).expect("an event of a run");
+        if let RunEvent::Found { finding } = &mut record.event {
             // Keep the catalog's evidence. The comparison with the other nodes is a separate event.
             finding.evidence.truncate(2);
         }
-        update(&mut model, Msg::Run(Box::new(stamped)));
+        update(&mut model, Msg::Run(Box::new(record)));
     }
     let ms = model.run.ms;
     let node: MemberName = "icc-etcd-4".parse().expect("a name");
@@ -56,7 +57,7 @@ pub(crate) fn failure() -> Model {
         },
         RunEvent::Judged { ended: quorate::event::Ended::Incomplete },
     ] {
-        update(&mut model, Msg::Run(Box::new(Stamped { ms, event })));
+        update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
     }
     update(&mut model, Msg::Tick(std::time::Duration::from_millis(ms)));
     model
@@ -82,7 +83,7 @@ fn the_ways_out_always_have_their_rows() {
     let mut model = failure();
     model.capabilities.archive = true;
     model.mode = quorate::screen::RunMode::Practice;
-    for finding in &mut model.run.findings {
+    for finding in &mut model.run.state.findings {
         finding.cause = "One thing after another. ".repeat(8);
         finding.remedy = "Do this, then that. ".repeat(8);
     }
@@ -130,7 +131,7 @@ fn the_packages_of_a_sister_are_taken_and_the_run_goes_on() {
     let node = "icc-etcd-4".parse().expect("a name");
     let event = RunEvent::Retried { node, with: None };
     let ms = model.run.ms;
-    update(&mut model, Msg::Run(Box::new(Stamped { ms, event })));
+    update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
     assert!(model.pages.cluster.failure.remedies(&model).is_empty());
     let mut over = failure();
     update(&mut over, Msg::EngineExited);
@@ -241,12 +242,12 @@ fn what_was_there_already_is_not_told_as_changed_by_this_run() {
         .replace("\"changed\"", "\"unchanged\"");
     let after =
         stands.lines().find(|line| line.contains("step_ended") && line.contains("\"install\""));
-    let stamped: Stamped = serde_json::from_str(after.expect("a step")).expect("an event");
-    let model = super::model_at(&stands, stamped.ms);
+    let record: Record = serde_json::from_str(after.expect("a step")).expect("an event");
+    let model = super::model_at(&stands, record.ms);
     assert!(model.run.went && model.run.nodes.iter().all(|n| n.is_past(Step::Certificates)));
     assert_eq!(faults::describe_changes(&model), "nothing so far.");
     // The same moment of a run that does it all for the first time.
-    let model = super::model_at(super::HEALTHY, stamped.ms);
+    let model = super::model_at(super::HEALTHY, record.ms);
     let told = faults::describe_changes(&model);
     assert!(told.starts_with("certificates on 5 of 5"), "{told}");
     assert!(told.ends_with(". etcd is not running."), "{told}");
@@ -267,10 +268,8 @@ fn after_most_disks_are_lost_enter_leads_to_what_is_left() {
     let mut model = super::model_at(include_str!("lost-disks.ndjson"), u64::MAX);
     model.capabilities.rerun = true;
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Exit(Exit::Operate { operation, .. })] = effects.as_slice() else {
-        panic!("its plan");
-    };
-    assert_eq!(**operation, RECOVER);
+    assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
+    assert_eq!(model.request.operation, Operation::Recover);
     snapshot("lost-disks", model);
 }
 
@@ -280,7 +279,7 @@ fn a_reset_is_never_offered_as_the_undo_of_a_change() {
     assert!(crate::ui_text(&model).contains("Undo everything"), "a setup can be undone");
     let what =
         quorate::event::Observation::Changes { changes: vec!["Restart icc-etcd-4".to_owned()] };
-    model.changes.apply(0, &RunEvent::Seen { what });
+    model.run.apply(&Record::new(0, RunEvent::Seen { what }));
     assert!(!crate::ui_text(&model).contains("Undo everything"));
 }
 
@@ -299,7 +298,12 @@ fn after_a_rollback_only_the_step_that_failed_is_marked() {
 fn long_evidence_is_wrapped() {
     let mut model = failure();
     let line = "listen tcp 198.18.30.35:2380: bind: cannot assign the requested address on eth0";
-    model.run.findings.iter_mut().for_each(|finding| finding.evidence = vec![line.to_owned()]);
+    model
+        .run
+        .state
+        .findings
+        .iter_mut()
+        .for_each(|finding| finding.evidence = vec![line.to_owned()]);
     let screen = crate::draw(&model, 80, 30).backend().to_string();
     assert!(crate::words(&screen).contains(line), "{screen}");
 }

@@ -4,13 +4,15 @@ use std::time::Duration;
 
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
-    event::{RunEvent, RunState, Stamped},
+    event::RunEvent,
     export::frames::{RenderOptions, render_still},
+    record::Record,
     screen::{
         Capabilities, Effect, Model, Msg, PageId, RunCommand, RunMode,
         replay::{State, open},
         update, view,
     },
+    view::RunView,
 };
 use ratatui::{Terminal, backend::TestBackend};
 
@@ -36,7 +38,7 @@ fn cells(buffer: &ratatui::buffer::Buffer) -> Vec<String> {
 /// The screen of a live run, and the log recorded from it.
 struct LiveRun {
     model: Model,
-    written: Vec<Stamped>,
+    written: Vec<Record>,
 }
 
 impl LiveRun {
@@ -46,15 +48,15 @@ impl LiveRun {
         Self { model, written: Vec::new() }
     }
 
-    fn apply(&mut self, stamped: Stamped) {
-        if let RunEvent::RunStarted(started) = &stamped.event {
+    fn apply(&mut self, record: Record) {
+        if let RunEvent::RunStarted(started) = &record.event {
             self.model.capabilities = Capabilities::for_intent(started.intent);
             let practice = started.practice;
             self.model.mode = if practice { RunMode::Practice } else { RunMode::Live };
         }
-        update(&mut self.model, Msg::Tick(Duration::from_millis(stamped.ms)));
-        self.written.push(stamped.clone());
-        update(&mut self.model, Msg::Run(Box::new(stamped)));
+        update(&mut self.model, Msg::Tick(Duration::from_millis(record.ms)));
+        self.written.push(record.clone());
+        update(&mut self.model, Msg::Run(Box::new(record)));
     }
 
     /// Presses a key, and stands in for the engine on commands that only write to the log.
@@ -67,7 +69,7 @@ impl LiveRun {
                 }
                 _ => continue,
             };
-            self.apply(Stamped { ms, event });
+            self.apply(Record::new(ms, event));
         }
     }
 }
@@ -78,19 +80,19 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
     let mut life = LiveRun::new(window);
     let mut keys = keys.iter().peekable();
     let mut pages = Vec::new();
-    let events: Vec<Stamped> =
+    let events: Vec<Record> =
         log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect();
-    for (at, stamped) in events.iter().enumerate() {
-        while let Some((ms, pressed)) = keys.next_if(|(ms, _)| *ms < stamped.ms) {
+    for (at, record) in events.iter().enumerate() {
+        while let Some((ms, pressed)) = keys.next_if(|(ms, _)| *ms < record.ms) {
             pressed.iter().for_each(|code| life.press(*code, *ms));
         }
-        life.apply(stamped.clone());
-        let last = events.get(at + 1).is_none_or(|next| next.ms > stamped.ms);
+        life.apply(record.clone());
+        let last = events.get(at + 1).is_none_or(|next| next.ms > record.ms);
         let last_of_all = at + 1 == events.len();
         if !last || (!at.is_multiple_of(every) && !last_of_all) {
             continue;
         }
-        let ms = stamped.ms;
+        let ms = record.ms;
         let page = life.model.page;
         // The log does not record which page is open before a drill begins.
         let begun = life.model.run.drill.as_ref().is_some_and(|drill| !drill.ended);
@@ -103,8 +105,8 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         let options =
             RenderOptions { columns: window.0, rows: window.1, ..RenderOptions::default() };
         let filmed = cells(&render_still(&life.written, ms, &options));
-        let mut run = RunState::default();
-        life.written.iter().for_each(|s| run.apply(s.ms, &s.event));
+        let mut run = RunView::default();
+        life.written.iter().for_each(|s| run.apply(s));
         let mut again = Model::default();
         update(&mut again, Msg::Resized(window.0, window.1));
         let again = rows(&open(again, State::default(), run, false), window);

@@ -4,17 +4,14 @@ use std::time::Duration;
 
 use crossterm::event::KeyCode;
 use quorate::{
-    diagnose::why_down::DownCause,
-    engine::{
-        etcd::RequestError,
-        status::{MemberStatus, Status},
-    },
+    engine::etcd::RequestError,
     screen::{
         Artifact, Dialog, Effect, Exit, Job, JobResult, Model, Msg,
         pages::cluster::{ClusterAction, choices},
         update,
     },
     ssh::https::TlsFault,
+    status::{DownCause, MemberStatus, Status},
 };
 
 use super::{AGREES, HEALTHY, draw, model_at, snapshot};
@@ -33,8 +30,11 @@ pub(super) fn status(model: &Model, down: &[usize]) -> Status {
     let asked = model.run.nodes.iter().enumerate().map(|(at, node)| {
         let mut seen = node.member.clone().expect("a member");
         seen.reads = reads;
-        let output =
-            if down.contains(&at) { Err(RequestError::NotListening(2379)) } else { Ok(seen) };
+        let output = if down.contains(&at) {
+            Err(RequestError::NotListening(2379).into())
+        } else {
+            Ok(seen)
+        };
         let why = output.is_err().then(|| DownCause {
             message: "etcd is stopped; the data is still there".to_owned(),
             can_start: true,
@@ -138,7 +138,7 @@ fn where_no_member_can_be_reached_from_here_nothing_is_claimed() {
     after(&mut model, 3);
     let mut status = status(&model, &[]);
     for member in &mut status.members {
-        member.response = Err(RequestError::TimedOut);
+        member.response = Err(RequestError::TimedOut.into());
     }
     update(&mut model, Msg::Done(JobResult::Refreshed(Box::new(status))));
     assert_eq!(draw(&model, 80, 24).backend().to_string(), before);
@@ -157,7 +157,7 @@ fn certificates_that_end_soon_are_renewed_with_enter() {
     let mut model = result();
     let started_at: jiff::Timestamp =
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
-    model.run.certificates_end = Some(started_at.as_second() + 10 * 86_400);
+    model.run.state.certificates_end = Some(started_at.as_second() + 10 * 86_400);
     assert!(!choices(&model).contains(&ClusterAction::Renew), "the CA's key is elsewhere");
     model.capabilities.renew = true;
     assert_eq!(choices(&model).first(), Some(&ClusterAction::Renew));
@@ -179,12 +179,12 @@ fn certificates_that_have_expired_everywhere_are_renewed_with_enter() {
         (true, true, true);
     let started_at: jiff::Timestamp =
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
-    model.run.certificates_end = Some(started_at.as_second() - 1);
+    model.run.state.certificates_end = Some(started_at.as_second() - 1);
     after(&mut model, 3);
     let mut status = status(&model, &[]);
     for member in &mut status.members {
         let (fault, reason) = (TlsFault::Expired, String::new());
-        member.response = Err(RequestError::Certificate { by_member: false, fault, reason });
+        member.response = Err(RequestError::Certificate { by_member: false, fault, reason }.into());
     }
     update(&mut model, Msg::Done(JobResult::Refreshed(Box::new(status))));
     let screen = draw(&model, 80, 24).backend().to_string();
@@ -229,7 +229,7 @@ fn a_disk_is_marked_only_if_it_is_provably_slow() {
         [((16_000, 5_000), false), ((64_000, 9), false), ((32_000, 100), true)]
     {
         let mut model = result();
-        model.run.nodes[0].fsync = Some(fsync);
+        model.run.state.nodes[0].fsync = Some(fsync);
         let screen = draw(&model, 80, 24).backend().to_string();
         assert_eq!(screen.contains("ms ! (goal: 10 ms"), is_marked, "{screen}");
     }

@@ -1,11 +1,12 @@
 //! A change to an existing cluster shows its plan and the real quorum: live, replayed and exported.
 
 use quorate::{
-    event::{RunEvent, Stamped},
+    event::RunEvent,
     export::{
         frames::{RenderOptions, render_still},
         transcript,
     },
+    record::Record,
     screen::PageId,
 };
 
@@ -16,14 +17,14 @@ pub(super) const REPAIR: &str = include_str!("repair.ndjson");
 /// Written before the engine reported its progress.
 const OLD_REPAIR: &str = include_str!("../stored-by-7119d78/repair.ndjson");
 
-fn events(log: &str) -> Vec<Stamped> {
+fn events(log: &str) -> Vec<Record> {
     log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
 }
 
 /// When `task` began on `node`.
 pub(super) fn start_of(log: &str, node: &str, task: &str) -> u64 {
-    let is_start = |stamped: &Stamped| {
-        matches!(&stamped.event, RunEvent::TaskStarted { node: n, task: t }
+    let is_start = |record: &Record| {
+        matches!(&record.event, RunEvent::TaskStarted { node: n, task: t }
             if n.as_str() == node && t.to_string().starts_with(task))
     };
     events(log).into_iter().find(is_start).expect("a task").ms
@@ -60,15 +61,15 @@ fn each_change_shows_its_number_its_node_and_the_voters_that_are_up() {
 fn a_serving_cluster_is_never_shown_without_its_quorum() {
     for log in [REPAIR, OLD_REPAIR] {
         let events = events(log);
-        let went = events.iter().position(|stamped| stamped.event == RunEvent::Went).expect("go");
-        let mut times: Vec<_> = events[went..].iter().map(|stamped| stamped.ms).collect();
+        let went = events.iter().position(|record| record.event == RunEvent::Went).expect("go");
+        let mut times: Vec<_> = events[went..].iter().map(|record| record.ms).collect();
         times.dedup_by_key(|ms| *ms / 500);
         let models = times.into_iter().map(|ms| replayed(log, ms));
         let running: Vec<_> = models.filter(|model| model.page == PageId::Run).collect();
         assert!(running.len() > 10);
         for model in running {
             let screen = ui_text(&model);
-            assert!(model.changes.has_quorum() && screen.contains("up, 2 needed."), "{screen}");
+            assert!(model.run.changes.has_quorum() && screen.contains("up, 2 needed."), "{screen}");
         }
     }
 }

@@ -3,13 +3,15 @@
 use crossterm::event::KeyCode;
 use proptest::prelude::*;
 use quorate::{
-    event::{Looked, RunEvent, RunState, Stamped, Step},
+    event::{Looked, RunEvent, Step},
     history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
+    record::Record,
     screen::{
-        Context, Effect, Model, Msg, Overlay, PageId,
+        Effect, Model, Msg, Overlay, PageId,
         replay::{self, SeekResult, State, StateUpdate},
         update,
     },
+    view::RunView,
 };
 
 use super::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, key, snapshot, ui_text};
@@ -22,12 +24,12 @@ pub(super) fn replayed(log: &'static str, ms: u64) -> Model {
     let reader = RunLogReader::from_bytes(log.as_bytes()).expect("a run log");
     let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
     let chapters = Narration::default().annotate(reader.chapters());
-    let (run, changes, mut events) = reader.seek_with_changes(ms);
+    let (run, mut events) = reader.seek(ms);
     let next_ms = events.next_ms().expect("the log");
     let at = timeline.to_playback_ms(ms);
     let state =
         State { timeline, chapters, position_ms: at, speed: 100, next_ms, ..State::default() };
-    replay::open(Model::from(Context { changes, ..Context::default() }), state, run, false)
+    replay::open(Model::default(), state, run, false)
 }
 
 #[test]
@@ -48,7 +50,7 @@ fn what_was_looked_at_by_hand_can_be_looked_at_again() {
     assert_eq!(model.overlay, None, "nothing is done by hand on this page");
     let node = "icc-etcd-1".parse().expect("a name");
     let looked = Looked { node, step: Step::Install, guided: true, by_hand: true };
-    model.run.apply(2819, &RunEvent::Looked(looked));
+    model.run.apply(&Record::new(2819, RunEvent::Looked(looked)));
     replay::follow(&mut model);
     key(&mut model, v);
     assert_eq!(model.overlay, Some(Overlay::Checks));
@@ -59,10 +61,9 @@ fn what_was_looked_at_by_hand_can_be_looked_at_again() {
 fn read(reader: &RunLogReader, model: &mut Model, effects: Vec<Effect>) {
     for effect in effects {
         let Effect::Seek { to_ms } = effect else { continue };
-        let (run, changes, mut events) = reader.seek_with_changes(to_ms);
+        let (run, mut events) = reader.seek(to_ms);
         let next_ms = events.next_ms().expect("the log");
-        let reel =
-            SeekResult { to_ms, update: StateUpdate::Replace(Box::new(run), changes), next_ms };
+        let reel = SeekResult { to_ms, update: StateUpdate::Replace(Box::new(run)), next_ms };
         assert!(update(model, Msg::SeekDone(Box::new(reel))).is_empty());
     }
 }
@@ -128,7 +129,7 @@ proptest! {
     ) {
         let log = [HEALTHY, NO_PACKAGES, FOREIGN_DATA, AGREES, BY_HAND, DRILL][which];
         let tape = RunLogReader::from_bytes(log.as_bytes()).expect("a run log");
-        let events: Vec<Stamped> =
+        let events: Vec<Record> =
             log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect();
         let mut model = replayed(log, 0);
         let mut now = 0;
@@ -142,9 +143,9 @@ proptest! {
                 read(&tape, &mut model, effects);
             }
             let state = model.replay.clone().expect("a replay");
-            let mut played = RunState::default();
-            for stamped in events.iter().filter(|stamped| stamped.ms <= state.run_ms()) {
-                played.apply(stamped.ms, &stamped.event);
+            let mut played = RunView::default();
+            for record in events.iter().filter(|record| record.ms <= state.run_ms()) {
+                played.apply(record);
             }
             prop_assert!(model.run == played, "at {} of {which}", state.run_ms());
             let mut sought = replayed(log, state.run_ms());

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Cluster, Release, file},
-    event::{Observation, RunEvent, Stamped, Step},
-    reconcile::operation::RESTART,
+    event::{Observation, RunEvent, Step},
+    record::Record,
     render::{
         kubeadm::instructions,
         plan_text::{Basis, PlanText},
@@ -15,7 +15,7 @@ use quorate::{
         Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, update,
         widgets::exit_summary,
     },
-    steps::NodeFiles,
+    steps::{NodeFiles, Operation},
     survey::Facts,
 };
 
@@ -60,15 +60,15 @@ fn review(log: &str, numbered: RunEvent) -> Model {
     model.capabilities.save = true;
     let mut numbered = Some(numbered);
     for line in log.lines().skip(1) {
-        let stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
-        if stamped.event == RunEvent::Went {
+        let record: Record = serde_json::from_str(line).expect("an event of a run");
+        if record.event == RunEvent::Went {
             break;
         }
-        let (ms, ready) = (stamped.ms, stamped.event == RunEvent::Ready);
+        let (ms, ready) = (record.ms, record.event == RunEvent::Ready);
         if let Some(event) = numbered.take_if(|_| ready) {
-            update(&mut model, Msg::Run(Box::new(Stamped { ms, event })));
+            update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
         }
-        update(&mut model, Msg::Run(Box::new(stamped)));
+        update(&mut model, Msg::Run(Box::new(record)));
         if ready {
             break;
         }
@@ -82,12 +82,12 @@ fn review(log: &str, numbered: RunEvent) -> Model {
 fn what_is_reviewed() {
     let mut ticket = review(NO_PACKAGES, numbered(|_| ()));
     ticket.signer = Some("Example Corp CA 7".to_owned());
-    ticket.run.certificates_end = Some(1_829_088_000);
+    ticket.run.state.certificates_end = Some(1_829_088_000);
     for (node, average_us) in [("icc-etcd-2", 800), ("icc-etcd-4", 2300), ("icc-etcd-5", 900)] {
         let node = node.parse().expect("a name");
         let event = RunEvent::Seen { what: Observation::Flush { node, average_us } };
         let ms = ticket.run.ms;
-        update(&mut ticket, Msg::Run(Box::new(Stamped { ms, event })));
+        update(&mut ticket, Msg::Run(Box::new(Record::new(ms, event))));
     }
     snapshot("review-ticket", ticket);
     let mut practice = review(HEALTHY, numbered(|_| ()));
@@ -227,7 +227,7 @@ fn what_changes_in_an_existing_cluster_comes_first() {
         .collect();
     let seen = RunEvent::Seen { what: Observation::Changes { changes } };
     let ms = model.run.ms;
-    update(&mut model, Msg::Run(Box::new(Stamped { ms, event: seen })));
+    update(&mut model, Msg::Run(Box::new(Record::new(ms, seen))));
     snapshot("review-changes", model);
 }
 
@@ -241,8 +241,8 @@ fn cleaning_a_full_disk_is_in_the_review() {
         &[("space", &"no space"), ("cache_mb", &900)],
     );
     let ms = model.run.ms;
-    let event = RunEvent::Found { finding };
-    update(&mut model, Msg::Run(Box::new(Stamped { ms, event })));
+    let event = RunEvent::Found { finding: finding.finding() };
+    update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("cleans apt's cache: the disk of icc-etcd-3 is full"), "{screen}");
     assert!(screen.contains("Nothing else is deleted."), "{screen}");
@@ -257,7 +257,7 @@ fn the_review_of_a_restart_says_that_all_members_restart() {
         screen.lines().find(|line| line.contains("Start  ")).expect("a line").to_owned()
     };
     assert!(!start(&model).contains("will restart on all"), "{}", start(&model));
-    model.request = Arc::new((RESTART.request)(None, 0));
+    model.request = Arc::new(Operation::Restart { before_unix: 0 }.into());
     assert!(start(&model).contains("will restart on all five, one at a time"), "{}", start(&model));
 }
 
@@ -267,7 +267,7 @@ fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let saves = |model: &Model| draw(model, 80, 24).backend().to_string().contains("Save the plan");
     assert!(saves(&model));
-    model.request = Arc::new((RESTART.request)(None, 0));
+    model.request = Arc::new(Operation::Restart { before_unix: 0 }.into());
     assert!(!saves(&model));
 }
 
@@ -275,11 +275,11 @@ fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {
 fn the_costs_of_a_change_are_in_the_review_in_full() {
     let mut model = review(HEALTHY, numbered(|_| ()));
     let changes = vec!["Restart icc-etcd-1".to_owned(); 9];
-    let cost = |id| RunEvent::Found { finding: quorate::findings::found(id, None, &[]) };
+    let cost = |id| RunEvent::Found { finding: quorate::findings::found(id, None, &[]).finding() };
     let listed = RunEvent::Seen { what: Observation::Changes { changes } };
     for event in [listed, cost("writes-pause"), cost("clients-need-new-ca")] {
         let ms = model.run.ms;
-        update(&mut model, Msg::Run(Box::new(Stamped { ms, event })));
+        update(&mut model, Msg::Run(Box::new(Record::new(ms, event))));
     }
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("Writes pause for a few seconds at each restart."), "{screen}");

@@ -4,7 +4,8 @@ use std::thread;
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::{RunEvent, Stamped},
+    event::RunEvent,
+    record::Record,
     screen::{Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::exit_summary},
 };
 
@@ -104,8 +105,8 @@ fn page_states(page: PageId) -> Vec<Model> {
 /// A step being done by hand, with the focus on the shell or on the lesson.
 fn by_hand(in_shell: bool) -> Model {
     let watched = BY_HAND.lines().find_map(|line| {
-        let stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
-        matches!(stamped.event, RunEvent::Watched { .. }).then_some(stamped.ms)
+        let record: Record = serde_json::from_str(line).expect("an event of a run");
+        matches!(record.event, RunEvent::Watched { .. }).then_some(record.ms)
     });
     let mut model = model_at(BY_HAND, watched.expect("a look"));
     (model.capabilities.shell, model.page) = (true, PageId::Guided);
@@ -181,8 +182,8 @@ fn every_moment_of_a_run_can_be_drawn() {
     for log in [HEALTHY, NO_PACKAGES, FOREIGN_DATA, AGREES, DRILL] {
         let mut model = Model::default();
         for line in log.lines() {
-            let stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
-            update(&mut model, Msg::Run(Box::new(stamped)));
+            let record: Record = serde_json::from_str(line).expect("an event of a run");
+            update(&mut model, Msg::Run(Box::new(record)));
             draw(&model, 80, 24);
         }
         assert!(!exit_summary::lines(&model).is_empty());

@@ -15,7 +15,7 @@ fn warning(number: usize) -> String {
 fn pages(count: usize) -> [Model; 2] {
     [model_at(NO_PACKAGES, 500), model_at(HEALTHY, u64::MAX)].map(|mut model| {
         let finding = |n| Finding::stop("slow-disk", None, warning(n), "", "Use an SSD.").look();
-        model.run.findings = (1..=count).map(finding).collect();
+        model.run.state.findings = (1..=count).map(finding).collect();
         model
     })
 }

@@ -152,7 +152,7 @@ impl RoundRunner<'_> {
             Action::Start => return self.start(world, node, assignment),
             Action::SaveSnapshot => return machine.is_active() && !machine.hangs,
             Action::StageRestore => {
-                machine.staged = assignment.restore.as_ref().map(|new| new.cluster)
+                machine.staged = assignment.restore.as_ref().map(|new| new.cluster);
             }
             Action::ReplaceData => return restore::replace_data(world, operator, node, assignment),
             Action::FinishRestore => restore::finish(world, node, assignment),

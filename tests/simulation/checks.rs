@@ -73,7 +73,7 @@ pub(crate) fn check_remove(world: &mut World, id: u32, operator: &Operator) {
     });
     if !moved
         && healthy.contains(&id)
-        && !operator.request.remove.contains(&member_id(id).to_string())
+        && !operator.request.consents.remove.contains(&member_id(id).to_string())
     {
         world.fail("15: a live member is removed, and nobody agreed");
     }

@@ -1,6 +1,6 @@
 //! Models the defragmentation of a database that its history has filled.
 
-use quorate::steps::request::Defragment;
+use quorate::steps::{Operation, request::Defragment};
 
 use super::{
     checks::check_restart,
@@ -13,7 +13,7 @@ use super::{
 /// is finished.
 pub(crate) fn history(world: &mut World, operator: &mut Operator) {
     (world.exceeded_quota, world.faults_disabled) = (Some(operator.settings_version), false);
-    operator.request.defragment = Some(Defragment::Compact);
+    operator.request.operation = Operation::Defragment(Defragment::Compact);
     let mut ended = up(world, operator, 3);
     heal(world, operator);
     for _ in 0..MAX_RETRIES {

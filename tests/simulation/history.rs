@@ -1,6 +1,9 @@
 //! A random history: a cluster is set up, things happen to it, and `quorate up` runs in between.
 
-use quorate::plan::{Reason, Rules};
+use quorate::{
+    plan::{Reason, Rules},
+    steps::Operation,
+};
 
 use super::{
     defragment,
@@ -168,7 +171,7 @@ pub(crate) fn heal(world: &mut World, operator: &mut Operator) {
 
 /// Too few members have their data, but one is enough to go on with.
 fn recover(world: &mut World, operator: &mut Operator) {
-    operator.request.recover = true;
+    operator.request.operation = Operation::Recover;
     let mut ended = RunOutcome::Crashed;
     for attempt in 0..MAX_RETRIES {
         ended = up(world, operator, if attempt == 0 { 2 } else { usize::MAX });

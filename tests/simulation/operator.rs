@@ -6,7 +6,7 @@ use quorate::{
     cluster::{Cluster, Digest, MemberName},
     plan::{Action, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
     reconcile::{Assessment, Inputs, KnownCluster, assignments},
-    steps::{Assignment, Request, SurveyedNode},
+    steps::{Assignment, Operation, Request, SurveyedNode},
 };
 
 use super::{
@@ -112,8 +112,12 @@ impl Operator {
 
     pub(crate) fn up(&mut self, world: &mut World, crash: Crash) -> RunOutcome {
         let replace = self.replace.map(|id| member_name(id).parse().unwrap());
-        let Request { recover, restore, defragment, .. } = std::mem::take(&mut self.request);
-        self.request = Request { replace, recover, restore, defragment, ..Request::default() };
+        self.request = Request::from(match std::mem::take(&mut self.request.operation) {
+            Operation::Apply | Operation::Replace(_) => {
+                replace.map_or(Operation::Apply, Operation::Replace)
+            }
+            other => other,
+        });
         world.now_unix += 1;
         (world.crash, world.disturbed) = (crash, false);
         world.settle();
@@ -246,8 +250,8 @@ impl Operator {
     fn agree_to_removals(&mut self, view: &View) -> bool {
         let others = view.assessment.existing.iter().flat_map(|existing| existing.extra_members());
         let ids = others.map(|member| member.id.to_string());
-        let new: Vec<_> = ids.filter(|id| !self.request.remove.contains(id)).collect();
-        self.request.remove.extend_from_slice(&new);
+        let new: Vec<_> = ids.filter(|id| !self.request.consents.remove.contains(id)).collect();
+        self.request.consents.remove.extend_from_slice(&new);
         !new.is_empty()
     }
 
@@ -255,18 +259,22 @@ impl Operator {
     fn agree(&mut self, world: &mut World, cluster: &Cluster, reason: Reason) -> bool {
         let request = &mut self.request;
         match reason {
-            Reason::ConfirmCluster(id) if world.is_ours(id) => request.adopt.replace(id).is_none(),
-            Reason::Damaged(node) => request.move_aside.insert(cluster.members[node].name.clone()),
+            Reason::ConfirmCluster(id) if world.is_ours(id) => {
+                request.consents.adopt.replace(id).is_none()
+            }
+            Reason::Damaged(node) => {
+                request.consents.move_aside.insert(cluster.members[node].name.clone())
+            }
             Reason::ForeignData { node, cluster: id }
-                if request.restore.is_some() && world.is_ours(id) =>
+                if request.operation.snapshot().is_some() && world.is_ours(id) =>
             {
-                request.move_aside.insert(cluster.members[node].name.clone())
+                request.consents.move_aside.insert(cluster.members[node].name.clone())
             }
             // The user looks at the data first.
             Reason::UnknownRevision(node) if world.is_superseded(self.file[node]) => {
-                request.move_aside.insert(cluster.members[node].name.clone())
+                request.consents.move_aside.insert(cluster.members[node].name.clone())
             }
-            Reason::UnknownRevision(node) if request.recover => {
+            Reason::UnknownRevision(node) if request.operation == Operation::Recover => {
                 let running = world
                     .machine(self.file[node])
                     .filter(|node| world.machines[*node].is_running());
@@ -275,7 +283,7 @@ impl Operator {
                 true
             }
             Reason::OlderFile if !self.is_outdated => {
-                !std::mem::replace(&mut request.accept_older_file, true)
+                !std::mem::replace(&mut request.consents.accept_older_file, true)
             }
             _ => false,
         }
@@ -292,7 +300,7 @@ impl Operator {
             | Reason::SnapshotVersion { snapshot: version, .. } => {
                 self.release = release_of(version);
             }
-            Reason::QuorumHasData => self.request.recover = false,
+            Reason::QuorumHasData => self.request.operation = Operation::Apply,
             _ => {}
         }
     }

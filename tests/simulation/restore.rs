@@ -7,7 +7,7 @@ use quorate::{
     plan::Reason,
     script::LocalFile,
     steps::{
-        Assignment,
+        Assignment, Operation,
         backup::snapshot::{Snapshot, SnapshotContent},
     },
     survey::records::RestoreRecord,
@@ -50,12 +50,12 @@ pub(crate) fn back_up(world: &mut World) {
 /// Restores the backup while things go wrong, and then again until it is finished.
 pub(crate) fn history(world: &mut World, operator: &mut Operator) {
     let Some((saved, release)) = world.restores.snapshot else { return };
-    let snapshot = Some(snapshot(release));
+    let restore = Operation::Restore(snapshot(release));
     let mut is_done = false;
     for _ in 0..world.random.below(3) {
-        operator.request.restore.clone_from(&snapshot);
+        operator.request.operation.clone_from(&restore);
         is_done = up(world, operator, 1) == RunOutcome::NoChanges;
-        operator.request.restore = None;
+        operator.request.operation = Operation::Apply;
         if is_done || world.failure.is_some() {
             break;
         }
@@ -71,7 +71,7 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
         if is_done || world.failure.is_some() {
             break;
         }
-        operator.request.restore.clone_from(&snapshot);
+        operator.request.operation.clone_from(&restore);
         let ended = up(world, operator, usize::MAX);
         operator.follow_advice(ended);
         is_done = ended == RunOutcome::NoChanges;
@@ -91,7 +91,7 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
     if !is_done || !serving.is_some_and(is_restored) {
         return world.fail("24: running the restore again does not finish it");
     }
-    operator.request.restore = None;
+    operator.request.operation = Operation::Apply;
     let before = world.file_versions.len();
     if up(world, operator, usize::MAX) != RunOutcome::NoChanges
         || world.file_versions.len() > before

@@ -311,11 +311,13 @@ impl World {
     pub(crate) fn is_predictable(&self) -> bool {
         let works = |m: &Machine| {
             let own = m.disk.as_ref().and_then(|log| log.members.get(log.member));
-            let is_in_place = own.is_some_and(|own| m.has_address(own.address));
+            let serves_at_listed_address = own.is_some_and(|own| m.has_address(own.address));
             !m.hangs
                 && m.cut_links == 0
                 && (!m.is_running()
-                    || m.leader.is_some() && is_in_place && m.certificate >= self.valid_from)
+                    || m.leader.is_some()
+                        && serves_at_listed_address
+                        && m.certificate >= self.valid_from)
         };
         !self.rolled_back
             && self.timeout.is_none()

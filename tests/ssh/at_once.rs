@@ -87,7 +87,7 @@ fn keys_of_several_machines_are_asked_about_at_once() {
     });
     assert!(results[0].is_ok() && results[1].is_ok());
     let error = results[2].as_ref().err().unwrap();
-    assert_eq!(error.finding.id, "host-key-unknown");
+    assert_eq!(error.finding.id(), "host-key-unknown");
     let seen = prompter.seen.lock().unwrap().clone();
     assert!(seen.iter().all(|seen| seen.status == HostKeyStatus::New), "{seen:?}");
     assert_eq!(seen.len(), 3, "each host has shown its key");

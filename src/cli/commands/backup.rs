@@ -21,8 +21,8 @@ use crate::{
     },
     exit::Exit,
     plain::lines::Paint,
-    screen::widgets::text::bytes,
-    steps::backup::status::{BackupStatus, age},
+    steps::backup::status::BackupStatus,
+    units::{age, bytes},
 };
 
 #[derive(Debug, Args)]
@@ -105,7 +105,7 @@ fn print_list(global: &GlobalArgs, status: &BackupStatus) -> Result<Exit> {
         writeln!(io::stderr(), "! {node} could not be asked: {reason}")?;
     }
     for warning in &status.warnings {
-        writeln!(io::stderr(), "! {}", warning.says)?;
+        writeln!(io::stderr(), "! {}", warning.finding().says)?;
     }
     Ok(Exit::Success)
 }

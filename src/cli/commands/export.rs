@@ -18,7 +18,6 @@ use crate::{
         error::usage_error,
         support::{artifacts, user_files::read_text},
     },
-    event::Stamped,
     exit::Exit,
     export::{
         anonymous, cast,
@@ -32,7 +31,8 @@ use crate::{
         run_log_reader::{Chapter, chapters},
         runs,
     },
-    screen::widgets::text::elapsed,
+    record::Record,
+    units::elapsed,
 };
 
 /// Limits the frame rate of an animated SVG, to keep the file small.
@@ -242,11 +242,11 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
 }
 
 /// The events of the lab that ends with `log`.
-fn lab_events(log: &Path) -> Vec<Stamped> {
+fn lab_events(log: &Path) -> Vec<Record> {
     runs::lab(runs::newest_first(log)).into_iter().flat_map(|run| run.events).collect()
 }
 
-fn anonymize_events(events: &[Stamped]) -> Result<Vec<Stamped>> {
+fn anonymize_events(events: &[Record]) -> Result<Vec<Record>> {
     anonymous::anonymize(events)
         .map_err(|error| usage_error(format!("failed to remove the names: {error}")))
 }
@@ -281,7 +281,7 @@ fn save_report_in(dirs: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -
 
 /// A run log, fully loaded into memory.
 struct Run {
-    events: Vec<Stamped>,
+    events: Vec<Record>,
     chapters: Vec<Chapter>,
     end_ms: u64,
     title: String,
@@ -297,8 +297,8 @@ impl Run {
         }
         let mut reader = log.events(0);
         let mut events = Vec::new();
-        while let Some(stamped) = reader.until(u64::MAX)? {
-            events.push(stamped);
+        while let Some(record) = reader.until(u64::MAX)? {
+            events.push(record);
         }
         if !anonymize {
             let (chapters, title) = (log.chapters().to_vec(), title(log.started()));
@@ -326,7 +326,7 @@ impl Run {
     }
 
     /// Rebuilds the chapters and title from anonymized events, since both contain names.
-    fn from_events(events: Vec<Stamped>, end_ms: u64) -> Self {
+    fn from_events(events: Vec<Record>, end_ms: u64) -> Self {
         let chapters = chapters(&events);
         let title = start_event(&events).map(title).unwrap_or_default();
         Self { events, chapters, end_ms, title }

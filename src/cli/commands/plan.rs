@@ -134,8 +134,9 @@ fn report_preflight(
     let Ok(config) = run_config(loaded, Intent::Up) else { return Ok(Exit::Success) };
     let (_, findings) =
         evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys.clone()));
-    for line in
-        findings.iter().flat_map(|finding| lines::format_finding(finding, lines::Paint(false)))
+    for line in findings
+        .iter()
+        .flat_map(|finding| lines::format_finding(&finding.finding(), lines::Paint(false)))
     {
         writeln!(io::stderr(), "{line}")?;
     }
@@ -186,7 +187,7 @@ fn survey(
     )
     .map_err(|findings| {
         let describe = |f: &Finding| lines::format_finding(f, lines::Paint(false)).join("\n");
-        let details: Vec<_> = findings.iter().map(describe).collect();
+        let details: Vec<_> = findings.iter().map(|found| describe(&found.finding())).collect();
         refusal_error(format!("some machines could not be checked\n{}", details.join("\n")))
     })?;
     let inputs = Inputs {

@@ -198,16 +198,16 @@ fn play_plain(global: &GlobalArgs, mut log: RunLogReader, follow: bool) -> Resul
     let mut events = log.events(0);
     let mut start_ms = 0;
     loop {
-        for stamped in events.by_ref() {
-            let mut stamped = stamped.wrap_err("failed to read the log")?;
-            let is_start = matches!(stamped.event, RunEvent::RunStarted(_));
+        for record in events.by_ref() {
+            let mut record = record.wrap_err("failed to read the log")?;
+            let is_start = matches!(record.event, RunEvent::RunStarted(_));
             // As text, each run has its own summary and its own clock.
             if let Some(ended) = reporter.state().ended.filter(|_| is_start && !global.json) {
                 reporter.finish(ended, &terminal_table(reporter.state()))?;
-                start_ms = stamped.ms;
+                start_ms = record.ms;
             }
-            stamped.ms = stamped.ms.saturating_sub(start_ms);
-            reporter.report(&stamped)?;
+            record.ms = record.ms.saturating_sub(start_ms);
+            reporter.report(&record)?;
         }
         if !follow || log.ended().is_some() {
             break;

@@ -15,7 +15,7 @@ use crate::{
     event::Intent,
     exit::Exit,
     plain::ask,
-    steps::Request,
+    steps::Operation,
 };
 
 #[derive(Debug, Args)]
@@ -49,6 +49,6 @@ pub(crate) fn reset(global: &GlobalArgs, args: &ResetArgs) -> Result<Exit> {
     }
     let mut config = run_config(&loaded, Intent::Reset)?;
     config.approved = true;
-    config.request = Arc::new(Request { remove_packages: args.packages, ..Request::default() });
+    config.request = Arc::new(Operation::Reset { remove_packages: args.packages }.into());
     run_plain(global, &loaded, config, false)
 }

@@ -9,6 +9,7 @@ use std::{
 use clap::Args;
 use color_eyre::eyre::Result;
 
+use super::up;
 use crate::{
     backup::{self, Nodes},
     cli::{
@@ -17,16 +18,14 @@ use crate::{
         support::{
             backups::{self, rehearse, with_progress_bar},
             find::LoadedCluster,
-            launch::{load_cluster, plain_connector, run_config, run_engine},
-            terminal_table::terminal_table,
+            launch::plain_connector,
             user_files::parse_path,
         },
     },
     cluster::{ClusterId, MemberName},
-    event::Intent,
     exit::Exit,
-    plain::{Reporter, lines::Paint},
-    steps::Request,
+    plain::lines::Paint,
+    steps::{Consents, Operation, Request},
 };
 
 #[derive(Debug, Args)]
@@ -59,7 +58,14 @@ pub(crate) struct RestoreArgs {
 }
 
 pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
-    let mut loaded = load_cluster(global, &args.target)?;
+    let consents = Consents {
+        gone: args.gone.iter().map(ToString::to_string).collect(),
+        move_aside: args.move_aside.iter().cloned().collect(),
+        adopt: args.adopt,
+        accept_older_file: args.accept_older_file,
+        remove: Vec::new(),
+    };
+    let loaded = up::load(global, &args.target, &consents)?;
     let name = &loaded.cluster.name;
     if let Some(answer) = args.confirm.as_ref().filter(|answer| *answer != name.as_str()) {
         return Err(refusal_error(format!("{answer:?} is not {name}; nothing was changed")));
@@ -81,21 +87,11 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
         writeln!(io::stdout(), "{line}")?;
         return Ok(Exit::Success);
     }
-    let request = Request {
-        restore: Some(snapshot),
-        gone: args.gone.iter().map(ToString::to_string).collect(),
-        move_aside: args.move_aside.iter().cloned().collect(),
-        adopt: args.adopt,
-        accept_older_file: args.accept_older_file,
-        ..Request::default()
-    };
-    loaded.leave_out(&request.gone)?;
-    let mut config = run_config(&loaded, Intent::Up)?;
-    (config.approved, config.request) = (args.confirm.is_some(), Arc::new(request));
-    let mut reporter = Reporter::new(io::stdout(), global.output_options());
-    let ended = run_engine(global, &loaded, config, connector, &mut reporter)?;
-    reporter.finish(ended, &terminal_table(reporter.state()))?;
-    Ok(ended.into())
+    let (loaded, mut config) =
+        up::configure(loaded, Request { operation: Operation::Restore(snapshot), consents })?;
+    config.approved = args.confirm.is_some();
+    let connector = connector.with_login(loaded.cluster.login.clone());
+    up::launch(global, &loaded, config, args.accept_new_host_keys, connector)
 }
 
 /// Returns the snapshot's path on this computer. One on a node is copied here first.

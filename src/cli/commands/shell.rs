@@ -90,6 +90,7 @@ fn next_lesson(loaded: &LoadedCluster, member: &Member, paint: Paint) -> Result<
         )
     })?;
     let observed = observe::first_incomplete_step(&loaded.cluster, member, files, &connector)
+        .map_err(|problem| problem.finding())
         .map_err(|finding| usage_error(format!("{} {}", finding.says, finding.cause)))?;
     let Some(observed) = observed else {
         let example = lesson(Step::Verify).by_hand.into_iter().find_map(|block| match block {
@@ -146,6 +147,7 @@ fn format_lesson(
         observed.tasks.iter().flat_map(|(.., differences)| differences.clone()).collect();
     for mistake in common_mistakes::find(&loaded.cluster, member, &output, &observed.mistake_output)
     {
+        let mistake = mistake.finding();
         let _ = writeln!(out, "  {} {} {}", paint.yellow("!"), mistake.says, mistake.remedy);
     }
     let commands = format!("Type this, or do it your own way:   {}", commands.join("; "));

@@ -6,6 +6,7 @@ use std::{
     io::{self, Write},
     sync::Arc,
     thread,
+    time::Duration,
 };
 
 use clap::Args;
@@ -25,16 +26,20 @@ use crate::{
     },
     cluster::Member,
     engine::{
-        etcd::RequestError,
-        status::{Health, LogIn, MemberStatus, Status, StatusReader, log_in},
+        connector::ssh::SshConnector,
+        status::{LogIn, StatusReader, log_in},
     },
     event::observation::MemberSeen,
     exit::Exit,
     pki::{Bundle, Verdict},
     plain::lines::Paint,
     screen::widgets::text::bytes_of,
+    status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Status},
     steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
 };
+
+/// The longest wait for a login and a look at etcd's unit, on a node whose member is down.
+const DIAGNOSIS_WAIT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
@@ -54,7 +59,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         let queried = if off {
             Ok((switched_off_status(&loaded), Vec::new()))
         } else {
-            query_status(global, &loaded)
+            query_status(global, &loaded, !args.prometheus && !global.quiet)
         };
         (queried, backups.join())
     });
@@ -71,7 +76,8 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         io::stdout().write_all(metrics.as_bytes())?;
         return Ok(Exit::Success);
     }
-    let space = status.nearly_full().map(|used| nearly_full_finding(&loaded.cluster.name, used));
+    let space =
+        status.nearly_full().map(|used| nearly_full_finding(&loaded.cluster.name, used).finding());
     let space = space.map(|finding| format!("{} {}", finding.says, finding.remedy));
     let certificates = known_clusters::certificate_warning(&loaded, now);
     let mut message = status.headline();
@@ -139,7 +145,7 @@ fn switched_off_status(loaded: &LoadedCluster) -> Status {
     let member = |member: &Member| MemberStatus {
         name: member.name.to_string(),
         address: member.address,
-        response: Err(RequestError::Unusable("the machine is switched off".to_owned())),
+        response: Err(NoAnswer::new(NoAnswerKind::Other, "the machine is switched off")),
         quota_bytes: None,
         cause: None,
     };
@@ -150,17 +156,20 @@ fn switched_off_status(loaded: &LoadedCluster) -> Status {
 fn query_status(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
+    with_causes: bool,
 ) -> Result<(Status, Vec<&'static str>)> {
-    let ssh = plain_connector(global, loaded, false);
-    let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
-    let log_in = switched_off(loaded).is_empty().then_some(log_in);
-    let reader = StatusReader::new(
-        Arc::clone(&loaded.cluster),
-        open_vault(loaded)?,
-        network(loaded),
-        log_in,
-    );
-    let status = reader.poll();
+    let (ssh, vault) = (plain_connector(global, loaded, false), open_vault(loaded)?);
+    let can_log_in = switched_off(loaded).is_empty();
+    let reader_with = |ssh: SshConnector| {
+        let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
+        let (cluster, vault) = (Arc::clone(&loaded.cluster), Arc::clone(&vault));
+        Arc::new(StatusReader::new(cluster, vault, network(loaded), can_log_in.then_some(log_in)))
+    };
+    // A cause is not worth a prompt, or the wait for a machine that is off.
+    let (diagnoser, reader) = (reader_with(ssh.non_interactive()), reader_with(ssh));
+    let mut status = reader.poll();
+    let is_refused = |member: &MemberStatus| member.fails_with(NoAnswerKind::NotListening);
+    diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_refused(member));
     let tunneled = reader.is_tunneled().then_some(
         "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \
          `quorate check` tests that port between the nodes.",
@@ -175,7 +184,10 @@ fn query_status(
 fn table(status: &Status) -> String {
     let rows = status.members.iter().map(|member| match &member.response {
         Ok(report) => (member.name.as_str(), Ok(cells(report, member))),
-        Err(error) => (member.name.as_str(), Err(error.to_string())),
+        Err(error) => {
+            let cause = member.cause.as_ref().map(|cause| format!(": {}", cause.message));
+            (member.name.as_str(), Err(format!("{error}{}", cause.unwrap_or_default())))
+        }
     });
     let rows: Vec<_> = rows.collect();
     let widest = |cells: &mut dyn Iterator<Item = &str>| {
@@ -200,7 +212,8 @@ fn table(status: &Status) -> String {
 }
 
 fn backup_lines(backups: &BackupStatus, now_unix: i64, paint: Paint) -> String {
-    let warnings = backups.warnings.iter().map(|w| format!("{} {}\n", paint.yellow("!"), w.says));
+    let warnings =
+        backups.warnings.iter().map(|w| format!("{} {}\n", paint.yellow("!"), w.finding().says));
     format!("\n{}\n{}", backups.headline(now_unix), warnings.collect::<String>())
 }
 
@@ -208,7 +221,7 @@ fn backups_as_json(backups: &BackupStatus, now_unix: i64) -> serde_json::Value {
     json!({
         "last_good": backups.last_good(),
         "age_s": backups.last_good().map(|backup| now_unix.saturating_sub(backup.taken_unix)),
-        "warnings": backups.warnings.iter().map(|warning| &warning.says).collect::<Vec<_>>(),
+        "warnings": backups.warnings.iter().map(|warning| warning.finding().says).collect::<Vec<_>>(),
         "not_asked": backups.unreachable.iter().map(|(node, _)| node).collect::<Vec<_>>(),
     })
 }
@@ -253,7 +266,10 @@ fn as_json(
                 "took_us": report.took_us,
                 "errors": report.errors,
             }),
-            Err(error) => json!({ "error": error.to_string() }),
+            Err(error) => match &member.cause {
+                Some(cause) => json!({ "error": error.to_string(), "cause": cause.message }),
+                None => json!({ "error": error.to_string() }),
+            },
         };
         if let (Some(value), serde_json::Value::Object(details)) = (value.as_object_mut(), details)
         {

@@ -11,16 +11,16 @@ use crate::{
         interactive,
         support::{
             artifacts,
-            launch::{load_cluster, run_config, run_plain},
+            find::LoadedCluster,
+            launch::{load_cluster, plain_connector, run_config, run_plain_with},
             machines::start_if_off,
         },
     },
     cluster::{ClusterId, MemberName},
-    engine::config::ReviewedPlan,
+    engine::{RunConfig, config::ReviewedPlan, connector::ssh::SshConnector},
     event::Intent,
     exit::Exit,
-    reconcile::operation::{COMPACT, DEFRAGMENT, RECOVER, REPLACE, RESTART},
-    steps::Request,
+    steps::{Consents, Operation, Request, request::Defragment},
     tui,
 };
 
@@ -77,56 +77,77 @@ pub(crate) struct DefragArgs {
     pub compact: bool,
 }
 
-/// Runs `up`. Its variants pass their operation in `request`.
-pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, request: Request) -> Result<Exit> {
-    let mut loaded = load_cluster(global, &args.target)?;
-    if request.gone.is_empty() {
-        start_if_off(global, &loaded)?;
-    }
-    loaded.leave_out(&request.gone)?;
-    for node in args.move_aside.iter().chain(&request.replace) {
-        loaded.member(node)?;
-    }
-    let mut config = run_config(&loaded, Intent::Up)?;
+/// Runs `up`, or one of its variants.
+pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, mut request: Request) -> Result<Exit> {
+    let consents = &mut request.consents;
+    consents.move_aside.extend(args.move_aside.iter().cloned());
+    consents.remove.clone_from(&args.remove);
+    (consents.adopt, consents.accept_older_file) = (args.adopt, args.accept_older_file);
+    let loaded = load(global, &args.target, consents)?;
+    let (loaded, mut config) = configure(loaded, request)?;
     config.reviewed = args.plan.as_ref().map(|plan_id| {
         let text = artifacts::read_saved_plan(&loaded, plan_id);
         let file = loaded.file.with_file_name(artifacts::plan_file_name(plan_id));
         Arc::new(ReviewedPlan { number: plan_id.clone(), text, file })
     });
     config.approved = global.yes;
-    let (move_aside, remove) = (args.move_aside.iter().cloned().collect(), args.remove.clone());
-    config.request = Arc::new(Request {
-        move_aside,
-        remove,
-        adopt: args.adopt,
-        accept_older_file: args.accept_older_file,
-        ..request
-    });
-    if global.wants_tui() {
-        let mut terminal = tui::Session::default();
-        return match interactive::run_loop(
-            &mut terminal,
-            &loaded,
-            &config,
-            args.accept_new_host_keys,
-            None,
-        )? {
-            interactive::NextAction::Exit(exit) => Ok(exit),
-            // There is no wizard to return to.
-            interactive::NextAction::Back { .. } => Ok(Exit::Stopped),
-        };
+    let connector = plain_connector(global, &loaded, args.accept_new_host_keys);
+    launch(global, &loaded, config, args.accept_new_host_keys, connector)
+}
+
+/// Loads the cluster, and starts its practice machines unless some are meant to stay off.
+pub(super) fn load(
+    global: &GlobalArgs,
+    target: &Target,
+    consents: &Consents,
+) -> Result<LoadedCluster> {
+    let loaded = load_cluster(global, target)?;
+    if consents.gone.is_empty() {
+        start_if_off(global, &loaded)?;
     }
-    run_plain(global, &loaded, config, args.accept_new_host_keys)
+    Ok(loaded)
+}
+
+/// Checks the names in the request, and leaves out the members that are gone.
+pub(super) fn configure(
+    mut loaded: LoadedCluster,
+    request: Request,
+) -> Result<(LoadedCluster, RunConfig)> {
+    loaded.leave_out(&request.consents.gone)?;
+    for node in request.consents.move_aside.iter().chain(request.operation.replaced()) {
+        loaded.member(node)?;
+    }
+    let config = RunConfig { request: Arc::new(request), ..run_config(&loaded, Intent::Up)? };
+    Ok((loaded, config))
+}
+
+/// Shows the run on the screen. One that is approved in advance prints lines, through `connector`.
+pub(super) fn launch(
+    global: &GlobalArgs,
+    loaded: &LoadedCluster,
+    config: RunConfig,
+    accept_new: bool,
+    connector: SshConnector,
+) -> Result<Exit> {
+    if config.approved || !global.wants_tui() {
+        return run_plain_with(global, loaded, config, connector);
+    }
+    let mut terminal = tui::Session::default();
+    Ok(match interactive::run_loop(&mut terminal, loaded, &config, accept_new, None)? {
+        interactive::NextAction::Exit(exit) => exit,
+        // There is no wizard to return to.
+        interactive::NextAction::Back { .. } => Exit::Stopped,
+    })
 }
 
 pub(crate) fn restart(global: &GlobalArgs, target: Target) -> Result<Exit> {
-    let request = (RESTART.request)(None, jiff::Timestamp::now().as_second());
+    let request = Operation::Restart { before_unix: jiff::Timestamp::now().as_second() }.into();
     up(global, &UpArgs { target, ..UpArgs::default() }, request)
 }
 
 pub(crate) fn replace(global: &GlobalArgs, args: ReplaceArgs) -> Result<Exit> {
     let ReplaceArgs { node, target, accept_new_host_keys } = args;
-    let request = (REPLACE.request)(Some(&node), 0);
+    let request = Operation::Replace(node).into();
     up(global, &UpArgs { target, accept_new_host_keys, ..UpArgs::default() }, request)
 }
 
@@ -137,7 +158,10 @@ pub(crate) fn recover(
     up(
         global,
         &UpArgs { target, ..UpArgs::default() },
-        Request { gone, ..(RECOVER.request)(None, 0) },
+        Request {
+            operation: Operation::Recover,
+            consents: Consents { gone, ..Consents::default() },
+        },
     )
 }
 
@@ -145,6 +169,6 @@ pub(crate) fn defrag(
     global: &GlobalArgs,
     DefragArgs { target, compact }: DefragArgs,
 ) -> Result<Exit> {
-    let operation = if compact { COMPACT } else { DEFRAGMENT };
-    up(global, &UpArgs { target, ..UpArgs::default() }, (operation.request)(None, 0))
+    let mode = if compact { Defragment::Compact } else { Defragment::KeepHistory };
+    up(global, &UpArgs { target, ..UpArgs::default() }, Operation::Defragment(mode).into())
 }

@@ -12,6 +12,7 @@ use crate::{
     engine::{Connector, RunCommand, connector::ssh::SshConnector},
     event::{RunEvent, Step, TaskOutcome, TaskPlan},
     pki::expired_certificate,
+    record::{Entry, exercise::ExerciseAction},
     screen::live::Exercise,
     script::Script,
     ssh::{Call, Cancel, ScriptOutput},
@@ -55,9 +56,9 @@ impl PracticeMachines {
             .collect())
     }
 
-    fn record(&self, events: Vec<RunEvent>) {
+    fn record(&self, entries: Vec<Entry>) {
         // The send fails if the user has left the run.
-        let _ = self.run.send(RunCommand::Record(events));
+        let _ = self.run.send(RunCommand::Record(entries));
     }
 
     fn back_up(&self) -> color_eyre::Result<()> {
@@ -79,10 +80,11 @@ impl PracticeMachines {
             change: script.text.clone(),
             undo: None,
         };
-        self.record(vec![
-            RunEvent::Planned { node: node.clone(), step: Step::Drill, tasks: vec![plan] },
-            RunEvent::TaskStarted { node: node.clone(), task: task.clone() },
-        ]);
+        let action = ExerciseAction::Injecting { title: plan.title.clone() };
+        let planned =
+            RunEvent::Planned { node: node.clone(), step: Step::Drill, tasks: vec![plan] };
+        let started = RunEvent::TaskStarted { node: node.clone(), task: task.clone() };
+        self.record(vec![exercise.id().entry(&node, action, planned), started.into()]);
         let started_at = Instant::now();
         let result = self.run_scripts(member, &[script]).and_then(|outputs| {
             let failed = outputs.iter().find(|output| output.status != 0);
@@ -90,12 +92,15 @@ impl PracticeMachines {
                 Err(output.stderr.lines().last().unwrap_or("the command failed").to_owned())
             })
         });
-        let outcome = match result.clone() {
-            Ok(()) => TaskOutcome::Changed,
-            Err(error) => TaskOutcome::Failed { error, tail: Vec::new() },
+        let (outcome, action) = match result.clone() {
+            Ok(()) => (TaskOutcome::Changed, ExerciseAction::Injected),
+            Err(error) => {
+                (TaskOutcome::Failed { error, tail: Vec::new() }, ExerciseAction::InjectionFailed)
+            }
         };
         let took_ms = u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        self.record(vec![RunEvent::TaskEnded { node, task, outcome, took_ms }]);
+        let ended = RunEvent::TaskEnded { node, task, outcome, took_ms };
+        self.record(vec![exercise.id().entry(&member.name, action, ended)]);
         result
     }
 

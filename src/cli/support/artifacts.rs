@@ -9,7 +9,7 @@ use super::{
     find::{CLUSTER_FILE, LoadedCluster},
     user_files::read_text,
 };
-use crate::{atomic_file, event::Stamped, export::report, history::run_log_reader};
+use crate::{atomic_file, export::report, history::run_log_reader, record::Record};
 
 pub(crate) fn plan_file_name(plan_id: &str) -> String {
     format!("plan-{plan_id}.txt")
@@ -96,7 +96,7 @@ fn save_bundle_in(parent: &Path, name: &str, log: &Path) -> Result<PathBuf, Stri
     fs::create_dir_all(&bundle_dir).map_err(|error| describe(&bundle_dir, &error))?;
     let events = fs::read_to_string(log).map_err(|error| describe(log, &error))?;
     // The last line may be incomplete while the run is in progress.
-    let parsed: Vec<Stamped> = events.lines().filter_map(run_log_reader::parse_event).collect();
+    let parsed: Vec<Record> = events.lines().filter_map(run_log_reader::parse_event).collect();
     for (name, text) in [
         ("run.ndjson", events.as_str()),
         ("report.md", &report::markdown(&parsed, report::Detail::Commands)),

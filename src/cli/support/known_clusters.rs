@@ -17,12 +17,13 @@ use super::{
 use crate::{
     cli::args::Target,
     cluster::ClusterName,
-    engine::status::{Health, StatusReader},
+    engine::status::StatusReader,
     event::{Ended, Intent, RunState, Step},
     history::{cluster_lock, known, last::last_run},
     pki::{Check, Verdict, inspect_files},
     practice::{Options, is_practice_dir},
     screen::pages::welcome::{ClusterSummary, SWITCHED_OFF},
+    status::Health,
 };
 
 /// Emits each cluster's last recorded status, then its live status as the responses arrive.
@@ -36,7 +37,8 @@ pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSumma
         // A run that was refused says nothing about the cluster.
         let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
         let loaded = find(&Target { cluster: Some(file.to_string_lossy().into_owned()) });
-        let known = recorded_status(name, run.as_ref(), &file, loaded.as_ref().ok(), &Zoned::now());
+        let known =
+            recorded_status(name, run.as_deref(), &file, loaded.as_ref().ok(), &Zoned::now());
         emit(known.clone());
         let loaded = loaded.ok().filter(|_| was_up || may_be_up);
         to_query.extend(loaded.map(|loaded| (known, loaded, was_up)));

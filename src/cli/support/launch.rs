@@ -38,7 +38,6 @@ use crate::{
     },
     pki::inspect::SOON,
     plain::{Reporter, ask},
-    reconcile::NEW_CA_FINDING_ID,
     ssh::prompt::{NoPrompter, Prompter},
 };
 
@@ -98,9 +97,18 @@ pub(crate) fn run_plain(
     config: RunConfig,
     accept_new: bool,
 ) -> Result<Exit> {
+    run_plain_with(global, loaded, config, plain_connector(global, loaded, accept_new))
+}
+
+/// Like [`run_plain`], with a connector that may already have the user's passwords.
+pub(crate) fn run_plain_with(
+    global: &GlobalArgs,
+    loaded: &LoadedCluster,
+    config: RunConfig,
+    connector: SshConnector,
+) -> Result<Exit> {
     let mut reporter = Reporter::new(io::stdout(), global.output_options());
-    let connector = plain_connector(global, loaded, accept_new);
-    let connector = connector.with_replaced(config.request.replace.clone());
+    let connector = connector.with_replaced(config.request.operation.replaced().cloned());
     let ended = run_engine(global, loaded, config, Arc::new(connector), &mut reporter)?;
     reporter.finish(ended, &terminal_table(reporter.state()))?;
     Ok(ended.into())
@@ -129,7 +137,7 @@ pub(crate) fn run_engine<W: Write>(
     let _lock = claim_cluster(loaded, &config)?;
     let mut log = create_log(&config)?;
     let must_ask = config.is_mutating() && !config.approved;
-    let mut danger = config.request.restore.as_ref().map(|_| Danger::Restore);
+    let mut danger = config.request.operation.snapshot().map(|_| Danger::Restore);
     let run = engine::start(config, connector).wrap_err("failed to start")?;
     forward_signals(run.commands.clone())?;
     let mut ended = Ended::Incomplete;
@@ -141,7 +149,7 @@ pub(crate) fn run_engine<W: Write>(
             .wrap_err_with(|| format!("failed to write {}", log.path().display()))
             .and(reporter.report(&event).wrap_err("failed to write to standard output"));
         match &event.event {
-            RunEvent::Found { finding } if finding.id == NEW_CA_FINDING_ID => {
+            RunEvent::Found { finding } if finding.id == "clients-need-new-ca" => {
                 danger.get_or_insert(Danger::NewCa);
             }
             RunEvent::Ready if must_ask => {

@@ -4,13 +4,13 @@ use super::Case;
 use crate::{
     cluster::{Member, MemberName},
     diagnose::evidence::UnitState,
-    event::{Finding, words::list},
-    findings::found,
+    event::words::list,
+    findings::{Diagnosis, found},
 };
 
 impl<'a> Case<'a> {
     /// Replaces the findings about broken `paths` with their causes, where those were seen.
-    pub(super) fn explain_network(self, mut paths: Vec<Finding>) -> Vec<Finding> {
+    pub(super) fn explain_network(self, mut paths: Vec<Diagnosis>) -> Vec<Diagnosis> {
         let broken = self.broken_pairs();
         let is_broken = |a: &Member, b: &Member| {
             broken.iter().any(|pair| [(a, b), (b, a)].contains(&(pair.0, pair.1)))
@@ -26,9 +26,7 @@ impl<'a> Case<'a> {
                 // The headline says what the fault means for the cluster.
                 let effect = paths.iter().find(|path| path.node == finding.node);
                 causes.push(match effect {
-                    Some(path) => {
-                        Finding { says: path.says.clone(), cause: finding.says, ..finding }
-                    }
+                    Some(path) => Diagnosis { effect: Some(Box::new(path.clone())), ..finding },
                     None => finding,
                 });
                 culprits.push(member);
@@ -54,7 +52,7 @@ impl<'a> Case<'a> {
         if let Some(suspect) = differing.or(suspects.first().filter(|_| suspects.len() == 1)) {
             let mut paths = paths.into_iter();
             if let Some(mut first) = paths.next() {
-                first.evidence.extend(paths.map(|other| other.says));
+                first.evidence.extend(paths.map(|other| other.finding().says));
                 causes.push(self.lead_with_difference(&suspect.name, first));
             }
             return causes;
@@ -87,7 +85,7 @@ impl<'a> Case<'a> {
     }
 
     /// An unusual route counts only if the peer's route back is not unusual too.
-    fn wrong_route(self, member: &Member, peers: &[&Member]) -> Option<Finding> {
+    fn wrong_route(self, member: &Member, peers: &[&Member]) -> Option<Diagnosis> {
         let route = |from: &Member, to: &Member| {
             self.evidence.get(&from.name)?.routes.get(&to.address.ip())
         };
@@ -111,11 +109,11 @@ impl<'a> Case<'a> {
             Some(format!("ip route get {}: {}", peer.address, route(member, peer)?.line))
         };
         let finding = found("wrong-route", Some(&member.name), &[("anomaly", &anomaly)]);
-        Some(Finding { evidence: affected.iter().filter_map(line).collect(), ..finding })
+        Some(Diagnosis { evidence: affected.iter().filter_map(line).collect(), ..finding })
     }
 
     /// Verification reports only the paths to members that answer, so this covers the others.
-    fn blocked_port(self, pairs: &[&(&Member, &Member)]) -> Option<Finding> {
+    fn blocked_port(self, pairs: &[&(&Member, &Member)]) -> Option<Diagnosis> {
         let is_stuck = |member: &Member| {
             self.evidence.get(&member.name).is_some_and(|own| own.state() == UnitState::Starting)
         };
@@ -127,7 +125,7 @@ impl<'a> Case<'a> {
         let members = self.cluster.members.iter();
         let targets = members.filter(|member| pairs().any(|(_, to)| to == member));
         let targets: Vec<_> = targets.map(|member| &member.name).collect();
-        (!evidence.is_empty()).then(|| Finding {
+        (!evidence.is_empty()).then(|| Diagnosis {
             evidence,
             ..found("peer-port-closed", None, &[("nodes", &list(&targets))])
         })

@@ -4,20 +4,19 @@ use super::Case;
 use crate::{
     cluster::MemberName,
     diagnose::evidence::{Evidence, PathProblem, ProblemKind},
-    event::Finding,
-    findings::found,
+    findings::{Diagnosis, found},
 };
 
 const RESTART: &str = "; systemctl reset-failed etcd; systemctl restart etcd";
 
 impl Case<'_> {
-    /// Explains why etcd has failed with `error`.
+    /// Explains etcd's `error` by a problem with the path that it names.
     pub(super) fn path_of_etcd(
         self,
         name: &MemberName,
         evidence: &Evidence,
         error: String,
-    ) -> Option<Finding> {
+    ) -> Option<Diagnosis> {
         let problem = evidence.path_problems.iter().find(|problem| problem.explains(&error))?;
         let failure = format!("etcd on {name} cannot start");
         let finding = match problem.kind {
@@ -27,7 +26,7 @@ impl Case<'_> {
             }
             _ => describe(name, problem, &failure, RESTART)?,
         };
-        Some(Finding { evidence: [vec![error], finding.evidence].concat(), ..finding })
+        Some(Diagnosis { evidence: [vec![error], finding.evidence].concat(), ..finding })
     }
 
     /// Explains why the task `title` has failed with `output`.
@@ -36,16 +35,16 @@ impl Case<'_> {
         name: &MemberName,
         title: &str,
         output: &[String],
-    ) -> Option<Finding> {
+    ) -> Option<Diagnosis> {
         let failure = format!("\"{title}\" failed on {name}");
         self.evidence.get(name)?.path_problems.iter().find_map(|problem| {
             let error = output.iter().find(|line| problem.explains(line))?;
             let finding = describe(name, problem, &failure, "")?;
-            Some(Finding { evidence: vec![super::excerpt(error)], ..finding })
+            Some(Diagnosis { evidence: vec![super::excerpt(error)], ..finding })
         })
     }
 
-    fn denied(self, name: &MemberName, evidence: &Evidence, path: &str) -> Option<Finding> {
+    fn denied(self, name: &MemberName, evidence: &Evidence, path: &str) -> Option<Diagnosis> {
         let actual = evidence.properties.permissions(path)?;
         let mut others = self.state.nodes.iter().filter(|node| self.serves(node));
         let usual = others
@@ -73,7 +72,7 @@ fn describe(
     problem: &PathProblem,
     failure: &str,
     then: &str,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let key = match problem.kind {
         ProblemKind::ReadOnly => "mount-forbids",
         ProblemKind::NoExec => "mount-forbids/noexec",

@@ -1,30 +1,28 @@
 //! Explains a member that does not answer, or did not start.
 
-use super::{Case, cause_in_log, comparison::also, failed_to_start};
+use super::{Case, comparison::also, failed_task, failed_to_start};
 use crate::{
     cluster::MemberName,
-    diagnose::evidence::{Evidence, Scope, UnitState},
-    event::{Finding, Step, state::NodeState},
-    findings::found,
+    diagnose::{
+        evidence::{Evidence, Scope, UnitState},
+        unit,
+    },
+    event::{Step, state::NodeState},
+    findings::{Diagnosis, Tag, found, has_tag},
     plan::ChangeKind,
     steps::verify::measurement::FailedRequest,
 };
 
-/// Findings of the survey that already say why a member is down.
-const EXPLAINS_OUTAGE: [&str; 9] = [
-    "damaged-data",
-    "etcd-not-executable",
-    "foreign-data",
-    "lost-data",
-    "member-forgot-its-log",
-    "missed-restore",
-    "missing-data",
-    "not-mounted",
-    "port-taken",
-];
+const REPAIRABLE: &str = "no-answer/repairable";
+
+/// The cause in the output of a failed start, which ends with etcd's log.
+fn cause_of_failed_start(node: &NodeState) -> Option<Diagnosis> {
+    let (.., tail) = failed_task(node).filter(|_| failed_to_start(node))?;
+    unit::cause_in_log(&node.plan.name, &tail.iter().map(String::as_str).collect::<Vec<_>>())
+}
 
 impl Case<'_> {
-    pub(super) fn explain_member(self, node: &NodeState) -> Option<Finding> {
+    pub(super) fn explain_member(self, node: &NodeState) -> Option<Diagnosis> {
         let name = &node.plan.name;
         let reason = match self.failure(name) {
             Some(FailedRequest::Expired { local_copy_too: true }) => {
@@ -38,7 +36,7 @@ impl Case<'_> {
             Some(FailedRequest::OtherAddress) | None => return None,
         };
         let mut earlier = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(name));
-        if earlier.any(|f| EXPLAINS_OUTAGE.contains(&f.id.as_str())) {
+        if earlier.any(|f| has_tag(&f.id, Tag::ExplainsOutage)) {
             return None;
         }
         let symptom = |variant: &str| match reason {
@@ -47,53 +45,46 @@ impl Case<'_> {
             }
             None => found(&format!("start-failed{variant}"), Some(name), &[]),
         };
-        let is_explained = reason.is_none() && self.has_earlier_cause(node);
-        let Some(evidence) = self.evidence.get(name) else {
-            return (!is_explained).then(|| symptom(""));
+        let evidence = self.evidence.get(name);
+        let observed = evidence.and_then(|evidence| self.observed_cause(name, evidence));
+        let cause = match cause_of_failed_start(node) {
+            Some(logged) if logged.has_tag(Tag::ExplainsOutage) => Some(logged),
+            logged => observed.or(logged),
         };
-        if let Some(cause) = self.observed_cause(name, evidence) {
-            return Some(cause);
+        if cause.is_some() || reason.is_none() && self.has_earlier_cause(node) {
+            return cause;
         }
-        if is_explained {
-            return None;
+        let Some(evidence) = evidence else { return Some(symptom("")) };
+        let finding = unit::diagnose(name, evidence, self.has_quorum(), symptom);
+        Some(match evidence.state() {
+            UnitState::Stopped if !evidence.has_bad_unit() => {
+                self.explain_stop(name, evidence, finding, reason.is_some())
+            }
+            UnitState::Stopped | UnitState::Unknown => self.lead_with_difference(name, finding),
+            _ => self.with_repair(name, evidence, self.lead_with_difference(name, finding)),
+        })
+    }
+
+    /// Completes the `finding` of a stopped etcd. `is_untried`: no start has failed in this run.
+    fn explain_stop(
+        self,
+        name: &MemberName,
+        evidence: &Evidence,
+        mut finding: Diagnosis,
+        is_untried: bool,
+    ) -> Diagnosis {
+        // A masked unit lacks all directives.
+        let differences = if evidence.is_masked() { Vec::new() } else { self.differences(name) };
+        // systemd has skipped the start, or etcd has exited without an error.
+        if evidence.was_started && !differences.is_empty() {
+            return self.lead_with_difference(name, finding);
         }
-        let quoting = |line: Option<String>, finding| Finding {
-            evidence: line.into_iter().collect(),
-            ..finding
-        };
-        let finding = match evidence.state() {
-            UnitState::Unknown => return Some(self.lead_with_difference(name, symptom(""))),
-            UnitState::Stopped if evidence.has_bad_unit() => {
-                return Some(self.lead_with_difference(name, symptom("/bad-unit")));
-            }
-            // systemd has skipped the start, or etcd has exited without an error.
-            UnitState::Stopped
-                if evidence.was_started
-                    && !evidence.is_masked()
-                    && !self.differences(name).is_empty() =>
-            {
-                return Some(self.lead_with_difference(name, symptom("/inactive")));
-            }
-            UnitState::Stopped => {
-                let state = if evidence.is_masked() { "/inactive/masked" } else { "/inactive" };
-                let is_repairable = reason.is_some() && self.plans_change(name);
-                let remedy = if is_repairable { "/repairable" } else { "" };
-                let finding = symptom(&format!("{state}{remedy}"));
-                // A masked unit lacks all directives.
-                let others = (!evidence.is_masked()).then(|| self.differences(name));
-                let others = also(name, &others.unwrap_or_default());
-                return Some(Finding { evidence: others, ..finding });
-            }
-            UnitState::Failed => {
-                let line = evidence.decisive_line();
-                let known = line.as_deref().and_then(|line| cause_in_log(name, &[line]));
-                known.unwrap_or_else(|| quoting(line, symptom("/failed")))
-            }
-            UnitState::Starting if !self.has_quorum() => symptom("/activating"),
-            UnitState::Starting => quoting(evidence.last_complaint(), symptom("/left-out")),
-            UnitState::Active => quoting(evidence.last_complaint(), symptom("/active")),
-        };
-        Some(self.with_repair(name, evidence, self.lead_with_difference(name, finding)))
+        finding.evidence = also(&differences);
+        if is_untried && self.plans_change(name) {
+            finding.with_remedy_of(REPAIRABLE)
+        } else {
+            finding
+        }
     }
 
     /// Replaces the remedy with `up`, if that would help.
@@ -101,13 +92,13 @@ impl Case<'_> {
         self,
         name: &MemberName,
         evidence: &Evidence,
-        finding: Finding,
-    ) -> Finding {
-        if !self.up_helps(name, evidence, &finding) {
-            return finding;
+        finding: Diagnosis,
+    ) -> Diagnosis {
+        if self.up_helps(name, evidence, &finding) {
+            finding.with_remedy_of(REPAIRABLE)
+        } else {
+            finding
         }
-        let repair = found("no-answer/repairable", Some(name), &[("reason", &"")]);
-        Finding { remedy: repair.remedy, ..finding }
     }
 
     /// Whether the member only lacks a quorum: it runs as the others do, or cannot connect to them.
@@ -116,37 +107,27 @@ impl Case<'_> {
         let Some(evidence) = self.evidence.get(name) else { return false };
         let is_starting = evidence.state() == UnitState::Starting;
         let is_cut_off = self.broken_pairs().iter().any(|(from, _)| from.name == *name);
-        self.observed_cause(name, evidence).is_none()
+        self.observed_cause(name, evidence).or_else(|| cause_of_failed_start(node)).is_none()
             && (is_cut_off && (is_starting || evidence.has_timed_out())
                 || is_starting && self.differences_in(name, Scope::Process).is_empty())
     }
 
     /// A plain start helps only if etcd did not fail by itself, or if its files are corrected first.
-    fn up_helps(self, name: &MemberName, evidence: &Evidence, finding: &Finding) -> bool {
+    fn up_helps(self, name: &MemberName, evidence: &Evidence, finding: &Diagnosis) -> bool {
         let drift = self.facts.get(name).and_then(|facts| facts.drift.as_ref());
         let corrects_files = drift.into_iter().flatten().any(|(task, _)| task.step != Step::Start);
         let is_retry = |kind: ChangeKind| kind.starts() || kind == ChangeKind::Restart;
         let may_recover = evidence.was_killed() && self.differences(name).is_empty();
-        finding.id != "data-disk-full"
+        finding.id() != "data-disk-full"
             && self
                 .planned_changes(name)
                 .any(|kind| corrects_files || may_recover || !is_retry(kind))
     }
 
     /// A cause that was seen directly. For a path, etcd's or systemd's error has to confirm it.
-    fn observed_cause(self, name: &MemberName, evidence: &Evidence) -> Option<Finding> {
-        let node = Some(name);
-        if evidence.is_suspended {
-            return Some(found("process-suspended", node, &[]));
-        }
-        if let Some((pid, program)) = &evidence.lock_holder
-            && evidence.state() == UnitState::Starting
-        {
-            return Some(found("database-locked", node, &[("pid", pid), ("program", program)]));
-        }
-        let is_down = matches!(evidence.state(), UnitState::Stopped | UnitState::Failed);
-        if let Some(dependency) = evidence.dependency.as_ref().filter(|_| is_down) {
-            return Some(found("unit-dependency", node, &[("dependency", dependency)]));
+    fn observed_cause(self, name: &MemberName, evidence: &Evidence) -> Option<Diagnosis> {
+        if let Some(cause) = unit::observed_cause(name, evidence) {
+            return Some(cause);
         }
         let error = evidence.decisive_line().filter(|_| evidence.state() == UnitState::Failed)?;
         self.path_of_etcd(name, evidence, error)

@@ -2,10 +2,11 @@ use super::*;
 use crate::{
     cluster::{ClusterId, EtcdVersion, MemberId, file::tests::lab},
     event::{
-        Intent, MemberPlan, Observation, RunEvent, RunStarted, TaskId, TaskPlan,
+        Finding, Intent, MemberPlan, Observation, RunEvent, RunStarted, TaskId, TaskPlan,
         observation::{MemberSeen, PathSeen},
     },
     plan::Change,
+    record::Record,
     script::{Script, Task},
     steps::verify::{self, measurement::Measurement},
 };
@@ -18,11 +19,11 @@ const FAILED: &str = "unit ActiveState=failed\nunit Result=exit-code\n";
 /// Five members, of which the third has a fault.
 struct Scene {
     cluster: Cluster,
-    state: RunState,
+    state: RunView,
     measurements: Measurements,
     evidence: BTreeMap<MemberName, Evidence>,
     plan: Plan,
-    deferred: Vec<Finding>,
+    deferred: Vec<Diagnosis>,
 }
 
 impl Scene {
@@ -35,7 +36,7 @@ impl Scene {
             id: MemberId(id),
         };
         let members: Vec<_> = cluster.members.iter().zip(1..).map(plan).collect();
-        let mut state = RunState::default();
+        let mut state = RunView::default();
         let started = RunStarted {
             format: 1,
             quorate: String::new(),
@@ -49,7 +50,7 @@ impl Scene {
             steps: vec![Step::Verify],
             frame: String::new(),
         };
-        state.apply(0, &RunEvent::RunStarted(started));
+        state.apply(&Record::new(0, RunEvent::RunStarted(started)));
         let (mut evidence, mut measurements) = (BTreeMap::new(), Measurements::new());
         let named = members.iter().map(|m| (m.name.clone(), m.address, m.id));
         let knows = crate::event::table::predicted(&named.collect::<Vec<_>>());
@@ -79,7 +80,7 @@ impl Scene {
                 knows: knows.clone(),
                 errors: Vec::new(),
             };
-            state.apply(1, &RunEvent::Seen { what: Observation::Member(seen) });
+            state.apply(&Record::new(1, RunEvent::Seen { what: Observation::Member(seen) }));
         }
         let start = (!answers).then(|| Change::for_nodes(ChangeKind::Start, vec![2]));
         let plan = Plan { changes: start.into_iter().collect(), blocker: None };
@@ -95,7 +96,7 @@ impl Scene {
             fault: Some("no answer on port 2380".to_owned()),
             took_us: 0,
         };
-        self.state.apply(2, &RunEvent::Seen { what: Observation::Path(path) });
+        self.state.apply(&Record::new(2, RunEvent::Seen { what: Observation::Path(path) }));
     }
 
     /// The only finding, as one text.
@@ -112,7 +113,7 @@ impl Scene {
         };
         let found = case.explain(verify::findings(&self.state));
         let [finding] = found.as_slice() else { panic!("{found:#?}") };
-        let Finding { says, cause, evidence, remedy, .. } = finding;
+        let Finding { says, cause, evidence, remedy, .. } = finding.finding();
         format!("{says}\n{cause}\n{}\n{remedy}", evidence.join("\n"))
     }
 }
@@ -307,8 +308,10 @@ fn a_failed_task_quotes_its_error_and_names_what_blocks_its_path() {
         let tail = ["working", error, ""].map(str::to_owned).into();
         let outcome = TaskOutcome::Failed { error: "the command failed".to_owned(), tail };
         let planned = RunEvent::Planned { node: node.clone(), step: id.step, tasks: vec![plan] };
-        scene.state.apply(2, &planned);
-        scene.state.apply(3, &RunEvent::TaskEnded { node, task: id, outcome, took_ms: 0 });
+        scene.state.apply(&Record::new(2, planned));
+        scene
+            .state
+            .apply(&Record::new(3, RunEvent::TaskEnded { node, task: id, outcome, took_ms: 0 }));
         assert!(needs_evidence(&scene.state, &scene.measurements));
         let finding = scene.finding();
         assert!(finding.starts_with(says) && finding.contains(error), "{finding}");

@@ -1,54 +1,7 @@
-# How etcd was started, what it runs with, and how it ended. Sets $user, $program and $log.
-# shellcheck disable=SC2034 # paths.sh uses $program
-property() { systemctl show etcd -p "$1" --value; }
-systemctl show etcd -p LoadState,ActiveState,SubState,Result,FreezerState | sed 's/^/unit /'
-pid=$(property MainPID) id=$(property InvocationID) user=$(property User) restarts=$(property NRestarts)
+# What etcd runs with. Follows unit.sh, and sets $user and $program.
+user=$(property User)
 program=$(property ExecStart | sed -n '1s/^{ path=\([^ ]*\) .*/\1/p')
-
-# What systemd was last asked to do, and the units that keep etcd from running.
-job=$(journalctl --boot UNIT=etcd.service JOB_TYPE=start JOB_TYPE=stop -n 1 --quiet -o export)
-echo "$job" | sed -n 's/^JOB_TYPE=/job /p'
-for unit in $(property Requires) $(property Requisite) $(property BindsTo); do
-  case $(systemctl show -p LoadState,ActiveState -- "$unit") in
-    *=active*) ;;
-    *=failed*) echo "blocked requires $unit, which has failed" ;;
-    *=masked*) echo "blocked requires $unit, which is masked" ;;
-    *=not-found*) echo "blocked requires $unit, which does not exist" ;;
-    *) case $job in *JOB_RESULT=dependency*) echo "blocked requires $unit, which is not active" ;; esac ;;
-  esac
-done
-for unit in $(property ConflictedBy); do
-  ! systemctl is-active --quiet -- "$unit" || echo "blocked conflicts with $unit, which is active"
-done
-
-# A stack trace can push systemd's few lines out of the end of the log.
-systemd_log() { journalctl "INVOCATION_ID=$1" -n 10 --quiet --no-pager -o cat; }
-# The log of this start. If systemd has just restarted etcd, the previous start has the reason.
-read -r now _ </proc/uptime
-began=$(property ExecMainStartTimestampMonotonic)
-if [ "$(property SubState)" != auto-restart ] && [ "$restarts" != 0 ] && [ $((${now%.*} - began / 1000000)) -lt 10 ]; then
-  # SD_MESSAGE_UNIT_PROCESS_EXIT in sd-messages.h.
-  previous=$(journalctl --boot UNIT=etcd.service MESSAGE_ID=98e322203f7a4ed290d09fe03c09fe15 -n 1 -o export |
-    sed -n 's/^INVOCATION_ID=//p')
-  if [ -n "$previous" ] && [ -n "$(why_ended etcd "$previous")" ]; then
-    id=$previous
-  # A start also times out if etcd only waits for a quorum.
-  elif [ -n "$previous" ] && [ "$restarts" -gt 1 ] && ! systemd_log "$previous" | grep -q "result 'timeout'"; then
-    id=$previous
-    echo 'restarts repeatedly'
-  fi
-fi
-log=
-if [ -n "$id" ]; then
-  log=$(
-    why_ended etcd "$id" | sed 's/^/fatal /'
-    { systemd_log "$id"; start_log etcd "$id" -n 60; } | cut -c -3000 | sed 's/^/log /'
-  )
-  printf '%s\n' "$log"
-fi
-
 if [ "$pid" != 0 ]; then
-  sed -n 's/^State:[[:space:]]*/process /p' "/proc/$pid/status"
   sed -En 's/^Max (cpu time|file size|data size|open files|address space) +([^ ]+) .*/limit \2 \1/p' "/proc/$pid/limits"
 fi
 

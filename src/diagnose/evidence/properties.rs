@@ -144,10 +144,15 @@ impl Properties {
         self.values.get(&key).map(|property| property.value.as_str())
     }
 
-    /// Describes where all of `others` agree and this node differs, one line for each source. What
-    /// `error` mentions comes first.
+    /// Describes where all of `others` agree and this node differs: each source, with one
+    /// line. What `error` mentions comes first.
     #[must_use]
-    pub fn differences(&self, others: &[&Self], scope: Scope, error: &str) -> Vec<String> {
+    pub fn differences(
+        &self,
+        others: &[&Self],
+        scope: Scope,
+        error: &str,
+    ) -> Vec<(String, String)> {
         let Some(first) = others.first().filter(|_| !self.values.is_empty()) else {
             return Vec::new();
         };
@@ -183,7 +188,7 @@ impl Properties {
         }
         let describe = |((is_missing, source), texts): ((bool, &String), Vec<String>)| {
             let prefix = if is_missing { "only elsewhere, " } else { "" };
-            format!("{prefix}{source} has {}", texts.join("; "))
+            (source.clone(), format!("{prefix}{source} has {}", texts.join("; ")))
         };
         lines.into_iter().map(describe).collect()
     }

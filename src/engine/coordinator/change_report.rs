@@ -1,17 +1,32 @@
-//! Reports the voting members and the remaining changes, for [`crate::event::changes`].
+//! Reports the voting members and the remaining changes.
 
 use crate::{
     cluster::{Cluster, MemberName},
-    event::Observation,
+    event::{Observation, RunEvent},
     plan::{Change, MemberEntry, formatter::PlanFormatter},
     reconcile::Assessment,
+    record::{
+        Detail, Entry,
+        change::{PlannedChange, Voter, VoterStatus},
+    },
 };
 
-/// The changes that the user has reviewed, with their descriptions.
-pub(super) type Reviewed = [(Change, String)];
+/// The report, with the public events that programs for version 0.2 read: one for each voter, and
+/// then the changes as sentences.
+pub(super) fn entries(remaining: Vec<PlannedChange>, voters: Vec<Voter>) -> Vec<Entry> {
+    let observe = |Voter { name, status }: &Voter| {
+        let (answers, decided) = (*status != VoterStatus::Down, *status == VoterStatus::Serving);
+        RunEvent::Seen { what: Observation::Quorum { node: name.clone(), answers, decided } }.into()
+    };
+    let mut entries: Vec<_> = voters.iter().map(observe).collect();
+    let what =
+        Observation::Changes { changes: remaining.iter().map(ToString::to_string).collect() };
+    entries.push(Entry::new(RunEvent::Seen { what }, Detail::Changes { remaining, voters }));
+    entries
+}
 
-/// One observation for each voting member, in the order of the cluster file.
-pub(super) fn voters(cluster: &Cluster, assessment: &Assessment) -> Vec<Observation> {
+/// The voting members, in the order of the cluster file.
+pub(super) fn voters(cluster: &Cluster, assessment: &Assessment) -> Vec<Voter> {
     let observed = &assessment.observed;
     let reports =
         || observed.reports.iter().filter(|report| Some(report.cluster) == observed.cluster);
@@ -22,10 +37,13 @@ pub(super) fn voters(cluster: &Cluster, assessment: &Assessment) -> Vec<Observat
         voters.filter_map(|voter| Some((name(cluster, assessment, voter)?, voter.id))).collect();
     let position = |name: &MemberName| cluster.members.iter().position(|m| m.name == *name);
     voters.sort_by_key(|(name, _)| position(name).unwrap_or(usize::MAX));
-    let observe = |(node, id)| {
-        let report = reports().find(|report| report.id == id);
-        let decided = report.is_some_and(|report| report.consistent);
-        Observation::Quorum { node, answers: report.is_some(), decided }
+    let observe = |(name, id)| {
+        let status = match reports().find(|report| report.id == id) {
+            Some(report) if report.consistent => VoterStatus::Serving,
+            Some(_) => VoterStatus::Waiting,
+            None => VoterStatus::Down,
+        };
+        Voter { name, status }
     };
     voters.into_iter().map(observe).collect()
 }
@@ -39,15 +57,15 @@ fn name(cluster: &Cluster, assessment: &Assessment, member: &MemberEntry) -> Opt
     node.map(|node| node.name.clone()).or_else(|| member.id.to_string().parse().ok())
 }
 
-/// The descriptions of the unfinished changes, the current one first. The order can differ from
-/// the review, because the leader can change, and a cleanup can come on top.
+/// The unfinished changes, the current one first. The order can differ from the review, because the
+/// leader can change. A cleanup can come on top, and is added to `reviewed`.
 pub(super) fn remaining(
     cluster: &Cluster,
-    reviewed: &Reviewed,
+    reviewed: &mut Vec<(Change, PlannedChange)>,
     finished: &[Change],
     current: Option<&Change>,
-) -> Vec<String> {
-    let mut open: Vec<_> = reviewed.iter().collect();
+) -> Vec<PlannedChange> {
+    let mut open = reviewed.clone();
     let mut take = |change: &Change| {
         // A joining member's ID is only a placeholder in the plan.
         let is_same = |planned: &Change| {
@@ -55,15 +73,25 @@ pub(super) fn remaining(
                 && (!change.nodes.is_empty() || planned.about == change.about)
         };
         let index = open.iter().position(|(planned, _)| is_same(planned))?;
-        Some(open.remove(index).1.clone())
+        Some(open.remove(index).1)
     };
     for change in finished {
         take(change);
     }
     let current = current.map(|change| {
-        take(change).unwrap_or_else(|| PlanFormatter::new(cluster).describe_change(change))
+        take(change).unwrap_or_else(|| {
+            let title = PlanFormatter::new(cluster).describe_change(change);
+            let extra = PlannedChange {
+                serial: reviewed.len(),
+                title,
+                differences: Vec::new(),
+                removes: None,
+            };
+            reviewed.push((change.clone(), extra.clone()));
+            extra
+        })
     });
-    current.into_iter().chain(open.into_iter().map(|(_, text)| text.clone())).collect()
+    current.into_iter().chain(open.into_iter().map(|(_, change)| change)).collect()
 }
 
 #[cfg(test)]
@@ -74,9 +102,15 @@ mod tests {
     #[test]
     fn the_current_change_comes_first_even_if_it_was_not_reviewed() {
         let restart = |node| Change::for_nodes(ChangeKind::Restart, vec![node]);
-        let reviewed = [0, 1, 2, 0].map(|node| (restart(node), format!("restart {node}")));
-        let after_one =
-            |current: &Change| remaining(&lab(), &reviewed, &[restart(0)], Some(current));
+        let planned = |(serial, node)| {
+            let title = format!("restart {node}");
+            (restart(node), PlannedChange { serial, title, differences: Vec::new(), removes: None })
+        };
+        let reviewed: Vec<_> = [0, 1, 2, 0].into_iter().enumerate().map(planned).collect();
+        let after_one = |current: &Change| -> Vec<_> {
+            let changes = remaining(&lab(), &mut reviewed.clone(), &[restart(0)], Some(current));
+            changes.into_iter().map(|change| change.title).collect()
+        };
         assert_eq!(after_one(&restart(2)), ["restart 2", "restart 1", "restart 0"]);
         assert_eq!(
             after_one(&Change::for_nodes(ChangeKind::Repair, vec![0])),

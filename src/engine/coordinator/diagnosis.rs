@@ -4,7 +4,8 @@ use super::Coordinator;
 use crate::{
     diagnose::case::{Case, failed_task, needs_evidence},
     engine::job::Job,
-    event::{Finding, Intent},
+    event::Intent,
+    findings::Diagnosis,
 };
 
 impl Coordinator {
@@ -31,7 +32,7 @@ impl Coordinator {
     }
 
     /// Adds the causes of the run's failures to the verdict's findings.
-    pub(super) fn explain(&mut self, verdict: Vec<Finding>) -> Vec<Finding> {
+    pub(super) fn explain(&mut self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
         let evidence = self.run.evidence.take().unwrap_or_default();
         let deferred = std::mem::take(&mut self.deferred);
         let untried = self.overview.as_ref().filter(|_| self.config.intent != Intent::Up);

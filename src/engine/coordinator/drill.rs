@@ -335,7 +335,8 @@ mod tests {
             message::Message,
             tests::fake_host,
         },
-        event::{Finding, Stamped, drill::Pulse},
+        event::drill::Pulse,
+        record::{Entry, Record},
         ssh::Cancel,
     };
 
@@ -344,8 +345,7 @@ mod tests {
 
     impl Connector for FailingConnector {
         fn connect(&self, _: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
-            let says = "nobody answers".to_owned();
-            let finding = Finding::stop("ssh-no-answer", None, says, "", "");
+            let finding = crate::findings::found("no-way-in", None, &[]);
             Err(Box::new(ConnectFailure {
                 reason: "nobody answers".to_owned(),
                 retryable: true,
@@ -355,7 +355,7 @@ mod tests {
     }
 
     /// Returns a coordinator with a healthy cluster, and the receivers for its events and messages.
-    fn with_running_cluster() -> (Coordinator, mpsc::Receiver<Stamped>, mpsc::Receiver<Message>) {
+    fn with_running_cluster() -> (Coordinator, mpsc::Receiver<Record>, mpsc::Receiver<Message>) {
         let dir = tempfile::tempdir().unwrap();
         let (events, emitted) = mpsc::channel();
         let mut coordinator = Coordinator::new(fake_host::config(dir.path()), events);
@@ -378,7 +378,7 @@ mod tests {
         coordinator.handle_drill_event(&Drilled::Pulse(Pulse { written: 1, ..Pulse::default() }));
         coordinator.handle_drill_result(&nodes[0], &result);
         let starting = || -> Vec<_> {
-            let started = |stamped: Stamped| match stamped.event {
+            let started = |record: Record| match record.event {
                 RunEvent::Drill { what: Drilled::Starting { node } } => Some(node),
                 _ => None,
             };
@@ -398,13 +398,16 @@ mod tests {
         let node = "icc-etcd-1".parse().unwrap();
         coordinator.drill(DrillStep::Stop { node, typed: None });
         let message = reported.iter().find_map(|report| match report {
-            Message::Event(RunEvent::Drill { what: Drilled::Failed { says } }) => Some(says),
+            Message::Event(Entry {
+                event: RunEvent::Drill { what: Drilled::Failed { says } },
+                ..
+            }) => Some(says),
             _ => None,
         });
         assert!(message.unwrap().contains("cannot connect to icc-etcd-"));
         coordinator.drill(DrillStep::End);
         let over = |event| matches!(event, RunEvent::Drill { what: Drilled::Ended });
-        assert!(emitted.try_iter().any(|stamped| over(stamped.event)));
+        assert!(emitted.try_iter().any(|record| over(record.event)));
         assert!(coordinator.drill.is_none());
     }
 }

@@ -6,9 +6,10 @@ use super::{Coordinator, change_report};
 use crate::{
     engine::{
         evaluate::{self, Overview},
-        scheduler::progress::Round,
+        scheduler::progress::{Phase, Round},
     },
-    event::{Ended, Finding, Intent, Observation, RunEvent},
+    event::{Ended, Intent, Observation, RunEvent},
+    findings::Diagnosis,
     plan::{Decision, Reason, Reconciler},
     reconcile::{self, KnownCluster},
     survey::records::FileVersion,
@@ -19,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Coordinator {
     /// Evaluates the latest survey. `None`: the nodes are surveyed again first.
-    pub(super) fn assess(&mut self) -> Option<Overview> {
+    pub(super) fn assess_or_survey_again(&mut self) -> Option<Overview> {
         (self.run.observing, self.run.survey_delay) = (false, Duration::ZERO);
         let overview = Overview::new(&self.config, self.run.surveys());
         self.run.set_existing(overview.assessment.existing.clone());
@@ -32,12 +33,13 @@ impl Coordinator {
             let (run, config) = (&mut self.run, &self.config);
             if patient
                 && (run.survey_electing_members(config)
-                    || !run.preflight_passed && run.survey_starting_members(config))
+                    || !run.preflight_passed() && run.survey_starting_members(config))
             {
                 run.survey_delay = POLL_INTERVAL;
                 return None;
             }
-            if !run.preflight_passed && run.hash_revision.is_none() && run.questions_data(config) {
+            if !run.preflight_passed() && run.hash_revision.is_none() && run.questions_data(config)
+            {
                 run.hash_revision = run.common_revision();
                 if run.hash_revision.is_some() {
                     run.observe();
@@ -61,26 +63,27 @@ impl Coordinator {
         self.reviewed = plan.changes.iter().cloned().zip(descriptions).collect();
         self.report_progress(overview);
         if plan.changes.is_empty() {
+            self.run.phase = Phase::Verifying;
             return;
         }
-        // An empty round: all nodes wait for go. They are surveyed again only if the user is asked.
-        self.run.round = Some(Round::default());
+        // All nodes wait for go. They are surveyed again only if the user is asked.
+        self.run.phase = Phase::Deciding;
         self.run.observing = self.config.approved;
         for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
-            self.emit(RunEvent::Found { finding });
+            self.emit(finding);
         }
     }
 
     /// Begins the next survey or round if all nodes are idle. False if there is none.
     pub(super) fn next_round(&mut self) -> bool {
         let busy = self.run.nodes.values().any(|progress| progress.busy);
-        if self.run.round.is_none() || busy || self.run.stopping || !self.state.went {
+        if !self.run.is_changing() || busy || self.run.stopping || !self.state.went {
             return false;
         }
         if !self.run.observing {
             // After a failure, the summary needs one more survey. Then the user can try the node again.
             if self.run.has_ended_round() {
-                self.run.round = Some(Round::default());
+                self.run.phase = Phase::Deciding;
             } else if self.overview.is_some() {
                 return false;
             }
@@ -88,7 +91,7 @@ impl Coordinator {
             self.run.observe();
             return true;
         }
-        let Some(overview) = self.assess() else { return true };
+        let Some(overview) = self.assess_or_survey_again() else { return true };
         if let Some(known) = &overview.assessment.known {
             self.write_lock(Some(known.clone()));
         }
@@ -138,19 +141,18 @@ impl Coordinator {
     fn report_progress(&mut self, overview: &Overview) {
         let (Some(reconciler), cluster) = (&self.reconciler, &self.config.cluster) else { return };
         let (finished, current) = (reconciler.finished(), reconciler.current());
-        let changes = change_report::remaining(cluster, &self.reviewed, finished, current);
-        let mut observations = change_report::voters(cluster, &overview.assessment);
-        observations.push(Observation::Changes { changes });
-        self.emit_all(observations.into_iter().map(|what| RunEvent::Seen { what }));
+        let remaining = change_report::remaining(cluster, &mut self.reviewed, finished, current);
+        let voters = change_report::voters(cluster, &overview.assessment);
+        self.emit_all(change_report::entries(remaining, voters));
     }
 
     fn stop_changes(&mut self, overview: &Overview, reason: Reason) {
-        self.emit(RunEvent::Found { finding: overview.explain(&self.config, reason) });
+        self.emit(overview.explain(&self.config, reason));
         self.run.stopping = true;
     }
 
     /// Who serves and what was done, for a run that did not finish.
-    pub(super) fn summary(&self) -> Option<Finding> {
+    pub(super) fn summary(&self) -> Option<Diagnosis> {
         let (overview, reconciler) = self.overview.as_ref().zip(self.reconciler.as_ref())?;
         let (finished, current) = (reconciler.finished(), reconciler.current());
         Some(reconcile::summary(&self.config.cluster, &overview.assessment, finished, current))

@@ -44,7 +44,7 @@ impl Coordinator {
         };
         if retried {
             self.verdict = None;
-            self.overview.take_if(|_| self.run.round.is_some() || !self.run.preflight_passed);
+            self.overview.take_if(|_| self.run.is_changing() || !self.run.preflight_passed());
             self.emit(RunEvent::Retried { node, with });
         }
     }

@@ -3,14 +3,13 @@
 use crate::{
     cluster::MemberName,
     engine::connector::ConnectFailure,
-    event::Finding,
-    findings::found,
+    findings::{Diagnosis, found},
     ssh::connect::ConnectError,
     steps::node_lock::{Holder, NodeLock},
 };
 
 /// Copying packages from the node `source` failed.
-pub(crate) fn peer_copy_failed(node: &MemberName, source: &MemberName, reason: &str) -> Finding {
+pub(crate) fn peer_copy_failed(node: &MemberName, source: &MemberName, reason: &str) -> Diagnosis {
     found("packages-not-lent", Some(node), &[("source", source), ("reason", &reason)])
 }
 
@@ -46,12 +45,12 @@ pub(crate) fn switched_off(node: &MemberName, start_command: &str) -> ConnectFai
 }
 
 /// The survey script failed, or its output could not be parsed.
-pub(crate) fn survey_failed(node: &MemberName, reason: &str) -> Finding {
+pub(crate) fn survey_failed(node: &MemberName, reason: &str) -> Diagnosis {
     found("no-way-in/survey", Some(node), &[("reason", &reason)])
 }
 
 /// Another run holds the node's lock. `since` is a formatted time of day.
-pub(crate) fn node_locked(node: &MemberName, holder: &Holder, since: &str) -> Finding {
+pub(crate) fn node_locked(node: &MemberName, holder: &Holder, since: &str) -> Diagnosis {
     let NodeLock { user, host, cluster, .. } = &holder.owner;
     let key = if holder.disconnected { "node-in-use/interrupted" } else { "node-in-use" };
     found(
@@ -62,17 +61,17 @@ pub(crate) fn node_locked(node: &MemberName, holder: &Holder, since: &str) -> Fi
 }
 
 /// The script that locks the node failed and printed `output`.
-pub(crate) fn lock_failed(node: &MemberName, output: &str) -> Finding {
+pub(crate) fn lock_failed(node: &MemberName, output: &str) -> Diagnosis {
     found("node-in-use/lock-failed", None, &[("node", node), ("reason", &output)])
 }
 
 /// Verification cannot connect with the member's certificate files.
-pub(crate) fn unusable_certificate(node: &MemberName, reason: &str) -> Finding {
+pub(crate) fn unusable_certificate(node: &MemberName, reason: &str) -> Diagnosis {
     found("certificate-unusable/verify", Some(node), &[("reason", &reason)])
 }
 
 /// etcd stopped or restarted during verification. `unit` is systemd's status output.
-pub(crate) fn restarted(node: &MemberName, unit: &str) -> Finding {
+pub(crate) fn restarted(node: &MemberName, unit: &str) -> Diagnosis {
     let evidence = unit.lines().map(str::to_owned).collect();
-    Finding { evidence, ..found("restarted", Some(node), &[]) }
+    Diagnosis { evidence, ..found("restarted", Some(node), &[]) }
 }

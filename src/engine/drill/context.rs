@@ -51,7 +51,7 @@ pub(super) struct ClientContext {
 impl ClientContext {
     pub(super) fn emit(&self, event: Drilled) {
         // The channel closes only during shutdown.
-        let _ = self.reports.send(Message::Event(RunEvent::Drill { what: event }));
+        let _ = self.reports.send(Message::Event(RunEvent::Drill { what: event }.into()));
     }
 
     pub(super) fn finishing(&self) -> Option<MemberName> {

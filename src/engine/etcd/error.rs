@@ -1,11 +1,11 @@
 //! Errors from requests to etcd.
 
 use crate::{
-    cluster::ClusterId,
     ssh::{
         HostError,
         https::{HttpsError, TlsFault},
     },
+    status::{NoAnswer, NoAnswerKind},
     survey::response,
 };
 
@@ -30,12 +30,6 @@ pub enum RequestError {
         /// OpenSSL's error message.
         reason: String,
     },
-    /// etcd answers, but its cluster ID differs from the other members'.
-    #[error("it belongs to another cluster, {0}")]
-    OtherCluster(ClusterId),
-    /// etcd serves with the same cluster ID, but with its own leader and member list.
-    #[error("it has split off, and has its own leader")]
-    SplitOff,
     /// An error response, a malformed response, or an unusable local certificate.
     #[error("{0}")]
     Unusable(String),
@@ -80,5 +74,18 @@ impl From<HttpsError> for RequestError {
             HttpsError::TimedOut => Self::TimedOut,
             other => Self::Unusable(other.to_string()),
         }
+    }
+}
+
+impl From<RequestError> for NoAnswer {
+    fn from(error: RequestError) -> Self {
+        let kind = match error {
+            _ if error.has_expired() => NoAnswerKind::Expired,
+            RequestError::NotListening(_) => NoAnswerKind::NotListening,
+            RequestError::TimedOut => NoAnswerKind::TimedOut,
+            RequestError::Node(HostError::NoRoot(_)) => NoAnswerKind::NeedsLogin,
+            _ => NoAnswerKind::Other,
+        };
+        Self::new(kind, error.to_string())
     }
 }

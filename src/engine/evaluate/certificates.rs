@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::{
     cluster::{Member, MemberName},
     engine::config::RunConfig,
-    event::{Finding, words::all},
-    findings::found,
+    event::words::all,
+    findings::{Diagnosis, found},
     pki::{Bundle, Check, Need, Requirement, Verdict, inspect::BadBundle},
     steps::SurveyedNode,
 };
@@ -28,7 +28,7 @@ pub(super) fn check(
     config: &RunConfig,
     bundles: &[MemberBundle<'_>],
     surveys: &BTreeMap<MemberName, SurveyedNode>,
-) -> Vec<Finding> {
+) -> Vec<Diagnosis> {
     let mut merged: Vec<(Problem, Vec<&MemberName>)> = Vec::new();
     for bundle in bundles {
         let name = &bundle.0.name;
@@ -128,7 +128,7 @@ impl Problem {
     }
 
     /// `variant` is the catalog's `member` or `client`. Only the former names the `owners`.
-    fn finding(&self, variant: &str, node: Option<&MemberName>, owners: &str) -> Finding {
+    fn finding(&self, variant: &str, node: Option<&MemberName>, owners: &str) -> Diagnosis {
         let key = format!("{}/{variant}", self.finding_id);
         let finding = found(
             &key,
@@ -171,10 +171,16 @@ mod tests {
                 ("client", "the operator", "The nodes connect to etcd with it."),
             ] {
                 let finding = problem.finding(variant, None, "n1");
-                assert_eq!(finding.says, format!("The certificate for {owner}: it is bad."));
-                assert_eq!((&*finding.cause, &*finding.remedy), (cause, remedy));
+                assert_eq!(
+                    finding.finding().says,
+                    format!("The certificate for {owner}: it is bad.")
+                );
+                assert_eq!(
+                    (&*finding.finding().cause, &*finding.finding().remedy),
+                    (cause, remedy)
+                );
                 assert_eq!(finding.severity, Severity::Stop);
-                assert!(explain(&finding.id).is_some());
+                assert!(explain(finding.id()).is_some());
             }
         }
     }
@@ -189,7 +195,7 @@ mod tests {
             panic!("one")
         };
         let remedy = "IP:192.0.2.4. With the CA's key: quorate certs renew icc-etcd";
-        assert!(finding.remedy.ends_with(remedy), "{}", finding.remedy);
+        assert!(finding.finding().remedy.ends_with(remedy), "{}", finding.finding().remedy);
     }
 
     #[test]
@@ -207,7 +213,7 @@ mod tests {
             [(1, "icc-etcd-1"), (2, "icc-etcd-1, icc-etcd-2"), (5, "all five members")]
         {
             let [finding] = &with_fast_clocks(count)[..] else { panic!("one finding") };
-            assert!(finding.says.starts_with(&format!("The certificate for {owners}: ")));
+            assert!(finding.finding().says.starts_with(&format!("The certificate for {owners}: ")));
             assert_eq!(finding.node.as_ref(), (count == 1).then_some(&members[0].name));
         }
     }

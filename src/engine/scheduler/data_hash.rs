@@ -52,7 +52,8 @@ impl RunProgress {
 
     /// Whether the user has named a serving member whose data may be moved aside.
     pub(crate) fn questions_data(&self, config: &RunConfig) -> bool {
-        let mut named = config.request.move_aside.iter().filter_map(|name| self.facts(name));
+        let mut named =
+            config.request.consents.move_aside.iter().filter_map(|name| self.facts(name));
         named.any(|facts| {
             !facts.is_foreign() && facts.running.as_ref().is_some_and(|etcd| etcd.quorum)
         })

@@ -13,7 +13,9 @@ use crate::{
     cluster::MemberName,
     diagnose::common_mistakes,
     engine::{config::RunConfig, job::Job},
-    event::{By, Finding, RunEvent, Step, StepOutcome, TaskId, TaskOutcome},
+    event::{By, RunEvent, Step, StepOutcome, TaskId, TaskOutcome},
+    findings::Diagnosis,
+    record::Entry,
     steps::{NodeContext, manual_tasks},
 };
 
@@ -30,7 +32,7 @@ pub fn may_begin(
     step: Step,
 ) -> bool {
     let wanted = progress.manual_step.is_some_and(|watch| watch.step == step);
-    wanted && config.is_mutating() && run.preflight_passed && !run.stopping
+    wanted && config.is_mutating() && run.preflight_passed() && !run.stopping
 }
 
 /// The next check of a step that is done by hand.
@@ -60,7 +62,7 @@ pub fn check_finished(
 
 impl RunProgress {
     /// Starts polling `step` on these nodes.
-    pub fn watch_manual_step(&mut self, nodes: &[MemberName], step: Step) -> Vec<RunEvent> {
+    pub fn watch_manual_step(&mut self, nodes: &[MemberName], step: Step) -> Vec<Entry> {
         if !step.has_hands() {
             return Vec::new();
         }
@@ -105,7 +107,7 @@ impl RunProgress {
         config: &RunConfig,
         node: &MemberName,
         step: Step,
-    ) -> Vec<RunEvent> {
+    ) -> Vec<Entry> {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         debug_assert!(config.is_mutating(), "read-only runs have no manual steps");
         let watch = progress.manual_step;
@@ -115,9 +117,9 @@ impl RunProgress {
     }
 }
 
-fn watch_event(node: &MemberName, step: Step) -> RunEvent {
+fn watch_event(node: &MemberName, step: Step) -> Entry {
     let probe = common_mistakes::probe(step).map(|script| script.text);
-    RunEvent::Watching { node: node.clone(), step, look: probe }
+    RunEvent::Watching { node: node.clone(), step, look: probe }.into()
 }
 
 impl NodeProgress {
@@ -138,7 +140,7 @@ impl NodeProgress {
     }
 
     /// Announces the watch and drops the old survey.
-    pub(crate) fn keep_watching(&mut self, node: &MemberName) -> Option<RunEvent> {
+    pub(crate) fn keep_watching(&mut self, node: &MemberName) -> Option<Entry> {
         let step = self.finished_manual_step()?;
         self.surveyed = None;
         Some(watch_event(node, step))
@@ -150,7 +152,7 @@ impl NodeProgress {
     }
 
     /// Records the result of a check, and ends the step if all its tasks are done.
-    pub(crate) fn record_check(&mut self, node: &MemberName, all_done: bool) -> Vec<RunEvent> {
+    pub(crate) fn record_check(&mut self, node: &MemberName, all_done: bool) -> Vec<Entry> {
         let Some(watch) = &mut self.manual_step else { return Vec::new() };
         watch.due = false;
         if !self.is_manual {
@@ -167,7 +169,8 @@ impl NodeProgress {
             outcome: TaskOutcome::Unchanged,
             took_ms: 0,
         };
-        let tasks: Vec<_> = self.tasks.todo.iter().map(|task| ended(task.id.clone())).collect();
+        let tasks: Vec<_> =
+            self.tasks.todo.iter().map(|task| ended(task.id.clone()).into()).collect();
         if self.step == Step::Verify {
             // quorate verifies the cluster itself, and then ends the step.
             let first_time =
@@ -180,11 +183,11 @@ impl NodeProgress {
             (StepOutcome::Unchanged, By::Quorate)
         };
         (self.is_manual, self.surveyed) = (false, None);
-        let end = self.end_step(node, outcome).into_iter().map(|event| match event {
+        let end = self.end_step(node, outcome).into_iter().map(|entry| match entry.event {
             RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
-                RunEvent::StepEnded { node, step, outcome, took_ms, by }
+                RunEvent::StepEnded { node, step, outcome, took_ms, by }.into()
             }
-            other => other,
+            _ => entry,
         });
         tasks.into_iter().chain(end).collect()
     }
@@ -194,7 +197,7 @@ impl NodeProgress {
 #[derive(Debug, Default)]
 pub struct LastProbe {
     tasks: BTreeMap<TaskId, (bool, Vec<String>)>,
-    findings: Option<(Step, Vec<Finding>)>,
+    findings: Option<(Step, Vec<Diagnosis>)>,
 }
 
 impl LastProbe {
@@ -205,7 +208,11 @@ impl LastProbe {
     }
 
     /// Records the mistakes found in a step, and returns them if they have changed.
-    pub fn update_findings(&mut self, step: Step, mistakes: Vec<Finding>) -> Option<Vec<Finding>> {
+    pub fn update_findings(
+        &mut self,
+        step: Step,
+        mistakes: Vec<Diagnosis>,
+    ) -> Option<Vec<Diagnosis>> {
         let current = Some((step, mistakes.clone()));
         (std::mem::replace(&mut self.findings, current.clone()) != current).then_some(mistakes)
     }

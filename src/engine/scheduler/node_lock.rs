@@ -13,7 +13,9 @@ use crate::{
         config::RunConfig,
         job::{Job, JobResult},
     },
-    event::{Finding, RunEvent, StepOutcome},
+    event::StepOutcome,
+    findings::Diagnosis,
+    record::Entry,
 };
 
 /// Replaces changes with locking until all nodes are locked.
@@ -34,7 +36,7 @@ pub(crate) fn lock_before_changes(
         });
         nodes.map(|(name, _)| (name.clone(), NextAction::Job(job.clone()))).collect()
     };
-    let refused = run.stopping && !run.preflight_passed;
+    let refused = run.stopping && !run.preflight_passed();
     if run.has_lock_conflict() || refused {
         next.retain(|(_, next)| !is_mutating(next));
         // The TUI may stay open for hours. Other runs release their locks by disconnecting.
@@ -100,14 +102,14 @@ impl RunProgress {
     pub(crate) fn record_lock_conflict(
         &mut self,
         node: &MemberName,
-        finding: Finding,
-    ) -> Vec<RunEvent> {
+        finding: Diagnosis,
+    ) -> Vec<Entry> {
         let first = !self.has_lock_conflict();
         let ended = self.end_step(node, StepOutcome::Failed);
         if !first {
             return ended;
         }
         self.locks.conflict = Some(node.clone());
-        [RunEvent::Found { finding }].into_iter().chain(ended).collect()
+        [finding.into()].into_iter().chain(ended).collect()
     }
 }

@@ -12,6 +12,7 @@ use crate::{
     cluster::MemberName,
     engine::{config::RunConfig, diagnose::failures, job::Job},
     event::{Remedy, RunEvent, StepOutcome},
+    record::Entry,
     steps::{
         SurveyedNode,
         install::peer_copy::{MissingItem, PeerCopy},
@@ -39,13 +40,13 @@ impl RunProgress {
         recipient: &MemberName,
         missing: &MissingItem,
         copy: Option<(PeerCopy, Remedy)>,
-    ) -> Vec<RunEvent> {
+    ) -> Vec<Entry> {
         let search = self.nodes.get_mut(recipient).and_then(|progress| progress.search(missing));
         let (Some(search), Some((copy, remedy))) = (search, copy) else {
             return Vec::new();
         };
         search.offered = Some((copy, remedy.clone()));
-        vec![RunEvent::Offered { node: recipient.clone(), remedy }]
+        vec![RunEvent::Offered { node: recipient.clone(), remedy }.into()]
     }
 
     /// Retries a failed node with the copy that the user accepted. Returns `false` if the offer is
@@ -72,13 +73,13 @@ impl RunProgress {
         &mut self,
         recipient: &MemberName,
         error: Option<String>,
-    ) -> Vec<RunEvent> {
+    ) -> Vec<Entry> {
         let Some(progress) = self.nodes.get_mut(recipient) else { return Vec::new() };
         let Some(copy) = progress.peer_copies.pending.take() else { return Vec::new() };
         let Some(error) = error else { return Vec::new() };
         progress.peer_copies.accepted.retain(|old| *old != copy);
         let finding = failures::peer_copy_failed(recipient, copy.donor(), &error);
-        let mut events = vec![RunEvent::Found { finding }];
+        let mut events = vec![finding.into()];
         events.extend(progress.end_step(recipient, StepOutcome::Failed));
         events
     }

@@ -17,6 +17,7 @@ use crate::{
     },
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     reconcile::{address::old_address, tasks},
+    record::Entry,
     script::Task,
     steps::{
         Assignment, ExistingCluster, NodeContext, Role, SurveyedNode,
@@ -28,23 +29,17 @@ use crate::{
 
 /// The progress of every node, and the run-wide state.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct RunProgress {
     pub nodes: BTreeMap<MemberName, NodeProgress>,
-    /// All nodes were surveyed, and no finding blocks the run.
-    pub preflight_passed: bool,
+    pub phase: Phase,
     /// The last step that each node may run.
     pub run_until: BTreeMap<MemberName, Step>,
     /// The existing cluster, once all nodes were surveyed.
     pub existing: Option<Arc<ExistingCluster>>,
-    /// `up` found an existing cluster, so the planner decides every change.
-    pub reconciles: bool,
     /// How long workers pause before a survey, while the run waits for members.
     pub survey_delay: Duration,
     /// The nodes that were unreachable when the last survey began.
     pub unreachable_at_survey: Vec<MemberName>,
-    /// The current part of a change to an existing cluster.
-    pub round: Option<Round>,
     /// All nodes are being surveyed again.
     pub observing: bool,
     /// Nodes that cannot be reached, and that the cluster can do without.
@@ -58,6 +53,22 @@ pub struct RunProgress {
     pub measurements: Measurements,
     /// `None` until a failure makes the run collect it.
     pub evidence: Option<BTreeMap<MemberName, Evidence>>,
+}
+
+/// Where the run as a whole is. In every phase, it can be stopping, or surveying the nodes again.
+#[derive(Clone, Debug, Default)]
+pub enum Phase {
+    /// The nodes are being surveyed. A run that is refused ends here.
+    #[default]
+    Preflight,
+    /// Each node goes through the run's steps: a setup, a check or a reset.
+    Steps,
+    /// An existing cluster waits for the user's approval, or for the planner's next decision.
+    Deciding,
+    /// Some nodes of an existing cluster are being changed.
+    Round(Round),
+    /// The changes are over. The steps only probe and verify the cluster.
+    Verifying,
 }
 
 /// The state of the final check, in which one member writes a value and another reads it.
@@ -124,7 +135,7 @@ pub struct PeerCopies {
 }
 
 /// Steps that a subset of the nodes runs together, while the others wait.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Round {
     pub nodes: BTreeMap<MemberName, Assignment>,
     pub steps: Vec<Step>,
@@ -315,7 +326,7 @@ impl RunProgress {
         node: &MemberName,
         result: JobResult,
         took_ms: u64,
-    ) -> Vec<RunEvent> {
+    ) -> Vec<Entry> {
         self.record_lock(config, node, &result);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         progress.busy = false;
@@ -327,14 +338,14 @@ impl RunProgress {
             }
             JobResult::Disconnected { reason, will_retry: again } => {
                 (progress.surveyed, progress.given_up) = (None, !again);
-                let mut events = vec![RunEvent::Lost { node: node.clone(), reason, again }];
+                let mut events = vec![RunEvent::Lost { node: node.clone(), reason, again }.into()];
                 if !again {
                     events.extend(progress.end_step(node, StepOutcome::Failed));
                 }
                 events
             }
             JobResult::Surveyed(mut surveyed) => {
-                surveyed.inputs.may_move_aside = config.request.move_aside.contains(node);
+                surveyed.inputs.may_move_aside = config.request.consents.move_aside.contains(node);
                 surveyed.inputs.peer_copies.clone_from(&progress.peer_copies.accepted);
                 surveyed.inputs.existing.clone_from(&self.existing);
                 progress.surveyed = Some(*surveyed);
@@ -388,7 +399,8 @@ impl RunProgress {
     }
 
     /// Builds the tasks of a node's current step from its facts.
-    pub fn plan_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<RunEvent> {
+    pub fn plan_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Entry> {
+        let assignment = self.round().and_then(|round| round.nodes.get(node).cloned());
         let member = config.cluster.member(node);
         let (Some(progress), Some(member)) = (self.nodes.get_mut(node), member) else {
             return Vec::new();
@@ -397,8 +409,7 @@ impl RunProgress {
         else {
             return Vec::new();
         };
-        surveyed.inputs.assignment =
-            self.round.as_ref().and_then(|round| round.nodes.get(node).cloned());
+        surveyed.inputs.assignment = assignment;
         let first = !progress.tasks.announced;
         let build_tasks = if progress.is_manual { manual_tasks } else { tasks };
         let context = NodeContext::new(&config.cluster, member, files, surveyed);
@@ -407,11 +418,15 @@ impl RunProgress {
         progress.tasks.todo = tasks.into();
         (progress.tasks.announced, progress.tasks.planned) = (true, true);
         let (node, step) = (node.clone(), progress.step);
-        let planned = RunEvent::Planned { node: node.clone(), step, tasks: plans };
-        if first { vec![RunEvent::StepStarted { node, step }, planned] } else { vec![planned] }
+        let planned = RunEvent::Planned { node: node.clone(), step, tasks: plans }.into();
+        if first {
+            vec![RunEvent::StepStarted { node, step }.into(), planned]
+        } else {
+            vec![planned]
+        }
     }
 
-    pub fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<RunEvent> {
+    pub fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Entry> {
         self.nodes
             .get_mut(node)
             .map(|progress| progress.end_step(node, outcome))
@@ -453,7 +468,7 @@ impl RunProgress {
 }
 
 impl NodeProgress {
-    fn record_task_outcome(&mut self, node: &MemberName, outcome: &TaskOutcome) -> Vec<RunEvent> {
+    fn record_task_outcome(&mut self, node: &MemberName, outcome: &TaskOutcome) -> Vec<Entry> {
         match outcome {
             TaskOutcome::Failed { .. } => return self.end_step(node, StepOutcome::Failed),
             TaskOutcome::Stopped => return self.end_step(node, StepOutcome::Stopped),
@@ -466,7 +481,7 @@ impl NodeProgress {
         Vec::new()
     }
 
-    pub(crate) fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<RunEvent> {
+    pub(crate) fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<Entry> {
         if self.ended.insert(self.step, outcome).is_some() {
             return Vec::new();
         }
@@ -475,7 +490,7 @@ impl NodeProgress {
         self.tasks.todo.clear();
         let by =
             if self.verified_manually && step == Step::Verify { By::Person } else { By::Quorate };
-        let ended = RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms, by };
+        let ended = RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms, by }.into();
         std::iter::once(ended).chain(self.keep_watching(node)).collect()
     }
 

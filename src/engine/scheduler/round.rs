@@ -3,7 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::progress::{Round, RunProgress};
-use crate::{cluster::MemberName, engine::config::RunConfig, event::Step, steps::Assignment};
+use crate::{
+    cluster::MemberName,
+    engine::{config::RunConfig, scheduler::progress::Phase},
+    event::Step,
+    steps::Assignment,
+};
 
 impl Round {
     pub(crate) fn new(nodes: BTreeMap<MemberName, Assignment>) -> Self {
@@ -15,26 +20,53 @@ impl Round {
 }
 
 impl RunProgress {
+    /// All nodes were surveyed, and no finding blocks the run.
     #[must_use]
-    pub fn steps<'a>(&'a self, config: &'a RunConfig) -> &'a [Step] {
-        self.round.as_ref().map_or(config.steps(), |round| &round.steps)
+    pub fn preflight_passed(&self) -> bool {
+        !matches!(self.phase, Phase::Preflight)
     }
 
-    /// Whether a node takes part in the current round.
+    /// Whether `up` has found an existing cluster, so that the planner decides every change.
+    #[must_use]
+    pub fn reconciles(&self) -> bool {
+        self.is_changing() || matches!(self.phase, Phase::Verifying)
+    }
+
+    /// Whether an existing cluster has changes left.
+    #[must_use]
+    pub fn is_changing(&self) -> bool {
+        matches!(self.phase, Phase::Deciding | Phase::Round(_))
+    }
+
+    #[must_use]
+    pub fn round(&self) -> Option<&Round> {
+        if let Phase::Round(round) = &self.phase { Some(round) } else { None }
+    }
+
+    #[must_use]
+    pub fn steps<'a>(&'a self, config: &'a RunConfig) -> &'a [Step] {
+        match &self.phase {
+            Phase::Deciding => &[],
+            Phase::Round(round) => &round.steps,
+            Phase::Preflight | Phase::Steps | Phase::Verifying => config.steps(),
+        }
+    }
+
+    /// Whether a node has work in the current phase.
     #[must_use]
     pub fn takes_part(&self, node: &MemberName) -> bool {
-        let in_round = self.round.as_ref().is_none_or(|round| round.nodes.contains_key(node));
-        in_round && !self.absent.contains(node)
+        let in_round = self.round().is_some_and(|round| round.nodes.contains_key(node));
+        (in_round || !self.is_changing()) && !self.absent.contains(node)
     }
 
     /// Whether tasks may change something now. On an existing cluster, only those of a round do.
     #[must_use]
     pub fn applies_tasks(&self, config: &RunConfig) -> bool {
-        config.is_mutating() && (!self.reconciles || self.round.is_some())
+        config.is_mutating() && matches!(self.phase, Phase::Steps | Phase::Round(_))
     }
 
     pub(crate) fn has_ended_round(&self) -> bool {
-        let last = self.round.as_ref().and_then(|round| round.steps.last());
+        let last = self.round().and_then(|round| round.steps.last());
         last.is_none_or(|last| self.all_ended(*last))
     }
 
@@ -48,12 +80,12 @@ impl RunProgress {
             progress.ended.retain(|step, _| !round.steps.contains(step));
             progress.go_to(*first);
         }
-        self.round = Some(round);
+        self.phase = Phase::Round(round);
     }
 
     /// After the last change, all nodes are probed and verified.
     pub(crate) fn begin_verification(&mut self) {
-        self.round = None;
+        self.phase = Phase::Verifying;
         for progress in self.nodes.values_mut() {
             progress.ended.retain(|step, _| *step == Step::Preflight);
             progress.busy_ms = 0;

@@ -7,9 +7,10 @@ use std::collections::VecDeque;
 use super::progress::{RunProgress, WriteCheck};
 use crate::{
     cluster::{MemberName, Release},
-    engine::config::RunConfig,
+    engine::{config::RunConfig, scheduler::progress::Phase},
     event::{RunEvent, Step, TaskOutcome},
     reconcile::tasks,
+    record::Entry,
     script::Task,
     steps::{NodeContext, SurveyedNode},
     survey::Facts,
@@ -25,9 +26,9 @@ impl RunProgress {
             return false;
         };
         let steps = config.steps().iter().rev();
+        let is_setup = config.is_mutating() && matches!(self.phase, Phase::Steps) && !self.stopping;
         let Some(progress) = self.nodes.get_mut(node) else { return false };
-        let blocked = self.stopping || !self.preflight_passed || progress.given_up;
-        if !config.is_mutating() || self.reconciles || blocked {
+        if !is_setup || progress.given_up {
             return false;
         }
         // No undo script depends on the facts.
@@ -53,7 +54,7 @@ impl RunProgress {
         config: &RunConfig,
         node: &MemberName,
         outcome: &TaskOutcome,
-    ) -> Vec<RunEvent> {
+    ) -> Vec<Entry> {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         let Some((step, undo)) = &mut progress.undo else { return Vec::new() };
         let step = *step;
@@ -74,6 +75,6 @@ impl RunProgress {
             self.run_until.insert(node.clone(), previous);
         }
         self.write_check = WriteCheck::Pending;
-        vec![RunEvent::StepUndone { node: node.clone(), step }]
+        vec![RunEvent::StepUndone { node: node.clone(), step }.into()]
     }
 }

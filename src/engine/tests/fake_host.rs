@@ -10,12 +10,13 @@ use std::{
 use crate::{
     cluster::{Etcd, Member, MemberName, file::tests::lab},
     engine::*,
-    event::{Ended, Intent, RunEvent, RunState, Step, StepOutcome, state::NodeState},
+    event::{Ended, Intent, RunEvent, Step, StepOutcome, state::NodeState},
     reconcile::tasks,
     spec::Spec,
     ssh::{ByteStream, Call, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
     steps::{NodeContext, NodeInputs},
     survey::Facts,
+    view::RunView,
 };
 
 const SURVEY: &str = "survey 1\nclock NOW.000\nos debian 12 bookworm\nlists there\n\
@@ -165,13 +166,13 @@ pub(crate) fn run(
     world: &Arc<FakeCluster>,
     behavior: Behavior,
     mut react: impl FnMut(&RunEvent, &Sender<RunCommand>),
-) -> (RunState, Ended) {
+) -> (RunView, Ended) {
     let run = start(config, Arc::new(FakeConnector(behavior, Arc::clone(world)))).unwrap();
-    let mut state = RunState::default();
-    for Stamped { ms, event } in &run.events {
-        state.apply(ms, &event);
-        react(&event, &run.commands);
-        if let RunEvent::RunEnded { ended } = event {
+    let mut state = RunView::default();
+    for record in &run.events {
+        state.apply(&record);
+        react(&record.event, &run.commands);
+        if let RunEvent::RunEnded { ended } = record.event {
             run.join();
             return (state, ended);
         }

@@ -122,7 +122,7 @@ fn run_with_peer_copy(corrupt: bool) -> (Vec<RunEvent>, Arc<FakeCluster>) {
     );
     let run = start(config, Arc::new(donors)).unwrap();
     let (mut events, mut offers, mut verdicts) = (Vec::new(), Vec::new(), 0);
-    for Stamped { event, ms } in &run.events {
+    for Record { event, ms, .. } in &run.events {
         assert!(ms < 60_000, "the run timed out");
         match &event {
             RunEvent::Offered { node, remedy } => offers.push((node.clone(), remedy.clone())),

@@ -93,7 +93,7 @@ impl Verifier {
                 fault: fault.map(|fault| fault.to_string()),
                 took_us: elapsed_micros(started_at),
             });
-            emit(RunEvent::Seen { what: observation });
+            emit(RunEvent::Seen { what: observation }.into());
         }
         Ok(hash.or_else(|| {
             let (member, HashRequest { revision, timeout, .. }) = target?;

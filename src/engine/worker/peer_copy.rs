@@ -81,7 +81,7 @@ impl Worker {
                     let (node, task) = (node.clone(), id.clone());
                     let activity = format!("the packages for {recipient}");
                     let event = RunEvent::Progress { node, task, percent, doing: activity };
-                    let _ = reports.send(Message::Event(event));
+                    let _ = reports.send(Message::Event(event.into()));
                 }
             });
         let ended = |outcome| {

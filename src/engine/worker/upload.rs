@@ -23,7 +23,7 @@ impl Worker {
                 let (node, task, activity) = (node.clone(), task.id.clone(), activity.clone());
                 let event = RunEvent::Progress { node, task, percent, doing: activity };
                 // The channel closes only during shutdown.
-                let _ = reports.send(Message::Event(event));
+                let _ = reports.send(Message::Event(event.into()));
             }
         })
     }

@@ -10,7 +10,7 @@ use super::{
     },
     format_time,
 };
-use crate::{event::TaskOutcome, history::runs::Run, screen::widgets::text::elapsed};
+use crate::{event::TaskOutcome, history::runs::Run, units::elapsed};
 
 /// Renders each run's machines, commands and problems.
 pub(super) fn render(runs: &[Run], records: &[RunRecord]) -> String {

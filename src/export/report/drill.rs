@@ -6,22 +6,23 @@ use std::fmt::Write;
 use super::super::markdown::{escape_markdown, row, table_header};
 use crate::{
     event::{
-        RunEvent, Stamped,
+        RunEvent,
         drill::{DrillState, Drilled},
     },
-    screen::widgets::text::{elapsed, seconds},
+    record::Record,
+    units::{elapsed, seconds},
 };
 
 /// Renders one section for each drill.
-pub(super) fn render_drills(events: &[Stamped]) -> String {
+pub(super) fn render_drills(events: &[Record]) -> String {
     let mut records: Vec<DrillRecord> = Vec::new();
-    for stamped in events {
-        let RunEvent::Drill { what } = &stamped.event else { continue };
+    for record in events {
+        let RunEvent::Drill { what } = &record.event else { continue };
         if matches!(what, Drilled::Began { .. }) {
-            records.push(DrillRecord { started_ms: stamped.ms, ..DrillRecord::default() });
+            records.push(DrillRecord { started_ms: record.ms, ..DrillRecord::default() });
         }
         if let Some(drill) = records.last_mut().filter(|drill| !drill.state.ended) {
-            drill.apply(stamped.ms, what);
+            drill.apply(record.ms, what);
         }
     }
     let mut out = String::new();

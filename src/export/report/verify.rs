@@ -142,7 +142,7 @@ fn set_once<T: PartialEq + fmt::Display>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::{RunEvent, Stamped};
+    use crate::{event::RunEvent, record::Record};
 
     /// The lab's own IDs (token `etcd-cluster-0`).
     const REPORT: &str = "\
@@ -173,7 +173,7 @@ mod tests {
     #[test]
     fn the_report_of_a_cluster_that_has_grown_verifies() {
         let log = include_str!("../../../tests/stored-by-7119d78/repair.ndjson");
-        let mut events: Vec<Stamped> =
+        let mut events: Vec<Record> =
             log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let mut setup = events[0].clone();
         let RunEvent::RunStarted(founded) = &mut setup.event else { panic!("no start") };

@@ -139,7 +139,7 @@ pub(super) fn render_faults(runs: &[Run]) -> String {
 pub(super) fn render_changes(runs: &[Run]) -> String {
     let mut rows = String::new();
     for run in runs.iter().filter(|run| run.started.intent == Intent::Up && run.state.went) {
-        let changes = run.events.iter().find_map(|stamped| match &stamped.event {
+        let changes = run.events.iter().find_map(|record| match &record.event {
             RunEvent::Seen { what: Observation::Changes { changes } } => Some(changes.join("; ")),
             _ => None,
         });

@@ -2,10 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::{
-    event::{RunEvent, Stamped},
-    sanitize,
-};
+use crate::{event::RunEvent, record::Record, sanitize};
 
 /// Ten years. A later timestamp is corrupt. Because time is kept monotonic, accepting it would
 /// shift every following event.
@@ -27,7 +24,7 @@ struct EventHeader {
 
 /// Parses a line. An event with an unknown name or shape becomes [`RunEvent::Unknown`]. Returns
 /// `None` if the line is not an event.
-pub(in crate::history) fn event(line: &[u8]) -> Option<Stamped> {
+pub(in crate::history) fn event(line: &[u8]) -> Option<Record> {
     let sanitized;
     let line = if sanitize::may_need_sanitizing(line) {
         let value = sanitize::json(serde_json::from_slice(line).ok()?);
@@ -38,12 +35,12 @@ pub(in crate::history) fn event(line: &[u8]) -> Option<Stamped> {
     };
     let as_unknown = || {
         let Envelope { ms, .. } = serde_json::from_slice(line).ok()?;
-        Some(Stamped { ms, event: RunEvent::Unknown })
+        Some(Record::new(ms, RunEvent::Unknown))
     };
     serde_json::from_slice(line)
         .ok()
         .or_else(as_unknown)
-        .filter(|stamped| is_plausible_time(stamped.ms))
+        .filter(|record| is_plausible_time(record.ms))
 }
 
 pub(super) fn is_plausible_time(ms: u64) -> bool {

@@ -10,8 +10,10 @@ use super::{
     source::{Lines, Source},
 };
 use crate::{
-    event::{self, Ended, RunEvent, RunState, Stamped, changes::ChangeProgress},
+    event::{self, Ended, RunEvent, RunState},
     history::chapters::ChapterBuilder,
+    record::Record,
+    view::RunView,
 };
 
 const EVENTS_PER_SNAPSHOT: usize = 4_000;
@@ -26,8 +28,7 @@ pub(super) struct Snapshot {
     pub(super) offset: u64,
     /// The time of the last event applied.
     pub(super) ms: u64,
-    pub(super) state: RunState,
-    pub(super) changes: ChangeProgress,
+    pub(super) state: RunView,
     /// The current run's output events so far, per node, as indices into the output offsets.
     pub(super) outputs: Vec<Range<usize>>,
 }
@@ -43,8 +44,7 @@ pub(super) struct Scan {
     /// The time of the last event.
     pub(super) ms: u64,
     /// The latest state, without node output.
-    pub(super) state: RunState,
-    changes: ChangeProgress,
+    pub(super) state: RunView,
     /// The byte offsets of the output events, per node.
     pub(super) output_offsets: Vec<Vec<u64>>,
     /// The number of output events in earlier runs, per node.
@@ -74,8 +74,7 @@ impl Scan {
             line: 0,
             events: 0,
             ms: 0,
-            state: RunState::default(),
-            changes: ChangeProgress::default(),
+            state: RunView::default(),
             output_offsets: Vec::new(),
             earlier_outputs: Vec::new(),
             snapshots: Vec::new(),
@@ -146,34 +145,34 @@ impl Scan {
                     output_offsets.push(offset);
                 }
             }
-            ParsedLine::Event(stamped) => {
-                is_start = matches!(stamped.event, RunEvent::RunStarted(_));
+            ParsedLine::Event(mut record) => {
+                is_start = matches!(record.event, RunEvent::RunStarted(_));
                 match (is_start, self.state.started.is_some()) {
-                    (true, true) if stamped.ms <= self.ms => {
+                    (true, true) if record.ms <= self.ms => {
                         return self.second_run_line = Some(self.line);
                     }
                     // Before the start event, there are no nodes to apply an event to.
                     (false, false) => return self.bad_lines = count_bad(self.bad_lines, self.line),
                     _ => {}
                 }
-                self.advance_clock(stamped.ms);
-                self.unknown_events += u64::from(stamped.event == RunEvent::Unknown);
-                self.chapters.apply(self.ms, &stamped.event);
-                if let RunEvent::RunEnded { ended } = &stamped.event {
+                self.advance_clock(record.ms);
+                self.unknown_events += u64::from(record.is_unknown());
+                self.chapters.apply(self.ms, &record.event);
+                if let RunEvent::RunEnded { ended } = &record.event {
                     self.ended = Some(*ended);
                 }
-                self.state.apply(self.ms, &stamped.event);
-                self.changes.apply(self.ms, &stamped.event);
+                record.ms = self.ms;
+                self.state.apply(&record);
                 if is_start {
                     let nodes = self.state.nodes.len().max(self.output_offsets.len());
                     self.output_offsets.resize_with(nodes, Vec::new);
                     self.earlier_outputs = self.output_offsets.iter().map(Vec::len).collect();
                     self.ended = None;
                 }
-                defer_output(&mut self.state, &mut self.output_offsets, offset);
+                defer_output(&mut self.state.state, &mut self.output_offsets, offset);
             }
         }
-        self.state.ms = self.ms;
+        self.state.state.ms = self.ms;
         self.events += 1;
         if self.events.is_multiple_of(EVENTS_PER_SNAPSHOT) || is_start {
             let outputs = self.earlier_outputs.iter().zip(&self.output_offsets);
@@ -181,7 +180,6 @@ impl Scan {
                 offset: self.lines.offset(),
                 ms: self.ms,
                 state: self.state.clone(),
-                changes: self.changes.clone(),
                 outputs: outputs.map(|(earlier, offsets)| *earlier..offsets.len()).collect(),
             });
         }
@@ -214,11 +212,11 @@ enum ParsedLine {
         ms: u64,
         node: usize,
     },
-    Event(Box<Stamped>),
+    Event(Box<Record>),
     Invalid,
 }
 
-fn parse_line(line: &[u8], state: &RunState) -> ParsedLine {
+fn parse_line(line: &[u8], state: &RunView) -> ParsedLine {
     if line.trim_ascii().is_empty() {
         return ParsedLine::Blank;
     }
@@ -228,15 +226,15 @@ fn parse_line(line: &[u8], state: &RunState) -> ParsedLine {
             return ParsedLine::Output { ms, node };
         }
     }
-    let Some(stamped) = read::event(line) else { return ParsedLine::Invalid };
+    let Some(record) = read::event(line) else { return ParsedLine::Invalid };
     // Output that another program has reformatted misses the fast path above.
-    let node = match &stamped.event {
+    let node = match &record.event {
         RunEvent::Output { node, .. } => state.nodes.iter().position(|n| &n.plan.name == node),
         _ => None,
     };
     match node {
-        Some(node) => ParsedLine::Output { ms: stamped.ms, node },
-        None => ParsedLine::Event(Box::new(stamped)),
+        Some(node) => ParsedLine::Output { ms: record.ms, node },
+        None => ParsedLine::Event(Box::new(record)),
     }
 }
 

@@ -18,18 +18,18 @@ fn open_log(bytes: &[u8]) -> Result<RunLogReader, RunLogError> {
 }
 
 /// The reference implementation: applies every event up to `ms`.
-fn replay_until(log: &str, ms: u64) -> RunState {
-    let mut state = RunState::default();
+fn replay_until(log: &str, ms: u64) -> RunView {
+    let mut state = RunView::default();
     for line in log.lines() {
-        let stamped: Stamped = serde_json::from_str(line).unwrap();
-        if stamped.ms <= ms {
-            state.apply(stamped.ms, &stamped.event);
+        let record: Record = serde_json::from_str(line).unwrap();
+        if record.ms <= ms {
+            state.apply(&record);
         }
     }
     state
 }
 
-fn write(events: &[Stamped]) -> String {
+fn write(events: &[Record]) -> String {
     events.iter().map(|e| serde_json::to_string(e).unwrap() + "\n").collect()
 }
 
@@ -62,7 +62,7 @@ fn output_with_invalid_utf8_is_skipped() {
 fn events_can_be_read_from_any_time() {
     let reader = open_log(HEALTHY.as_bytes()).unwrap();
     let all: Vec<_> = reader.events(0).map(Result::unwrap).collect();
-    let parsed: Vec<Stamped> = HEALTHY.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
+    let parsed: Vec<Record> = HEALTHY.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
     assert!(all == parsed);
     for from in [1, 500, 3000, reader.end_ms(), reader.end_ms() + 1] {
         let some: Vec<_> = reader.events(from).map(Result::unwrap).collect();
@@ -83,7 +83,7 @@ fn chapters_are_steps_findings_marks_and_the_end() {
     );
     let mut marked: Vec<_> = open_log(HEALTHY.as_bytes()).unwrap().events(0).flatten().collect();
     let text = "Look at this".to_owned();
-    marked.insert(300, Stamped { ms: marked[300].ms, event: RunEvent::Marked { text } });
+    marked.insert(300, Record::new(marked[300].ms, RunEvent::Marked { text }));
     assert!(chapter_keys(&write(&marked)).contains(&"Look at this".to_owned()));
     assert!(
         chapter_keys(LOGS[2]).contains(&"foreign-data".to_owned()),
@@ -137,7 +137,7 @@ fn a_newer_format_is_reported_and_still_read() {
     );
     assert!(reader.notes().join(" ").contains("3 so far"), "{:?}", reader.notes());
     let mut state = reader.state_at(u64::MAX);
-    state.started.as_mut().unwrap().format = 1;
+    state.state.started.as_mut().unwrap().format = 1;
     assert!(state == replay_until(HEALTHY, u64::MAX));
 }
 
@@ -152,8 +152,8 @@ fn appended_events_are_picked_up() {
     for to in (first..HEALTHY.len()).step_by(997).chain([HEALTHY.len()]) {
         std::fs::write(file.path(), &HEALTHY[..to]).unwrap();
         reader.refresh().unwrap();
-        for stamped in events.by_ref() {
-            assert!(stamped.unwrap().ms <= reader.end_ms());
+        for record in events.by_ref() {
+            assert!(record.unwrap().ms <= reader.end_ms());
         }
         assert_eq!(reader.len(), HEALTHY[..to].matches("}}\n").count().max(1));
     }
@@ -204,12 +204,12 @@ proptest! {
         times in 1..80_usize,
         at in 0.0..1.1_f64,
     ) {
-        let mut events: Vec<Stamped> = HEALTHY.lines().take(1).map(|l| serde_json::from_str(l).unwrap()).collect();
+        let mut events: Vec<Record> = HEALTHY.lines().take(1).map(|l| serde_json::from_str(l).unwrap()).collect();
         let mut ms = 0;
         // Repeat the steps, so that some cases span several snapshots.
         for (delay, event) in steps.iter().cycle().take(steps.len() * times) {
             ms += delay;
-            events.push(Stamped { ms, event: event.clone() });
+            events.push(Record::new(ms, event.clone()));
         }
         let log = write(&events);
         let reader = open_log(log.as_bytes()).unwrap();

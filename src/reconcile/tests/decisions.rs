@@ -1,7 +1,10 @@
 //! Tests the plans and refusals that result from given facts.
 
 use super::*;
-use crate::plan::{CaStage, Decision, Reconciler};
+use crate::{
+    plan::{CaStage, Decision, Reconciler},
+    steps::Operation,
+};
 
 fn refusal(world: &mut World) -> Option<Reason> {
     world.assess().plan().refusal()
@@ -92,7 +95,7 @@ fn denied_access_prevents_only_changes_to_the_member_list() {
 
 #[test]
 fn recover_does_not_choose_while_a_revision_is_unknown() {
-    let mut world = serving(|w| w.request.recover = true);
+    let mut world = serving(|w| w.request.operation = Operation::Recover);
     world.stop(1..=5);
     lose_data(&mut world, &[1, 2, 3]);
     world.node(5).inspection.revision = None;
@@ -103,7 +106,7 @@ fn recover_does_not_choose_while_a_revision_is_unknown() {
 
 #[test]
 fn recover_refuses_while_a_quorum_has_its_data() {
-    let mut world = serving(|w| w.request.recover = true);
+    let mut world = serving(|w| w.request.operation = Operation::Recover);
     lose_data(&mut world, &[4, 5]);
     assert_eq!(refusal(&mut world), Some(Reason::QuorumHasData));
     world.stop(1..=5);
@@ -112,13 +115,13 @@ fn recover_refuses_while_a_quorum_has_its_data() {
 
 #[test]
 fn recover_needs_every_missing_machine_declared_gone() {
-    let mut world = serving(|w| w.request.recover = true);
+    let mut world = serving(|w| w.request.operation = Operation::Recover);
     world.stop(1..=5);
     (3..=5).for_each(|number| world.power_off(number));
     world.cluster.members.truncate(2);
     for number in 3..=5 {
         assert_eq!(refusal(&mut world), Some(Reason::DataUnknown(None)));
-        world.request.gone.push(format!("icc-etcd-{number}"));
+        world.request.consents.gone.push(format!("icc-etcd-{number}"));
     }
     assert_eq!(world.assess().plan().survivor(), Some(0));
 }
@@ -144,7 +147,7 @@ fn a_log_that_lacks_committed_entries_is_damaged_data() {
 fn damaged_data_is_replaced_only_once_its_node_is_named() {
     let mut world = serving(|w| w.damage(2));
     assert_eq!(refusal(&mut world), Some(Reason::Damaged(1)));
-    world.request.move_aside.insert("icc-etcd-2".parse().unwrap());
+    world.request.consents.move_aside.insert("icc-etcd-2".parse().unwrap());
     assert_eq!(
         world.changes(),
         [ChangeKind::Remove, ChangeKind::JoinAsLearner, ChangeKind::Promote]
@@ -160,7 +163,7 @@ fn a_serving_member_is_replaced_only_if_it_is_named_and_a_quorum_has_other_data(
                 let hash = crate::survey::response::DataHash { revision: 7, compacted: -1, hash };
                 facts.data_hash = Some(hash);
             }
-            w.request.move_aside.insert(named.parse().unwrap());
+            w.request.consents.move_aside.insert(named.parse().unwrap());
         })
     };
     assert_eq!(with_hashes([1; 5], "icc-etcd-2").changes(), []);
@@ -177,7 +180,7 @@ fn a_serving_member_is_replaced_only_if_it_is_named_and_a_quorum_has_other_data(
 fn an_older_file_is_refused_until_it_is_accepted() {
     let mut world = serving(World::change_elsewhere);
     assert_eq!(refusal(&mut world), Some(Reason::OlderFile));
-    world.request.accept_older_file = true;
+    world.request.consents.accept_older_file = true;
     assert_eq!(refusal(&mut world), None);
 }
 

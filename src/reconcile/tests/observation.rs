@@ -88,7 +88,7 @@ pub(super) fn serve_old_data(w: &mut World) {
     w.node(2).restored = record.map(|old| RestoreRecord { replaces: vec![ClusterId(9)], ..old });
     w.node(1).data = Some(Data::Member(MemberId(9), ClusterId(9)));
     (w.etcd(1).id, w.etcd(1).cluster) = (MemberId(9), ClusterId(9));
-    w.request.move_aside.insert(w.cluster.members[0].name.clone());
+    w.request.consents.move_aside.insert(w.cluster.members[0].name.clone());
 }
 
 fn silent(w: &mut World) {

@@ -62,10 +62,8 @@ fn every_task_script_is_valid_sh() {
         busy.settings_lines = vec!["ETCD_NAME=other".to_owned()];
         busy.obstacles.unit = Some(crate::survey::obstacles::LocalUnit::Foreign);
         let mut busy = SurveyedNode::from(busy);
-        busy.inputs.request = std::sync::Arc::new(crate::steps::Request {
-            remove_packages: true,
-            ..Default::default()
-        });
+        busy.inputs.request =
+            std::sync::Arc::new(crate::steps::Operation::Reset { remove_packages: true }.into());
         busy.facts.files.insert("/etc/etcd/ca.pem".to_owned(), "other".to_owned());
         for surveyed in &[assumed.into(), busy] {
             for member in &cluster.members {

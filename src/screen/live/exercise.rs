@@ -4,10 +4,12 @@ use jiff::Timestamp;
 
 use crate::{
     cluster::MemberName,
-    event::{By, Hint, RunEvent, RunState, TaskOutcome},
-    history::exercises::{ExerciseId, ExerciseRecord, repaired_by},
-    screen::{Context, Effect, Job, RunCommand, widgets::text},
+    event::{By, Hint, RunEvent, TaskOutcome},
+    history::exercises::{ExerciseRecord, repaired_by},
+    record::exercise::{ExerciseAction, ExerciseId},
+    screen::{Context, Effect, Job, RunCommand},
     training::faults::InjectedFault,
+    units,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,11 +20,11 @@ pub struct Exercise {
     /// The most help that the user asked for; [`Hint::Line`] is the answer.
     help: Option<Hint>,
     started_at: Timestamp,
-    stage: Stage,
+    injection: Injection,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stage {
+enum Injection {
     /// The fault's script is running, so members may go down and come back.
     Injecting,
     /// No poll has seen the fault yet.
@@ -36,21 +38,7 @@ impl Exercise {
     pub fn resume(record: ExerciseRecord) -> Option<Self> {
         let ExerciseRecord { id, nodes, started_at, help, .. } = record;
         let (fault, is_surprise) = (InjectedFault::from_id(&id.fault)?, id.is_surprise);
-        Some(Self { fault, nodes, is_surprise, help, started_at, stage: Stage::Visible })
-    }
-
-    /// The exercise that is in progress in a recorded run.
-    pub(super) fn recorded(run: &RunState) -> Option<Self> {
-        let mut injected = run.nodes.iter().rev().flat_map(|node| {
-            let tasks = node.tasks.iter().filter(|task| task.holds);
-            tasks.filter_map(move |task| Some((node, ExerciseId::of(&task.plan.id)?)))
-        });
-        let (node, id) = injected.next()?;
-        let others = injected.map(|(other, _)| other);
-        let nodes = [node].into_iter().chain(others).map(|node| node.plan.name.clone()).collect();
-        let help = node.hints.iter().filter(|(task, _)| *task == id.task()).map(|h| h.1).max();
-        let (title, started_at) = (String::new(), Timestamp::UNIX_EPOCH);
-        Self::resume(ExerciseRecord { id, title, nodes, started_at, help, repair: None })
+        Some(Self { fault, nodes, is_surprise, help, started_at, injection: Injection::Visible })
     }
 
     #[must_use]
@@ -59,7 +47,7 @@ impl Exercise {
     }
 
     pub(super) fn is_injecting(&self) -> bool {
-        self.stage == Stage::Injecting
+        self.injection == Injection::Injecting
     }
 
     /// Whether the user knows which fault it is.
@@ -101,9 +89,15 @@ pub(crate) fn begin(cx: &mut Context, fault: Option<InjectedFault>) -> Vec<Effec
     let leader = super::leader(cx).filter(|_| !fault.needs_backup());
     let names = cx.run.nodes.iter().rev().map(|node| node.plan.name.clone());
     let nodes = names.filter(|name| Some(name) != leader.as_ref()).take(fault.affected_members());
-    let (nodes, started_at) = (nodes.collect(), now(cx));
-    let exercise =
-        Exercise { fault, nodes, is_surprise, help: None, started_at, stage: Stage::Injecting };
+    let (nodes, started_at) = (nodes.collect(), cx.timestamp());
+    let exercise = Exercise {
+        fault,
+        nodes,
+        is_surprise,
+        help: None,
+        started_at,
+        injection: Injection::Injecting,
+    };
     (cx.live.exercise, cx.live.last_repair) = (Some(exercise.clone()), None);
     let bookmark = RunCommand::Bookmark(format!("Fault: {}", fault.title()));
     vec![Effect::Send(bookmark), Effect::Job(Job::InjectFault(exercise))]
@@ -122,7 +116,7 @@ pub(crate) fn on_injected(cx: &mut Context, result: Result<(), String>) {
         (Err(error), _) => {
             (cx.live.exercise, cx.notice) = (None, Some(format!("Nothing was broken: {error}.")));
         }
-        (Ok(()), Some(exercise)) => exercise.stage = Stage::Injected,
+        (Ok(()), Some(exercise)) => exercise.injection = Injection::Injected,
         (Ok(()), None) => {}
     }
 }
@@ -134,21 +128,22 @@ pub(crate) fn give_help(cx: &mut Context) -> Vec<Effect> {
         return Vec::new();
     };
     exercise.help = Some(hint);
-    vec![Effect::Send(RunCommand::RecordHint { node, task: exercise.id().task(), hint })]
+    let event = RunEvent::Hinted { node: node.clone(), task: exercise.id().task(), hint };
+    let entry = exercise.id().entry(&node, ExerciseAction::Helped { hint }, event);
+    vec![Effect::Send(RunCommand::Record(vec![entry]))]
 }
 
 /// Ends the exercise if a poll finds the cluster healthy again: no run has repaired it, so the user has.
 pub(super) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
     let Some(exercise) = &mut cx.live.exercise else { return Vec::new() };
-    match (exercise.stage, is_healthy) {
-        (Stage::Injected, false) => exercise.stage = Stage::Visible,
-        (Stage::Visible, true) => {
-            let task = exercise.id().task();
-            let undone = exercise.nodes.iter().cloned().map(|node| RunEvent::TaskUndone {
-                node,
-                task: task.clone(),
-                outcome: TaskOutcome::Changed,
-                took_ms: 0,
+    match (exercise.injection, is_healthy) {
+        (Injection::Injected, false) => exercise.injection = Injection::Visible,
+        (Injection::Visible, true) => {
+            let id = exercise.id();
+            let undone = exercise.nodes.iter().map(|node| {
+                let (task, outcome) = (id.task(), TaskOutcome::Changed);
+                let event = RunEvent::TaskUndone { node: node.clone(), task, outcome, took_ms: 0 };
+                id.entry(node, ExerciseAction::RepairedByHand, event)
             });
             let record = Effect::Send(RunCommand::Record(undone.collect()));
             return [record].into_iter().chain(finish(cx, By::Person)).collect();
@@ -173,25 +168,21 @@ pub(crate) fn on_verdict(cx: &mut Context) -> Option<Effect> {
 
 fn finish(cx: &mut Context, by: By) -> Option<Effect> {
     let exercise = cx.live.exercise.take()?;
-    let ms = u64::try_from(now(cx).duration_since(exercise.started_at).as_millis());
+    let ms = u64::try_from(cx.timestamp().duration_since(exercise.started_at).as_millis());
     let by = if by == By::Person { "by hand" } else { "by quorate" };
-    let (took, title) = (text::elapsed(ms.unwrap_or_default()), exercise.fault.title());
+    let (took, title) = (units::elapsed(ms.unwrap_or_default()), exercise.fault.title());
     cx.live.last_repair = Some(format!("Repaired {by} after {took}. The fault: {title}."));
     Some(Effect::Send(RunCommand::Bookmark(format!("Repaired {by}"))))
-}
-
-fn now(cx: &Context) -> Timestamp {
-    let started_at = cx.run.started.as_ref().and_then(|run| run.at.parse::<Timestamp>().ok());
-    let elapsed = cx.now.saturating_sub(cx.run_started_at.unwrap_or_default());
-    started_at.and_then(|time| time.checked_add(elapsed).ok()).unwrap_or_default()
 }
 
 /// The status line during an exercise.
 #[must_use]
 pub fn status_line(cx: &Context) -> Option<&'static str> {
     let exercise = cx.live.exercise.as_ref()?;
-    Some(match (exercise.stage, exercise.is_revealed(), exercise.fault.is_repairable()) {
-        (Stage::Injecting | Stage::Injected, ..) => "Breaking it now. It takes a moment to show.",
+    Some(match (exercise.injection, exercise.is_revealed(), exercise.fault.is_repairable()) {
+        (Injection::Injecting | Injection::Injected, ..) => {
+            "Breaking it now. It takes a moment to show."
+        }
         (_, false, _) => "Find out what is wrong: s opens a shell there. Press h for help.",
         _ if exercise.fault.needs_backup() => "Only a backup brings the data back. Choose Backups.",
         (_, _, true) => "Find out what is wrong: s opens a shell there. Repair does it for you.",

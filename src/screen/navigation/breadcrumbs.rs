@@ -3,8 +3,9 @@
 use std::cmp::Ordering;
 
 use crate::{
-    event::{Ended, Step, StepOutcome, changes::PlannedChange, state::NodeState},
+    event::{Ended, Step, StepOutcome, state::NodeState},
     screen::Context,
+    view::changes::ChangeRow,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,13 +29,17 @@ impl StepStatus {
 
 pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let has_failed_step = cx.run.nodes.iter().any(NodeState::failed) && cx.run.ended.is_some();
-    if cx.changes.is_empty() || has_failed_step { for_steps(cx, cx.step()) } else { for_change(cx) }
+    if cx.run.changes.is_empty() || has_failed_step {
+        for_steps(cx, cx.step())
+    } else {
+        for_change(cx)
+    }
 }
 
 /// A change repeats the setup's steps for each member, so they would show no progress.
 fn for_change(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let titles = [Step::Preflight.title(), "Changes", Step::Verify.title()];
-    let is_changed = cx.changes.changes().iter().all(PlannedChange::is_finished);
+    let is_changed = cx.run.changes.rows().iter().all(ChangeRow::is_finished);
     let current = if cx.succeeded() { titles.len() } else { 1 + usize::from(is_changed) };
     let status = |index| match StepStatus::for_index(index, current) {
         StepStatus::Current if cx.run.ended.is_some() => StepStatus::Failed,

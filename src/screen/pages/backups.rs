@@ -2,8 +2,6 @@
 
 mod view;
 
-use std::sync::Arc;
-
 use ratatui::buffer::Buffer;
 
 use crate::{
@@ -13,7 +11,7 @@ use crate::{
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
-    steps::{Request, backup::status::BackupEntry},
+    steps::{Operation, backup::status::BackupEntry},
     training::lesson,
 };
 
@@ -64,8 +62,7 @@ impl Backups {
                 return vec![Effect::Job(Job::Backup(BackupJob::List))];
             }
             BackupReport::Opened(snapshot) => {
-                cx.request = Arc::new(Request { restore: Some(snapshot), ..Request::default() });
-                return vec![Effect::Exit(Exit::Requested)];
+                return cx.start(Operation::Restore(snapshot));
             }
         }
         Vec::new()

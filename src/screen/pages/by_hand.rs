@@ -237,8 +237,9 @@ impl ByHand {
     /// How long the start of this member has been waiting for the others, such as `14 s`.
     #[must_use]
     pub fn start_wait_time<'a>(&self, cx: &'a Context) -> Option<&'a str> {
-        let finding = self.watch_state(cx)?.wrong.iter().find(|f| f.id == "start-waits")?;
-        finding.evidence.first()?.strip_prefix("starts since ")
+        let mistakes =
+            self.watch_state(cx).and(self.node.as_ref()).map(|node| cx.run.mistakes(node))?;
+        mistakes.iter().find(|mistake| mistake.id() == "start-waits")?.value("duration")
     }
 
     /// The problems found, the latest from the shell's output first.
@@ -265,7 +266,7 @@ impl ByHand {
     }
 
     fn can_undo(&self, cx: &Context) -> bool {
-        cx.running() && !cx.was_running && self.step.is_some_and(Step::has_tasks)
+        cx.running() && !cx.run.was_running && self.step.is_some_and(Step::has_tasks)
     }
 
     /// Escalates from a hint to the full command to quorate doing the task. The last level is
@@ -477,6 +478,6 @@ pub(crate) fn on_shell_finding(cx: &mut Context, finding: Finding) -> Vec<Effect
         return vec![Effect::Send(RunCommand::RecordShellFinding(finding))];
     }
     let ms = cx.run.ms;
-    cx.run.apply(ms, &RunEvent::Overheard { finding });
+    cx.run.state.apply(ms, &RunEvent::Overheard { finding });
     Vec::new()
 }

@@ -3,15 +3,16 @@
 use ratatui::buffer::Buffer;
 
 use crate::{
-    reconcile::operation::{OPERATIONS, Operation},
     screen::{
         Context, Destination, Effect, Exit, Page, PageId,
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command},
+        operations,
         widgets::{
             buttons::choice, layout::Parts, questions, row_writer::RowWriter, sidebar, theme::Theme,
         },
     },
+    steps::Operation,
 };
 
 const DESCRIPTION_COLUMN: usize = 28;
@@ -21,39 +22,33 @@ pub struct Changes {
     choice: usize,
 }
 
-#[derive(Clone, Copy)]
 enum Entry {
     Edit(EditKind),
     Backups,
-    Operation(&'static Operation),
+    Operation(Operation),
 }
 
 fn entries(cx: &Context) -> Vec<Entry> {
     let edits = EditKind::ALL.into_iter().filter(|_| cx.capabilities.edit).map(Entry::Edit);
     let backups = cx.capabilities.backups.then_some(Entry::Backups);
-    edits.chain(backups).chain(OPERATIONS.map(Entry::Operation)).collect()
+    edits.chain(backups).chain(operations::menu(cx).into_iter().map(Entry::Operation)).collect()
 }
 
 impl Entry {
-    fn title_and_description(self, cx: &Context) -> (String, String) {
+    fn title_and_description(&self) -> (String, String) {
         let (title, description) = match self {
             Self::Edit(kind) => (kind.title().to_owned(), kind.description()),
             Self::Backups => ("Back up".to_owned(), "or restore a backup"),
-            Self::Operation(operation) => match cx.selected().filter(|_| operation.per_node) {
-                Some(node) => {
-                    (format!("{} {}", operation.title, node.plan.name), operation.description)
-                }
-                None => (operation.title.to_owned(), operation.description),
-            },
+            Self::Operation(operation) => operations::label(operation),
         };
         (title, description.to_owned())
     }
 
-    fn effect(self, cx: &Context) -> Effect {
+    fn choose(&self, cx: &mut Context) -> Vec<Effect> {
         match self {
-            Self::Edit(kind) => Effect::Open(Destination::Edit(kind)),
-            Self::Backups => Effect::Open(Destination::Page(PageId::Backups)),
-            Self::Operation(operation) => Effect::Exit(Exit::Operate { operation, node: cx.node }),
+            Self::Edit(kind) => vec![Effect::Open(Destination::Edit(*kind))],
+            Self::Backups => vec![Effect::Open(Destination::Page(PageId::Backups))],
+            Self::Operation(operation) => cx.start(operation.clone()),
         }
     }
 }
@@ -61,7 +56,7 @@ impl Entry {
 impl Page for Changes {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let (enter, arrows) = match entries(cx).get(self.choice) {
-            Some(Entry::Operation(operation)) if operation.per_node => ("see the plan", "node"),
+            Some(Entry::Operation(Operation::Replace(_))) => ("see the plan", "node"),
             Some(Entry::Operation(_)) => ("see the plan", ""),
             _ => ("continue", ""),
         };
@@ -87,11 +82,7 @@ impl Page for Changes {
             Command::Left => cx.select_previous_node(),
             Command::Right => cx.select_next_node(),
             Command::Enter => {
-                return entries
-                    .get(self.choice)
-                    .map(|entry| entry.effect(cx))
-                    .into_iter()
-                    .collect();
+                return entries.get(self.choice).map_or_else(Vec::new, |entry| entry.choose(cx));
             }
             Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
@@ -106,7 +97,7 @@ impl Page for Changes {
         let entries = entries(cx);
         let visible = writer.visible(entries.len(), self.choice, 0);
         for (index, entry) in entries.iter().enumerate().take(visible.end).skip(visible.start) {
-            let texts = entry.title_and_description(cx);
+            let texts = entry.title_and_description();
             choice(&mut writer, theme, index == self.choice, texts, DESCRIPTION_COLUMN);
         }
     }

@@ -12,19 +12,19 @@ use ratatui::buffer::Buffer;
 use self::failure::FailurePanel;
 use crate::{
     event::{Intent, RunState, Step, words::number},
-    reconcile::operation::COMPACT,
     screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
         OpenedFrom, Overlay, Page, PageId, ReplaySource,
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command},
         live::{self, Exercise, Health, Status, exercise},
+        operations::COMPACT,
         verification::{VerificationLevel, verification_level},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
-pub use self::choices::{ClusterAction, choices, needs_repair};
+pub use self::choices::{ClusterAction, choices};
 use self::choices::{can_drill, choices_per_row, should_offer_renewal};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -234,10 +234,7 @@ impl Page for Cluster {
                 }
                 Some(ClusterAction::Repair) => return vec![Effect::Exit(Exit::Repair)],
                 Some(ClusterAction::Compact) => {
-                    return vec![Effect::Exit(Exit::Operate {
-                        operation: &COMPACT,
-                        node: cx.node,
-                    })];
+                    return cx.start(COMPACT);
                 }
                 Some(ClusterAction::Backups) => {
                     return vec![Effect::Open(Destination::Page(PageId::Backups))];

@@ -107,7 +107,7 @@ impl Guided {
     /// The node that `u` undoes: the selected one, or else the first that has done the step.
     fn undo_node(&self, cx: &Context) -> Option<usize> {
         let step = self.step(cx);
-        let undoable = step.has_tasks() && step != Step::Reset && !cx.was_running;
+        let undoable = step.has_tasks() && step != Step::Reset && !cx.run.was_running;
         let selected = cx.selected().is_some_and(|n| n.is_past(step)).then_some(cx.node);
         let first = || cx.run.nodes.iter().position(|n| n.is_past(step));
         selected.or_else(first).filter(|_| undoable && cx.running() && !self.is_running(cx))

@@ -7,7 +7,7 @@ use ratatui::buffer::Buffer;
 use super::PageId;
 use crate::{
     event::{Intent, Severity},
-    reconcile::COST_FINDING_IDS,
+    findings::{Tag, has_tag},
     screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
         Page, RunCommand, RunMode,
@@ -59,7 +59,7 @@ impl Review {
     /// detailed review.
     #[must_use]
     pub fn is_short(&self, cx: &Context) -> bool {
-        let is_new = !cx.was_running && cx.changes.is_empty() && cx.run.findings.is_empty();
+        let is_new = !cx.run.was_running && cx.run.changes.is_empty() && cx.run.findings.is_empty();
         let is_setup = cx.run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
         cx.practice() && is_new && is_setup && !self.expanded
     }
@@ -67,7 +67,7 @@ impl Review {
     /// The available choices, in display order.
     #[must_use]
     pub fn actions(&self, cx: &Context) -> Vec<ReviewAction> {
-        if cx.request.restore.is_some() {
+        if cx.request.operation.snapshot().is_some() {
             return vec![ReviewAction::Cancel, ReviewAction::RunAll];
         }
         let can_save = cx.can_save_plan() && !self.is_short(cx);
@@ -84,7 +84,7 @@ impl Review {
     fn select_default(&mut self, cx: &mut Context) {
         let actions = self.actions(cx);
         let is_reset = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Reset);
-        let preferred = match (cx.practice(), cx.was_running) {
+        let preferred = match (cx.practice(), cx.run.was_running) {
             (true, false) => ReviewAction::Guided,
             (false, _) if is_reset => ReviewAction::Cancel,
             _ => ReviewAction::RunAll,
@@ -160,7 +160,7 @@ impl Page for Review {
             Command::Enter => match self.selected(cx) {
                 ReviewAction::Cancel => return cancel(cx),
                 ReviewAction::Save => return save(cx),
-                ReviewAction::RunAll if cx.request.restore.is_some() => {
+                ReviewAction::RunAll if cx.request.operation.snapshot().is_some() => {
                     let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
                     cx.dialogs.extend(name.map(Dialog::restore));
                 }
@@ -240,7 +240,7 @@ impl Page for Review {
 }
 
 fn changes_ca(cx: &Context) -> bool {
-    cx.run.findings.iter().any(|finding| finding.id == crate::reconcile::NEW_CA_FINDING_ID)
+    cx.run.findings.iter().any(|finding| finding.id == "clients-need-new-ca")
 }
 
 /// Returns to the wizard with its answers intact, or quits if there is no wizard.
@@ -269,8 +269,7 @@ fn start_run() -> Vec<Effect> {
 #[must_use]
 pub fn preflight_warnings(cx: &Context) -> Vec<String> {
     let warnings = cx.run.findings.iter().filter(|f| f.severity == Severity::Look);
-    let (costs, others): (Vec<_>, Vec<_>) =
-        warnings.partition(|f| COST_FINDING_IDS.contains(&f.id.as_str()));
+    let (costs, others): (Vec<_>, Vec<_>) = warnings.partition(|f| has_tag(&f.id, Tag::Cost));
     let costs = costs.into_iter().map(|cost| format!("{} {}", cost.says, cost.remedy));
     costs.chain(others.into_iter().map(|f| f.says.clone())).collect()
 }

@@ -39,7 +39,7 @@ impl Page for Run {
             return format!("Paused: every node stops after {}. p continues.", last_step.title());
         }
         let Some(step) = shown_step(cx) else { return "All steps are done.".to_owned() };
-        if cx.run.went && !cx.changes.is_empty() && step != Step::Verify {
+        if cx.run.went && !cx.run.changes.is_empty() && step != Step::Verify {
             let running = cx.run.nodes.iter().find_map(|node| {
                 let task = node.tasks.iter().find(|task| task.running)?;
                 Some(format!("{}: {}", node.plan.name, task.plan.title))
@@ -51,7 +51,7 @@ impl Page for Run {
         }
         let activity = match step {
             // The plan for this existing cluster is empty.
-            _ if cx.run.went && !cx.changes.voters().is_empty() && step != Step::Verify => {
+            _ if cx.run.went && !cx.run.changes.voters().is_empty() && step != Step::Verify => {
                 "Comparing every node with the cluster file."
             }
             Step::Preflight => "Checking every machine. Nothing is changed.",
@@ -59,7 +59,7 @@ impl Page for Run {
             Step::Certificates => "Copying the certificates and the key.",
             Step::Install => "Installing etcd.",
             Step::Configure => "Writing the settings.",
-            Step::Start if cx.was_running => "Starting etcd where needed.",
+            Step::Start if cx.run.was_running => "Starting etcd where needed.",
             Step::Start => "Starting all members together.",
             Step::Verify => "Checking every member.",
             Step::Drill => "Stopping a member on purpose.",
@@ -125,8 +125,8 @@ impl Page for Run {
 /// A change takes one node at a time through some of the steps.
 fn shown_step(cx: &Context) -> Option<Step> {
     match cx.step() {
-        Some(_) if cx.changes.is_verifying() => Some(Step::Verify),
-        Some(_) if !cx.changes.is_empty() => cx.selected().and_then(|node| node.step),
+        Some(_) if cx.run.changes.is_verifying() => Some(Step::Verify),
+        Some(_) if !cx.run.changes.is_empty() => cx.selected().and_then(|node| node.step),
         step => step,
     }
 }

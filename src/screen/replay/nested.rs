@@ -4,8 +4,8 @@ use std::ops::ControlFlow;
 
 use super::State;
 use crate::{
-    event::{RunState, changes::ChangeProgress},
     screen::{Context, Effect, JobProgress, JobResult, Model, Msg, update},
+    view::RunView,
 };
 
 /// A run that is ready to be replayed.
@@ -14,13 +14,12 @@ pub struct LoadedReplay {
     /// The replay's initial position and settings.
     pub state: State,
     /// The run's state at the initial position.
-    pub run: RunState,
-    pub changes: ChangeProgress,
+    pub run: RunView,
 }
 
 /// Covers the screen with the replay.
 pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
-    let LoadedReplay { state, run, changes } = loaded;
+    let LoadedReplay { state, run } = loaded;
     if model.parent.is_some() || !model.dialogs.is_empty() {
         return;
     }
@@ -30,7 +29,6 @@ pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
         offset: parent.offset,
         appearance: parent.appearance,
         window: parent.window,
-        changes,
         ..Context::default()
     });
     *model = super::open(nested, State { nested: true, ..state }, run, true);

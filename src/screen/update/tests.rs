@@ -6,15 +6,16 @@ use super::*;
 use crate::{
     cluster::{ClusterId, MemberId, MemberName, Secret},
     event::{
-        Ended, Intent, MemberPlan, RunEvent, RunStarted, Stamped, Step, StepOutcome, TaskId,
-        TaskPlan, step::By,
+        Ended, Intent, MemberPlan, RunEvent, RunStarted, Step, StepOutcome, TaskId, TaskPlan,
+        step::By,
     },
+    record::Record,
     screen::{Capabilities, Context, RunMode, input::keymap::key_of, key_hints},
     ssh::prompt::{Prompt, Reply},
 };
 
 fn send_event(model: &mut Model, ms: u64, event: RunEvent) -> Vec<Effect> {
-    update(model, Msg::Run(Box::new(Stamped { ms, event })))
+    update(model, Msg::Run(Box::new(Record::new(ms, event))))
 }
 
 fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
@@ -391,11 +392,11 @@ fn a_check_with_findings_offers_the_repair() {
             ..Context::default()
         });
         for line in log.lines() {
-            let stamped: Stamped = serde_json::from_str(line).unwrap();
-            send_event(&mut model, stamped.ms, stamped.event);
+            let record: Record = serde_json::from_str(line).unwrap();
+            send_event(&mut model, record.ms, record.event);
         }
         assert_eq!(model.page, PageId::Cluster);
-        model.run.nodes[0].ended.push((Step::Configure, outcome, 1));
+        model.run.state.nodes[0].ended.push((Step::Configure, outcome, 1));
         press(&mut model, KeyCode::Enter)
     };
     let repairs = |effects: Vec<Effect>| matches!(effects[..], [Effect::Exit(Exit::Repair)]);

@@ -7,11 +7,11 @@ use ratatui::{
 
 use super::{quorum, row_writer::RowWriter, text, theme::Theme};
 use crate::{
-    event::{
-        Step,
-        changes::{ChangeStatus, PlannedChange, VoterStatus},
-    },
+    event::Step,
+    record::change::VoterStatus,
     screen::{Context, StepStatus},
+    units,
+    view::changes::{ChangeRow, ChangeStatus},
 };
 
 /// The margin, the symbol and the number before a title, in cells.
@@ -51,9 +51,9 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_
 type Row<'a> = (StepStatus, &'a str, String);
 
 fn steps(cx: &Context) -> Vec<Row<'_>> {
-    let changes = cx.changes.changes().iter().map(|change| change_row(cx, change));
+    let changes = cx.run.changes.rows().iter().map(|change| change_row(cx, change));
     let verified = cx.run.nodes.iter().filter(|node| node.is_past(Step::Verify)).count();
-    let verify = match (cx.changes.is_verifying(), cx.run.nodes.len()) {
+    let verify = match (cx.run.changes.is_verifying(), cx.run.nodes.len()) {
         (false, _) => (StepStatus::Pending, "Verify", String::new()),
         (true, total) if verified == total => (StepStatus::Done, "Verify", String::new()),
         (true, _) => (StepStatus::Current, "Verify", "checking every member".to_owned()),
@@ -61,21 +61,21 @@ fn steps(cx: &Context) -> Vec<Row<'_>> {
     changes.chain([verify]).collect()
 }
 
-fn change_row<'a>(cx: &Context, change: &'a PlannedChange) -> Row<'a> {
+fn change_row<'a>(cx: &Context, change: &'a ChangeRow) -> Row<'a> {
     let (status, note) = match change.status {
-        ChangeStatus::Pending => (StepStatus::Pending, change.details().to_owned()),
+        ChangeStatus::Pending => (StepStatus::Pending, change.change.details()),
         ChangeStatus::Running { .. } => (StepStatus::Current, activity(cx).to_owned()),
         ChangeStatus::Done { took_ms } => {
-            (StepStatus::Done, took_ms.map(text::seconds).unwrap_or_default())
+            (StepStatus::Done, took_ms.map(units::seconds).unwrap_or_default())
         }
         ChangeStatus::NotNeeded => (StepStatus::Done, "not needed".to_owned()),
     };
-    (status, change.title(), note)
+    (status, &change.change.title, note)
 }
 
 /// One word for the current change. The status line names its task.
 fn activity(cx: &Context) -> &'static str {
-    let any = |status| cx.changes.voters().iter().any(|voter| voter.status == status);
+    let any = |status| cx.run.changes.voters().iter().any(|voter| voter.status == status);
     let mut tasks = cx.run.nodes.iter().flat_map(|node| &node.tasks);
     match tasks.find(|task| task.running) {
         Some(_) if any(VoterStatus::Restarting) => "restarting",

@@ -86,7 +86,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 "These are your own machines. Nothing is deleted. Anything in the way is renamed, with \
                  the date added."
                     .to_owned(),
-                if model.changes.is_empty() {
+                if model.run.changes.is_empty() {
                     "q stops safely at any time. `quorate reset` undoes everything."
                 } else {
                     "q stops safely at any time. `quorate up` continues."
@@ -161,7 +161,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             "Replace all data?",
             ["The current data is renamed, with the date added.".to_owned()]
                 .into_iter()
-                .chain(model.run.restore_loss().into_iter().flat_map(|loss| loss.evidence.clone()))
+                .chain(model.run.findings.iter().filter(|finding| finding.id == "restore-loses-writes").flat_map(|loss| loss.evidence.clone()))
                 .chain([format!("To confirm, type {name}:")])
                 .collect(),
         ),

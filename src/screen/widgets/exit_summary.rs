@@ -1,6 +1,6 @@
 //! The summary that stays in the terminal when the screen is closed.
 
-use super::{member_table, text};
+use super::member_table;
 use crate::{
     cluster::ClusterName,
     event::{Intent, words::number},
@@ -8,6 +8,7 @@ use crate::{
         Model, RunMode, faults, live,
         verification::{VerificationLevel, verification_level},
     },
+    units,
 };
 
 /// The summary, with a member table that fits the window.
@@ -28,7 +29,7 @@ pub fn lines(model: &Model) -> Vec<String> {
     }
     let total = model.run.nodes.len();
     let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
-    let duration = text::duration(model.finished_ms.unwrap_or(model.run.ms));
+    let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
     let mut lines = member_table::lines(&model.run, model.window.0.into());
     lines.push(match verification_level(&model.run) {
         VerificationLevel::Healthy => {
@@ -59,10 +60,10 @@ pub fn lines(model: &Model) -> Vec<String> {
 }
 
 fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<String> {
-    let duration = text::duration(model.finished_ms.unwrap_or(model.run.ms));
+    let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
     let run_kind = match intent {
         Intent::Reset => "Reset",
-        Intent::Up if model.run.went && !model.changes.is_empty() => "Update",
+        Intent::Up if model.run.went && !model.run.changes.is_empty() => "Update",
         Intent::Up if model.run.went => "Setup",
         _ => "Check",
     };

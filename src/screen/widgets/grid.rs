@@ -9,6 +9,7 @@ use crate::{
         state::{Link, NodeState, WatchState},
     },
     screen::Context,
+    units,
 };
 
 /// The width of the names at 80 columns, in cells.
@@ -202,9 +203,9 @@ fn step_detail(node: &NodeState, step: Step, took_ms: u64) -> String {
             let version = survey.and_then(|s| s.installed.or(s.offered));
             version.map(|version| format!(" {version}")).unwrap_or_default()
         }
-        Step::Start => format!(" up {}", text::seconds(took_ms)),
+        Step::Start => format!(" up {}", units::seconds(took_ms)),
         Step::Verify => {
-            let latency = node.member.as_ref().map(|m| text::millis(m.took_us));
+            let latency = node.member.as_ref().map(|m| units::millis(m.took_us));
             latency.map(|latency| format!(" {latency}")).unwrap_or_default()
         }
         _ => String::new(),

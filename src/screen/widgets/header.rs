@@ -18,6 +18,7 @@ use crate::{
         pages::cluster,
         verification::{VerificationLevel, verification_level},
     },
+    units,
 };
 
 pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
@@ -76,7 +77,7 @@ fn cluster_label(model: &Model) -> String {
         return format!(" quorate  {}", env!("CARGO_PKG_VERSION"));
     };
     // While members join or leave, the cluster differs from its file.
-    let total = match model.changes.voters().len() {
+    let total = match model.run.changes.voters().len() {
         0 => member_count(model),
         voters => voters,
     };
@@ -112,7 +113,7 @@ fn run_summary(model: &Model, theme: &Theme) -> Line<'static> {
     if let Some(state) = health {
         return Line::from(vec![mode, format!(" · {state}").into()]);
     }
-    let elapsed = text::align_right(&text::elapsed(model.run_ms()), 5);
+    let elapsed = text::align_right(&units::elapsed(model.run_ms()), 5);
     Line::from(vec![mode, Span::raw(format!(" · {} · {elapsed}", state_label(model)))])
 }
 

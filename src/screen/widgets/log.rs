@@ -46,7 +46,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.rule(&title, theme.strong);
     let is_overlay = cx.overlay == Some(Overlay::Log);
     // During a change, the last output is often that of an earlier step.
-    if log.is_empty() || !is_overlay && cx.running() && !cx.changes.is_empty() {
+    if log.is_empty() || !is_overlay && cx.running() && !cx.run.changes.is_empty() {
         return draw_tasks(node, theme, writer);
     }
     let (available, cells) = (writer.rows_left(), writer.width().saturating_sub(4));

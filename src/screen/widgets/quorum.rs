@@ -4,17 +4,18 @@ use ratatui::text::{Line, Span};
 
 use super::{row_writer::RowWriter, text, theme::Theme};
 use crate::{
-    event::{Step, changes::VoterStatus, observation::NodeSeen, state::NodeState},
+    event::{Step, observation::NodeSeen, state::NodeState},
+    record::change::VoterStatus,
     screen::Context,
 };
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     // A survey cannot tell a member that serves from one that keeps failing to start.
-    if cx.changes.voters().is_empty() && cx.step() == Some(Step::Preflight) {
+    if cx.run.changes.voters().is_empty() && cx.step() == Some(Step::Preflight) {
         return writer.line("   quorum   not checked yet");
     }
     let (members, count, meaning) =
-        if cx.changes.voters().is_empty() { during_setup(cx) } else { of_existing_cluster(cx) };
+        if cx.run.changes.voters().is_empty() { during_setup(cx) } else { of_existing_cluster(cx) };
     let mut line = Line::from("   quorum   ");
     for is_up in members {
         line.push_span(if is_up { Span::styled("● ", theme.good) } else { Span::raw("○ ") });
@@ -27,7 +28,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn of_existing_cluster(cx: &Context) -> (Vec<bool>, String, &'static str) {
-    let changes = &cx.changes;
+    let changes = &cx.run.changes;
     let members = changes.voters().iter().map(|voter| changes.is_up(voter)).collect();
     let is_restarting = changes.voters().iter().any(|v| v.status == VoterStatus::Restarting);
     let meaning = match (changes.has_quorum(), is_restarting) {
@@ -44,7 +45,7 @@ fn during_setup(cx: &Context) -> (Vec<bool>, String, &'static str) {
     // A member that ran before this run is up until something shows otherwise.
     let was_up = |n: &NodeState| {
         let checked = n.quorum.is_some() || n.outcome(Step::Start).is_some();
-        cx.was_running && !checked && n.seen.as_ref().is_some_and(NodeSeen::runs)
+        cx.run.was_running && !checked && n.seen.as_ref().is_some_and(NodeSeen::runs)
     };
     let members: Vec<_> = cx.run.nodes.iter().map(|n| n.up() || was_up(n)).collect();
     let up = members.iter().filter(|is_up| **is_up).count();
@@ -54,7 +55,7 @@ fn during_setup(cx: &Context) -> (Vec<bool>, String, &'static str) {
         0 => (members, with_needed, ""),
         _ if up < needed => (members, with_needed, ". Not stuck: waiting for the others."),
         _ if up == total => (members, count, ""),
-        _ if cx.was_running => (members, with_needed, ""),
+        _ if cx.run.was_running => (members, with_needed, ""),
         _ => (members, count, ": there is a quorum, so they can elect a leader"),
     }
 }

@@ -8,11 +8,14 @@ use ratatui::{
 };
 
 use super::{header::cells, row_writer::RowWriter, text, theme::Theme};
-use crate::screen::{StepStatus, replay::State};
+use crate::{
+    screen::{StepStatus, replay::State},
+    units,
+};
 
 /// Formats the position as `2:31 of 4:02`.
 pub(crate) fn position_label(replay: &State) -> String {
-    format!("{} of {}", text::elapsed(replay.position_ms), text::elapsed(replay.length()))
+    format!("{} of {}", units::elapsed(replay.position_ms), units::elapsed(replay.length()))
 }
 
 /// Draws the progress bar over the bottom border, so that the page keeps its layout.
@@ -57,7 +60,7 @@ pub(crate) fn draw_chapters(replay: &State, theme: &Theme, mut writer: RowWriter
         let status =
             current.map_or(StepStatus::Pending, |current| StepStatus::for_index(index, current));
         let style = if status == StepStatus::Current { theme.strong } else { Style::new() };
-        let time = text::align_right(&text::elapsed(chapter.ms), 5);
+        let time = text::align_right(&units::elapsed(chapter.ms), 5);
         let title = text::fit(&chapter.title, writer.width().saturating_sub(11));
         let title = Span::styled(title, style);
         writer.line(Line::from(vec![

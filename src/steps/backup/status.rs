@@ -4,9 +4,10 @@ use serde::Serialize;
 
 use crate::{
     cluster::MemberName,
-    event::{Finding, words::count},
-    findings::found,
+    event::words::count,
+    findings::{Diagnosis, found},
     survey::records::TimerState,
+    units::age,
 };
 
 /// How long a scheduled backup and its `after` command may take before it counts as overdue.
@@ -15,12 +16,12 @@ const GRACE_SECS: i64 = 3600;
 impl TimerState {
     /// The warning for a node that lacks the timer in the cluster file.
     #[must_use]
-    pub fn missing(node: &MemberName) -> Finding {
+    pub fn missing(node: &MemberName) -> Diagnosis {
         found("backups-not-scheduled", Some(node), &[])
     }
 
     #[must_use]
-    pub fn warning(&self, node: &MemberName, now_unix: i64) -> Option<Finding> {
+    pub fn warning(&self, node: &MemberName, now_unix: i64) -> Option<Diagnosis> {
         if let Some(reason) = &self.failure {
             return Some(found("scheduled-backup-failed", Some(node), &[("reason", reason)]));
         }
@@ -80,7 +81,7 @@ impl BackupEntry {
 pub struct BackupStatus {
     /// Newest first.
     pub backups: Vec<BackupEntry>,
-    pub warnings: Vec<Finding>,
+    pub warnings: Vec<Diagnosis>,
     /// Nodes that could not be asked, with the reason.
     pub unreachable: Vec<(MemberName, String)>,
 }
@@ -97,7 +98,7 @@ impl BackupStatus {
         let (first, rest) = self.warnings.split_first()?;
         let more =
             if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
-        Some(format!("{}{more}", first.says))
+        Some(format!("{}{more}", first.finding().says))
     }
 
     /// One sentence with the age of the last good backup.
@@ -111,17 +112,6 @@ impl BackupStatus {
             0 => format!("{known}."),
             nodes => format!("{known}; {} could not be asked.", count(nodes, "node")),
         }
-    }
-}
-
-/// Formats a time span in its largest useful unit: `40 s`, `90 min`, `30 h`, `3 days`.
-#[must_use]
-pub fn age(seconds: i64) -> String {
-    match seconds {
-        ..120 => format!("{} s", seconds.max(0)),
-        120..7200 => format!("{} min", seconds / 60),
-        7200..172_800 => format!("{} h", seconds / 3600),
-        _ => format!("{} days", seconds / 86_400),
     }
 }
 
@@ -139,7 +129,7 @@ mod tests {
             ("1000 failed no space", 0, Some("scheduled-backup-failed")),
         ] {
             let warning = TimerState::parse(line).unwrap().warning(&node, now);
-            assert_eq!(warning.as_ref().map(|finding| finding.id.as_str()), expected, "{line}");
+            assert_eq!(warning.as_ref().map(|finding| finding.id()), expected, "{line}");
         }
     }
 

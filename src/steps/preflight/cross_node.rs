@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance},
-    event::{Finding, Severity, words},
-    findings,
+    event::{Severity, words},
+    findings::{self, Diagnosis},
     steps::SurveyedNode,
     survey::Facts,
 };
@@ -20,7 +20,7 @@ const MAX_SKEW_MS: i64 = 30_000;
 pub fn check_across_nodes(
     cluster: &Cluster,
     nodes: &BTreeMap<MemberName, SurveyedNode>,
-) -> Vec<Finding> {
+) -> Vec<Diagnosis> {
     let mut found = check_clocks(nodes);
     found.extend(check_duplicates(cluster, nodes));
     found.extend(check_versions(nodes));
@@ -28,7 +28,7 @@ pub fn check_across_nodes(
     found
 }
 
-fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
+fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
     let mut sorted: Vec<_> = nodes.values().map(|node| node.facts.ahead_ms).collect();
     sorted.sort_unstable();
     let Some(median) = sorted.get(sorted.len() / 2).copied() else { return Vec::new() };
@@ -47,7 +47,7 @@ fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
                 Some(name),
                 &[("seconds", &seconds), ("direction", &direction)],
             );
-            if stop { Finding { severity: Severity::Stop, ..finding } } else { finding }
+            if stop { Diagnosis { severity: Severity::Stop, ..finding } } else { finding }
         })
         .collect()
 }
@@ -56,7 +56,10 @@ fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
 pub const NEW_HOST_KEYS: &str = "rm /etc/ssh/ssh_host_*; dpkg-reconfigure openssh-server";
 
 /// Finds members that share a machine, a machine ID or an SSH host key.
-fn check_duplicates(cluster: &Cluster, nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
+fn check_duplicates(
+    cluster: &Cluster,
+    nodes: &BTreeMap<MemberName, SurveyedNode>,
+) -> Vec<Diagnosis> {
     let mut found = Vec::new();
     let names: Vec<_> = nodes.iter().map(|(name, node)| (name, &node.facts)).collect();
     let has_address_of = |f: &Facts, other: &MemberName| {
@@ -98,7 +101,7 @@ fn check_duplicates(cluster: &Cluster, nodes: &BTreeMap<MemberName, SurveyedNode
 }
 
 /// Different minor versions are meant only for the duration of an upgrade.
-fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
+fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
     // With a version in the cluster file, each node is checked against that instead.
     if nodes.values().any(|node| node.inputs.etcd.version.is_some()) {
         return Vec::new();
@@ -124,7 +127,10 @@ fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
 }
 
 /// Finds more nodes with the same time for automatic reboots than the cluster can lose.
-fn check_reboots(cluster: &Cluster, nodes: &BTreeMap<MemberName, SurveyedNode>) -> Option<Finding> {
+fn check_reboots(
+    cluster: &Cluster,
+    nodes: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<Diagnosis> {
     // With one or two members, another time would not help.
     let tolerated = Some(fault_tolerance(cluster.members.len())).filter(|count| *count > 0)?;
     let mut by_time: BTreeMap<&str, Vec<&MemberName>> = BTreeMap::new();
@@ -156,7 +162,7 @@ mod tests {
         let nodes = cluster.members.iter().map(facts).collect();
         check_across_nodes(&cluster, &nodes)
             .into_iter()
-            .map(|finding| (finding.says, finding.severity))
+            .map(|finding| (finding.finding().says, finding.severity))
             .collect()
     }
 

@@ -2,8 +2,7 @@
 
 use super::node_finding;
 use crate::{
-    event::Finding,
-    findings::found,
+    findings::{Diagnosis, found},
     script::layout::LOCAL_UNIT_PATH,
     steps::{NodeContext, configure::env_file},
     survey::obstacles::{LocalUnit, Override},
@@ -22,7 +21,7 @@ pub fn has_conflicting_unit(node: &NodeContext<'_>) -> bool {
     }
 }
 
-pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Finding> {
+pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
     let found = [check_unrelated_files(node), check_read_only(node), check_unit(node)];
     // Holds and `/usr/bin/etcd` do not affect an upstream release.
     let package = node.release().is_none().then(|| [check_holds(node), check_executable(node)]);
@@ -30,20 +29,20 @@ pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Finding> {
     found.flatten().chain(check_overrides(node)).collect()
 }
 
-fn check_unrelated_files(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_unrelated_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let dir = node.cluster.data_dir.display();
     let others = node.facts.obstacles.unrelated_files.join(", ");
     (!others.is_empty())
         .then(|| node_finding(node, "data-dir-in-use", &[("dir", &dir), ("files", &others)]))
 }
 
-fn check_read_only(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_read_only(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let path = node.facts.obstacles.read_only.as_ref()?;
     let dir = node.cluster.data_dir.display();
     Some(node_finding(node, "data-dir-read-only", &[("dir", &dir), ("path", path)]))
 }
 
-fn check_unit(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_unit(node: &NodeContext<'_>) -> Option<Diagnosis> {
     // An existing member with a custom unit is handled by the takeover.
     let is_taken_over = node.is_member() && node.facts.is_foreign();
     let is_foreign = node.facts.obstacles.unit != Some(LocalUnit::Managed) && !is_taken_over;
@@ -58,7 +57,7 @@ fn check_unit(node: &NodeContext<'_>) -> Option<Finding> {
     })
 }
 
-fn check_holds(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_holds(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let held = node.facts.obstacles.held.join(" ");
     (!held.is_empty() && node.facts.installed.is_none()).then(|| {
         let packages = held.replace(' ', " and ");
@@ -66,7 +65,7 @@ fn check_holds(node: &NodeContext<'_>) -> Option<Finding> {
     })
 }
 
-fn check_executable(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_executable(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let mode = node.facts.obstacles.not_executable.as_ref()?;
     // root may run a file with any execute bit.
     let has_bit = u32::from_str_radix(mode, 8).is_ok_and(|mode| mode & 0o111 != 0);
@@ -75,7 +74,7 @@ fn check_executable(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 /// Reports only the overrides that differ from the planned value.
-fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Finding> + 'a {
+fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis> + 'a {
     let (member, wanted) = (node.member, env_file::settings(node.cluster, node.member));
     node.facts.obstacles.overridden.iter().filter_map(move |setting| {
         let (_, planned) =

@@ -27,8 +27,8 @@ fn findings_with(inputs: &NodeInputs, change: impl FnOnce(&mut Facts)) -> Vec<(S
     let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
     let findings =
         check_node(&NodeContext { cluster: &cluster, member: m, files: &files, facts: &f, inputs });
-    assert!(findings.iter().all(|finding| finding.says.starts_with("icc-etcd-1 ")));
-    findings.into_iter().map(|finding| (finding.id, finding.severity)).collect()
+    assert!(findings.iter().all(|finding| finding.finding().says.starts_with("icc-etcd-1 ")));
+    findings.into_iter().map(|finding| (finding.id().to_owned(), finding.severity)).collect()
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn a_public_address_behind_nat_is_sent_to_ssh_host() {
     let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
     let (member, inputs) = (&cluster.members[0], &NodeInputs::default());
     let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts, inputs };
-    let remedy = check_address(&node).unwrap().remedy;
+    let remedy = check_address(&node).unwrap().finding().remedy;
     assert!(remedy.contains("behind NAT goes in ssh_host"), "{remedy}");
 }
 
@@ -207,7 +207,7 @@ fn the_owner_of_data_is_named() {
     };
     let finding = foreign_data(&node).unwrap();
     assert_eq!(
-        finding.says,
+        finding.finding().says,
         "icc-etcd-1 has the data of member 8e9e05c52164694d of cluster cdf818194e3a8c32 in \
          /var/lib/etcd."
     );

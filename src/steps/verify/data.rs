@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::{ClusterName, MemberName, quorum},
-    event::{Finding, words::list},
-    findings::found,
+    event::words::list,
+    findings::{Diagnosis, Fix, found},
     survey::response::DataHash,
 };
 
@@ -46,20 +46,22 @@ impl<'a> Comparison<'a> {
 
     /// Returns `None` if all hashes are equal.
     #[must_use]
-    pub fn finding(&self, cluster: &ClusterName) -> Option<Finding> {
+    pub fn finding(&self, cluster: &ClusterName) -> Option<Diagnosis> {
         let (_, first) = self.hashes.first()?;
         self.hashes.iter().find(|(_, hash)| hash != first)?;
         let odd = self.outvoted();
-        let flags: Vec<_> = odd.iter().map(|name| format!("--move-aside {name}")).collect();
         let finding = found(
             if odd.is_empty() { "data-differs/no-majority" } else { "data-differs" },
             odd.first().copied().filter(|_| odd.len() == 1),
-            &[("nodes", &list(&odd)), ("name", cluster), ("flags", &flags.join(" "))],
+            &[("nodes", &list(&odd)), ("name", cluster)],
         );
+        let nodes: Vec<_> = odd.into_iter().cloned().collect();
+        let finding =
+            if nodes.is_empty() { finding } else { finding.with_fix(Fix::MoveAside { nodes }) };
         let line = |(name, own): &(&MemberName, DataHash)| {
             format!("{name}: hash {} at revision {}", own.hash, own.revision)
         };
-        Some(Finding { evidence: self.hashes.iter().map(line).collect(), ..finding })
+        Some(Diagnosis { evidence: self.hashes.iter().map(line).collect(), ..finding })
     }
 }
 
@@ -76,7 +78,7 @@ mod tests {
             hash,
         });
         let comparison = Comparison::new(names.iter().zip(hashes), members);
-        comparison.finding(&"prod".parse().unwrap()).map(|finding| finding.remedy)
+        comparison.finding(&"prod".parse().unwrap()).map(|finding| finding.finding().remedy)
     }
 
     #[test]

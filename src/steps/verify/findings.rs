@@ -8,7 +8,7 @@ use super::{AUTH_ENABLED, NO_GATEWAY, membership, paths};
 use crate::{
     cluster::{MemberId, MemberName},
     event::{Finding, RunState, Severity, observation::MemberSeen, state::NodeState},
-    findings,
+    findings::{self, Diagnosis},
     survey::response::OLD_CA,
 };
 
@@ -19,7 +19,7 @@ const MIN_FSYNC_SAMPLES: u64 = 100;
 
 /// Returns the problems found by verification. It passed if none has [`Severity::Stop`].
 #[must_use]
-pub fn findings(state: &RunState) -> Vec<Finding> {
+pub fn findings(state: &RunState) -> Vec<Diagnosis> {
     let Some(started) = &state.started else { return Vec::new() };
     let members = || state.nodes.iter().filter(|node| !node.is_outside());
     let planned_ids: BTreeSet<_> = members().map(|node| node.plan.id).collect();
@@ -86,7 +86,7 @@ fn any_member_reports(state: &RunState, marker: &str) -> bool {
     members.any(|member| member.errors.iter().any(|error| error == marker))
 }
 
-fn check_auth(state: &RunState, found: &[Finding]) -> Option<Finding> {
+fn check_auth(state: &RunState, found: &[Diagnosis]) -> Option<Diagnosis> {
     if has_key_access(state) {
         return None;
     }
@@ -95,13 +95,12 @@ fn check_auth(state: &RunState, found: &[Finding]) -> Option<Finding> {
 }
 
 /// Reports a failed linearizable read. Learners are exempt, because they never serve one.
-fn check_read(name: &MemberName, status: &MemberSeen) -> Option<Finding> {
-    let is_learner = status.knows.iter().any(|known| known.id == status.id && known.learner);
-    (!status.reads && !is_learner).then(|| findings::found("no-read", Some(name), &[]))
+fn check_read(name: &MemberName, status: &MemberSeen) -> Option<Diagnosis> {
+    (!status.reads && !status.is_learner()).then(|| findings::found("no-read", Some(name), &[]))
 }
 
 /// Returns one finding per kind of alarm, since every member reports the whole cluster's alarms.
-fn alarms(state: &RunState) -> Vec<Finding> {
+fn alarms(state: &RunState) -> Vec<Diagnosis> {
     let members = state.nodes.iter().filter_map(|n| Some((&n.plan.name, n.member.as_ref()?)));
     let errors = members.flat_map(|(name, status)| status.errors.iter().map(move |e| (name, e)));
     let mut alarms: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
@@ -132,7 +131,7 @@ fn parse_alarm<'a>(
     Some((name.or_else(|| state.name_of(id)), kind))
 }
 
-fn alarm_finding(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Finding {
+fn alarm_finding(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Diagnosis {
     let names: Vec<_> = nodes.iter().map(|name| name.as_str()).collect();
     let members = if names.is_empty() { "a member".to_owned() } else { names.join(", ") };
     let key = match kind {
@@ -153,7 +152,7 @@ pub fn has_slow_disk(node: &NodeState) -> bool {
 }
 
 /// Reports all slow disks in one finding, because practice machines share a disk.
-fn slow_disks(state: &RunState) -> Option<Finding> {
+fn slow_disks(state: &RunState) -> Option<Diagnosis> {
     let slow: Vec<_> = state
         .nodes
         .iter()
@@ -168,7 +167,7 @@ fn slow_disks(state: &RunState) -> Option<Finding> {
     Some(findings::found("slow-disk", None, &[("ms", &ms), ("nodes", &names.join(", "))]))
 }
 
-fn check_leader(state: &RunState, is_cut_off: impl Fn(&MemberName) -> bool) -> Option<Finding> {
+fn check_leader(state: &RunState, is_cut_off: impl Fn(&MemberName) -> bool) -> Option<Diagnosis> {
     let connected = state.nodes.iter().filter(|n| !is_cut_off(&n.plan.name));
     let status = connected.filter_map(|n| n.member.as_ref());
     let leaders: BTreeSet<_> = status.map(|m| m.leader).collect();

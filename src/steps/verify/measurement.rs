@@ -6,13 +6,13 @@ use super::data::Comparison;
 use crate::{
     cluster::{ClusterName, EtcdVersion, MemberName},
     event::{
-        Finding, Intent, RunState,
+        Intent, RunState,
         observation::MemberSeen,
         words::{all, capitalize, list},
     },
-    findings::found,
-    steps::backup::status::age,
+    findings::{Diagnosis, found},
     survey::response::DataHash,
+    units::age,
 };
 
 /// Members that start within this time were all down at once.
@@ -56,7 +56,7 @@ pub fn nearly_full(db_bytes: u64, quota_bytes: Option<u64>) -> Option<u64> {
 }
 
 #[must_use]
-pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) -> Vec<Finding> {
+pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) -> Vec<Diagnosis> {
     let Some(started) = state.started.as_ref().filter(|run| run.intent != Intent::Members) else {
         return Vec::new();
     };
@@ -73,10 +73,7 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
     let space = check_space(&started.cluster, &members, measurements);
     let learners = members
         .iter()
-        .filter(|seen| {
-            started.intent == Intent::Check
-                && seen.knows.iter().any(|k| k.id == seen.id && k.learner)
-        })
+        .filter(|seen| started.intent == Intent::Check && seen.is_learner())
         .map(|seen| found("learner", Some(&seen.node), &[("name", &started.cluster)]));
     let loops = measurements.iter().filter_map(|(name, own)| {
         Some(found("restart-loop", Some(name), &[("count", &own.recent_restarts?)]))
@@ -90,7 +87,7 @@ fn check_data(
     members: &[&MemberSeen],
     measurements: &Measurements,
     is_complete: bool,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let hashes = measurements.values().filter_map(|own| own.peer_hash.as_ref());
     let hashes = hashes.filter(|(name, _)| members.iter().any(|seen| seen.node == *name));
     let size = members.iter().map(|seen| seen.knows.len()).max()?;
@@ -110,7 +107,7 @@ fn check_space(
     cluster: &ClusterName,
     members: &[&MemberSeen],
     measurements: &Measurements,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let usage = members
         .iter()
         .filter(|seen| !seen.has_alarm("NOSPACE"))
@@ -119,7 +116,7 @@ fn check_space(
 }
 
 #[must_use]
-pub fn nearly_full_finding(cluster: &ClusterName, percent: u64) -> Finding {
+pub fn nearly_full_finding(cluster: &ClusterName, percent: u64) -> Diagnosis {
     found("database-nearly-full", None, &[("percent", &percent), ("name", cluster)])
 }
 
@@ -127,7 +124,7 @@ fn check_restart(
     members: &[&MemberSeen],
     measurements: &Measurements,
     now_unix: i64,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let starts = members.iter().map(|seen| measurements.get(&seen.node)?.started_ms);
     let starts: Vec<_> = starts.collect::<Option<_>>()?;
     let (first, last) = (starts.iter().min()?, starts.iter().max()?);

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
-    event::{Finding, observation::MemberSeen},
-    findings::found,
+    event::observation::MemberSeen,
+    findings::{Diagnosis, found},
 };
 
 /// Checks the member and cluster IDs.
@@ -14,7 +14,7 @@ pub(super) fn check_identity(
     status: &MemberSeen,
     id: MemberId,
     cluster: ClusterId,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     if status.cluster != cluster {
         return Some(found(
             "other-cluster",
@@ -31,7 +31,7 @@ pub(super) fn check_member_list(
     name: &MemberName,
     status: &MemberSeen,
     planned_ids: &BTreeSet<MemberId>,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let known: BTreeSet<_> = status.knows.iter().map(|k| k.id).collect();
     let missing = planned_ids.difference(&known).count();
     (missing > 0).then(|| {

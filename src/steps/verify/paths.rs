@@ -4,8 +4,8 @@ use std::{collections::BTreeSet, fmt};
 
 use crate::{
     cluster::{CLIENT_PORT, MemberName, PEER_PORT},
-    event::{Finding, RunState, observation::PathSeen},
-    findings,
+    event::{RunState, observation::PathSeen},
+    findings::{self, Diagnosis},
 };
 
 /// Why a member cannot reach another. The run log keeps it as text.
@@ -45,7 +45,7 @@ impl PathFault {
         key: &str,
         node: &MemberName,
         values: &[(&str, &dyn fmt::Display)],
-    ) -> Finding {
+    ) -> Diagnosis {
         let mut values = values.to_vec();
         values.push(("fault", self));
         let (variant, port) = match self {
@@ -75,7 +75,7 @@ impl fmt::Display for PathFault {
 }
 
 /// Reports the failed connections to members that are up.
-pub(super) fn check_paths(state: &RunState) -> Vec<Finding> {
+pub(super) fn check_paths(state: &RunState) -> Vec<Diagnosis> {
     let up = |name: &MemberName| state.node(name).is_some_and(|node| node.member.is_some());
     let paths: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
     let mut ungrouped: Vec<_> = paths
@@ -129,7 +129,7 @@ fn common_fault(
         .then(|| faults.first().map(|fault| (*fault).clone()))?
 }
 
-fn single_path_finding(path: &PathSeen, fault: &PathFault) -> Finding {
+fn single_path_finding(path: &PathSeen, fault: &PathFault) -> Diagnosis {
     let PathSeen { from, to, address, .. } = path;
     let client_port_faults = [PathFault::Refused, PathFault::Timeout].map(|kind| kind(CLIENT_PORT));
     let key = if client_port_faults.contains(fault) { "path/client-port" } else { "path" };

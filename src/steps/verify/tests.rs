@@ -181,7 +181,7 @@ fn one_member_that_differs_is_found() {
             }
         });
         let findings = findings(&state);
-        let found: Vec<_> = findings.iter().map(|finding| finding.id.as_str()).collect();
+        let found: Vec<_> = findings.iter().map(|finding| finding.id()).collect();
         assert_eq!(&found, ids);
         assert!(findings.iter().all(|finding| finding.severity == Severity::Stop));
     }
@@ -217,7 +217,7 @@ fn a_simultaneous_restart_and_a_missing_hash_are_reported() {
             )
         });
         let found = measurement::findings(&state, &measured.collect(), 300);
-        found.into_iter().map(|finding| finding.says).collect::<Vec<_>>()
+        found.into_iter().map(|finding| finding.finding().says).collect::<Vec<_>>()
     };
     assert_eq!(headlines(1000, 5), [""; 0]);
     assert_eq!(
@@ -255,7 +255,7 @@ fn authentication_is_only_a_warning_but_prevents_drills() {
     let with_users = state(|_, seen| seen.errors.push(AUTH_ENABLED.to_owned()));
     assert!(may_drill(&with_users).is_err());
     let found = findings(&with_users);
-    let found: Vec<_> = found.iter().map(|f| (f.id.as_str(), f.severity)).collect();
+    let found: Vec<_> = found.iter().map(|f| (f.id(), f.severity)).collect();
     assert_eq!(found, [("etcd-users", Severity::Look)]);
     let without_gateway = state(|_, seen| seen.errors.push(NO_GATEWAY.to_owned()));
     assert_eq!(findings(&without_gateway), []);
@@ -290,7 +290,7 @@ fn path_headlines(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<Str
             state.apply(2, &RunEvent::Seen { what });
         }
     }
-    findings(&state).into_iter().map(|finding| finding.says).collect()
+    findings(&state).into_iter().map(|finding| finding.finding().says).collect()
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn a_member_that_is_cut_off_is_one_problem() {
     let found = findings(&state);
     let [finding] = found.as_slice() else { panic!("{found:?}") };
     assert!(
-        finding.says.starts_with(&format!("{} and the other members", alone.name)),
+        finding.finding().says.starts_with(&format!("{} and the other members", alone.name)),
         "{found:?}"
     );
     assert_eq!(finding.severity, Severity::Stop);

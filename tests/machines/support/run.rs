@@ -11,7 +11,10 @@ use std::{
     time::Duration,
 };
 
-use quorate::event::{RunEvent, Stamped, Step, TaskOutcome};
+use quorate::{
+    event::{RunEvent, Step, TaskOutcome},
+    record::Record,
+};
 
 /// Longer than any run takes on a busy computer.
 const EVENT_TIMEOUT: Duration = Duration::from_mins(4);
@@ -73,7 +76,7 @@ impl RunOutput {
 }
 
 /// Parses a run log.
-pub(crate) fn parse_log(log: &str) -> Vec<Stamped> {
+pub(crate) fn parse_log(log: &str) -> Vec<Record> {
     log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
 }
 
@@ -136,7 +139,7 @@ impl UpProcess {
         loop {
             let line = self.events.recv_timeout(EVENT_TIMEOUT);
             let Ok(line) = line else { panic!("{what}: {line:?}, after {:?}", self.seen.last()) };
-            let stamped: Stamped = serde_json::from_str(&line).expect("an event");
+            let stamped: Record = serde_json::from_str(&line).expect("an event");
             let found = predicate(&stamped.event);
             self.seen.push(stamped.event);
             if found {

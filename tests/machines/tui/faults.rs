@@ -7,12 +7,13 @@ use std::{
 
 use quorate::{
     cluster::file,
-    event::{RunEvent, Stamped},
+    event::RunEvent,
     export::{
         frames::{RenderOptions, render_still},
         transcript,
     },
     pki::expired_certificate,
+    record::Record,
     training::faults::InjectedFault,
 };
 
@@ -239,7 +240,7 @@ fn assert_report_lists_the_work(lab: &Lab, state: &Path) {
 fn assert_replay_shows_fault_and_repair(state: &Path) {
     let log = fs::read_to_string(&files(&state.join("runs/practice"), "ndjson")[1]).expect("a log");
     let events = parse_log(&log);
-    let is_start = |stamped: &&Stamped| matches!(stamped.event, RunEvent::RunStarted(_));
+    let is_start = |stamped: &&Record| matches!(stamped.event, RunEvent::RunStarted(_));
     let repair = events.iter().filter(is_start).nth(1).expect("the repair is in the same log");
     let frame = render_still(&events, repair.ms - 1, &RenderOptions::default());
     let frame: String = frame.content.iter().map(ratatui::buffer::Cell::symbol).collect();

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use crate::{
     cluster::ClusterName,
-    engine::status::{Health, MemberStatus, Status},
+    status::{Health, MemberStatus, Status},
 };
 
 /// Times in Unix seconds. `None`: unknown, or there is no backup.
@@ -88,9 +88,12 @@ fn single(value: Option<impl ToString>) -> Vec<(Option<&'static str>, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::{etcd::RequestError, status::tests::status};
+    use crate::status::{
+        NoAnswer, NoAnswerKind,
+        tests::{no_answer, status},
+    };
 
-    fn samples(responses: &[Result<bool, RequestError>], backup: Option<i64>) -> Vec<String> {
+    fn samples(responses: &[Result<bool, NoAnswer>], backup: Option<i64>) -> Vec<String> {
         let timing = Timing { now: 1000, certificate_end: Some(87_400), last_backup: backup };
         let text = format(&"prod".parse().unwrap(), &status(responses), timing);
         let samples = text.lines().filter_map(|line| line.strip_prefix("quorate_"));
@@ -99,7 +102,7 @@ mod tests {
 
     #[test]
     fn a_degraded_cluster_tolerates_no_more_failures() {
-        let samples = samples(&[Ok(true), Ok(true), Err(RequestError::TimedOut)], Some(400));
+        let samples = samples(&[Ok(true), Ok(true), no_answer(NoAnswerKind::TimedOut)], Some(400));
         for expected in [
             "writable 1",
             "members_up 2",
@@ -115,7 +118,7 @@ mod tests {
     #[test]
     fn unknown_values_have_no_sample() {
         assert_eq!(
-            samples(&vec![Err(RequestError::TimedOut); 3], None),
+            samples(&vec![no_answer(NoAnswerKind::TimedOut); 3], None),
             [
                 "status_timestamp_seconds 1000",
                 "status_known 0",

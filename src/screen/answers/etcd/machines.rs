@@ -10,6 +10,7 @@ use crate::{
         observation::room,
         words::{count, number},
     },
+    findings::Diagnosis,
     pki::Verdict,
     screen::{
         Context,
@@ -169,7 +170,9 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         notes.push((Verdict::Look, message.to_owned()));
     }
     let surveyed = surveys.into_iter().map(|(name, facts)| (name, facts.into())).collect();
-    for finding in cross_node::check_across_nodes(&cluster, &surveyed) {
+    for finding in
+        cross_node::check_across_nodes(&cluster, &surveyed).iter().map(Diagnosis::finding)
+    {
         let remedy = match finding.severity {
             Severity::Stop => "Fix this before you continue.".to_owned(),
             Severity::Look => finding.remedy,

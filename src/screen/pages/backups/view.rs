@@ -11,7 +11,8 @@ use crate::{
         Context, backups,
         widgets::{buttons::choice, row_writer::RowWriter, text, theme::Theme},
     },
-    steps::backup::status::{BackupEntry, age},
+    steps::backup::status::BackupEntry,
+    units::{self, age},
 };
 
 const PLACE_WIDTH: usize = 15;
@@ -65,7 +66,7 @@ fn row(page: &Backups, entry: &BackupEntry, now_unix: i64, theme: &Theme) -> Lin
     let cells = format!(
         "{:>8}  {:>7}  {} {}",
         age(now_unix.saturating_sub(entry.taken_unix)),
-        text::bytes(entry.bytes),
+        units::bytes(entry.bytes),
         text::pad_to_width(entry.place(), PLACE_WIDTH),
         text::pad_to_width(
             if entry.doubtful { "may be stale" } else { entry.occasion() },

@@ -2,16 +2,15 @@
 
 use crate::{
     cluster::kubeadm,
-    event::{
-        Finding, Hint, Intent, RunState, Severity, StepOutcome, state::NodeState, words::number,
-    },
+    event::{Hint, Intent, words::number},
     pki::inspect::SOON,
-    reconcile::operation::COMPACT,
     screen::{
         Context,
         edits::{selector, unlisted_members},
         live::{self, Exercise},
+        operations::{self, COMPACT},
     },
+    view::Repair,
 };
 
 /// Choices per row, while the cluster is healthy. Otherwise, each has a row with an explanation.
@@ -63,7 +62,7 @@ impl ClusterAction {
         match self {
             Self::Renew => "Renew certificates".to_owned(),
             Self::Repair => repair_title(cx),
-            Self::Compact => COMPACT.title.to_owned(),
+            Self::Compact => operations::label(&COMPACT).0,
             Self::Backups => "Backups".to_owned(),
             Self::Shell => format!("Shell on {}", node()),
             Self::Help => match cx.live.exercise.as_ref().and_then(Exercise::next_help) {
@@ -94,7 +93,7 @@ impl ClusterAction {
             Self::Renew => "then shows the plan",
             Self::Repair if can_start(cx) => "touches nothing else",
             Self::Repair => "shows the plan first",
-            Self::Compact => COMPACT.description,
+            Self::Compact => operations::label(&COMPACT).1,
             Self::Backups => "save one, or restore one",
             Self::Shell => "with a checklist above the shell",
             Self::Help => "the report notes it",
@@ -156,7 +155,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     let can_connect = cx.capabilities.save && cx.succeeded();
     let mut choices = Vec::new();
     choices.extend(
-        (cx.capabilities.rerun && needs_repair(&cx.run) && cx.succeeded())
+        (cx.capabilities.rerun && cx.run.repair() != Repair::Nothing && cx.succeeded())
             .then_some(ClusterAction::Repair),
     );
     let has_unlisted = cx.capabilities.edit && !unlisted_members(cx).is_empty();
@@ -190,7 +189,8 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     // A repair would only deploy the expired local certificates again.
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
     let exercise = cx.live.exercise.as_ref();
-    let can_repair = exercise.is_none_or(|e| e.is_revealed() && e.fault.is_repairable());
+    let can_repair =
+        live::may_repair(cx) && exercise.is_none_or(|e| e.is_revealed() && e.fault.is_repairable());
     let needs_backup = exercise.is_some_and(|e| e.is_revealed() && e.fault.needs_backup());
     let choices = [
         (cx.capabilities.backups && needs_backup, ClusterAction::Backups),
@@ -215,17 +215,6 @@ pub(super) fn can_compact(cx: &Context) -> bool {
 
 pub(super) fn choices_per_row(cx: &Context) -> usize {
     if live::if_unhealthy(cx).is_some() { 1 } else { CHOICES_PER_ROW }
-}
-
-/// Whether a check found something that `up` may fix.
-#[must_use]
-pub fn needs_repair(run: &RunState) -> bool {
-    let differs = |node: &NodeState| {
-        node.ended.iter().any(|(_, outcome, _)| *outcome == StepOutcome::Differs)
-    };
-    let is_blocker = |finding: &Finding| finding.severity == Severity::Stop;
-    run.started.as_ref().is_some_and(|started| started.intent == Intent::Check)
-        && (run.nodes.iter().any(differs) || run.findings.iter().any(is_blocker))
 }
 
 /// Whether the certificates expire soon, and can be renewed here.

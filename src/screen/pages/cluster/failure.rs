@@ -2,30 +2,25 @@
 
 pub(super) mod view;
 
-use std::sync::Arc;
-
 use crate::{
     cluster::MemberName,
-    event::{
-        Ended, Finding, Intent, Remedy, Severity, Step, observation::NodeSeen, state::NodeState,
-    },
-    reconcile::operation::{COMPACT, RECOVER},
+    event::{Ended, Intent, Remedy, Step, observation::NodeSeen, state::NodeState},
+    findings::Fix,
     screen::{
         Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, PageId,
         ReplaySource, RunCommand,
-        faults::{Fault, faults, final_state},
+        faults::{Fault, faults},
         input::{
             key_hints::{KeyHint, bookmark},
             keymap::Command,
         },
         live,
-        pages::cluster::{choices::can_compact, needs_repair},
+        operations::COMPACT,
+        pages::cluster::choices::can_compact,
     },
+    steps::{Operation, Request},
+    view::Repair,
 };
-
-/// The findings that a restore resolves.
-const RESTORE_FINDING_IDS: [&str; 4] =
-    ["lost-quorum", "no-data-left", "known-cluster", "restore-interrupted"];
 
 /// The selected problem and choice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -49,6 +44,8 @@ pub enum FailureAction {
     Compact,
     /// Review a plan that moves the members to quorate's unit and files.
     TakeOver,
+    /// Review a plan that renames the data or the files in the way.
+    MoveAside,
     /// Choose a backup to restore.
     Restore,
     /// Retry the failed nodes.
@@ -87,35 +84,32 @@ impl FailurePanel {
         let is_up_run = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
         let has_failed = is_up_run && cx.run.ended == Some(Ended::Incomplete);
         let refused = cx.run.ended == Some(Ended::Refused);
-        if can_compact(cx) {
-            actions.push(FailureAction::Compact);
-        }
-        let is_stopped_by = |id: &str| {
-            refused && cx.run.findings.iter().any(|f| f.id == id && f.severity == Severity::Stop)
-        };
-        if cx.capabilities.rerun && is_stopped_by("takeover") {
-            actions.push(FailureAction::TakeOver);
-        }
-        let needs_renewal = cx.certificates_expired() || is_stopped_by("certificate-names");
-        if cx.capabilities.rerun && cx.capabilities.renew && needs_renewal {
-            actions.push(FailureAction::Renew);
-        } else if cx.capabilities.rerun
-            && (needs_repair(&cx.run)
-                || live::if_unhealthy(cx).is_some() && !refused && !has_failed)
-        {
-            actions.push(FailureAction::Repair);
-        }
-        if refused && cx.capabilities.rerun && cx.run.findings.iter().any(|f| f.id == "lost-quorum")
-        {
-            actions.push(FailureAction::Recover);
-        }
-        let needs_data = |f: &Finding| RESTORE_FINDING_IDS.contains(&f.id.as_str());
-        if cx.capabilities.backups && cx.run.findings.iter().any(needs_data) {
-            actions.push(FailureAction::Restore);
-        }
+        let (fixes, rerun) = (cx.run.fixes(), cx.capabilities.rerun);
+        let can_renew = rerun
+            && cx.capabilities.renew
+            && (cx.certificates_expired() || fixes.contains(&Fix::Renew));
+        let can_repair =
+            cx.run.repair() != Repair::Nothing || live::may_repair(cx) && !refused && !has_failed;
+        let can_move_aside = rerun && fixes.iter().any(|fix| matches!(fix, Fix::MoveAside { .. }));
+        let offers = [
+            (can_compact(cx) || rerun && fixes.contains(&Fix::Compact), FailureAction::Compact),
+            (
+                rerun && fixes.iter().any(|fix| matches!(fix, Fix::TakeOver { .. })),
+                FailureAction::TakeOver,
+            ),
+            (can_renew, FailureAction::Renew),
+            (rerun && !can_renew && can_repair, FailureAction::Repair),
+            (rerun && refused && fixes.contains(&Fix::Recover), FailureAction::Recover),
+            (cx.capabilities.backups && fixes.contains(&Fix::Restore), FailureAction::Restore),
+        ];
+        actions.extend(
+            offers.into_iter().filter_map(|(is_offered, action)| is_offered.then_some(action)),
+        );
         if !cx.engine_exited && cx.run.ended.is_none() || cx.capabilities.rerun {
             actions.push(FailureAction::Retry);
         }
+        // Never the first choice, so that Enter alone gives up no data.
+        actions.extend(can_move_aside.then_some(FailureAction::MoveAside));
         if !cx.engine_exited && !cx.run.over {
             actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
         }
@@ -127,7 +121,7 @@ impl FailurePanel {
         }
         actions.push(FailureAction::Leave);
         // Undoing a setup resets the cluster, which would destroy one that existed before the run.
-        let is_setup = cx.changes.is_empty() && final_state(cx).is_none();
+        let is_setup = cx.run.changes.is_empty() && cx.run.final_state().is_none();
         if is_up_run && is_setup && cx.run.went && cx.capabilities.rerun {
             actions.push(FailureAction::UndoAll);
         }
@@ -147,13 +141,10 @@ impl FailurePanel {
                 vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))]
             }
             Some(FailureAction::Repair) => vec![Effect::Exit(Exit::Repair)],
-            Some(FailureAction::Recover) => {
-                vec![Effect::Exit(Exit::Operate { operation: &RECOVER, node: cx.node })]
-            }
-            Some(FailureAction::Compact) => {
-                vec![Effect::Exit(Exit::Operate { operation: &COMPACT, node: cx.node })]
-            }
-            Some(FailureAction::TakeOver) => take_over(cx),
+            Some(FailureAction::Recover) => cx.start(Operation::Recover),
+            Some(FailureAction::Compact) => cx.start(COMPACT),
+            Some(FailureAction::TakeOver) => consent(cx, takeover_nodes),
+            Some(FailureAction::MoveAside) => consent(cx, move_aside_nodes),
             Some(FailureAction::Restore) => vec![Effect::Open(Destination::Page(PageId::Backups))],
             Some(FailureAction::Retry) => retry(cx),
             Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
@@ -223,9 +214,13 @@ impl FailurePanel {
     pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let label = match self.actions(cx).get(self.choice) {
             Some(FailureAction::Renew) => "renew",
-            Some(FailureAction::Repair | FailureAction::Recover | FailureAction::TakeOver) => {
-                "see the plan"
-            }
+            Some(
+                FailureAction::Repair
+                | FailureAction::Recover
+                | FailureAction::Compact
+                | FailureAction::TakeOver
+                | FailureAction::MoveAside,
+            ) => "see the plan",
             Some(FailureAction::Retry) => "try again",
             Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
                 Some(Remedy::File { .. }) => "show it",
@@ -288,14 +283,6 @@ impl FailurePanel {
     }
 }
 
-/// Agrees to the takeover of the running members, and keeps the rest of the request.
-fn take_over(cx: &mut Context) -> Vec<Effect> {
-    let members = cx.run.nodes.iter().filter(|node| !node.is_outside());
-    let names = members.map(|node| node.plan.name.clone());
-    Arc::make_mut(&mut cx.request).move_aside.extend(names);
-    vec![Effect::Exit(Exit::Requested)]
-}
-
 /// The user can return to the wizard's answers only if the run has changed nothing.
 fn can_go_back(cx: &Context) -> bool {
     let is_safe = cx.is_from_cluster_page() || !cx.run.went;
@@ -320,4 +307,19 @@ pub(crate) fn on_bundle_saved(cx: &mut Context, result: Result<String, String>) 
         Ok(path) => format!("Support bundle saved: {path}"),
         Err(error) => format!("The support bundle was not saved: {error}."),
     });
+}
+
+fn takeover_nodes(fix: Fix) -> Vec<MemberName> {
+    if let Fix::TakeOver { nodes } = fix { nodes } else { Vec::new() }
+}
+
+pub(super) fn move_aside_nodes(fix: Fix) -> Vec<MemberName> {
+    if let Fix::MoveAside { nodes } = fix { nodes } else { Vec::new() }
+}
+
+/// Repeats the request with `--move-aside` for the nodes that the run's fixes name.
+fn consent(cx: &mut Context, nodes: fn(Fix) -> Vec<MemberName>) -> Vec<Effect> {
+    let mut request = Request::clone(&cx.request);
+    request.consents.move_aside.extend(cx.run.fixes().into_iter().flat_map(nodes));
+    cx.start(request)
 }

@@ -2,12 +2,12 @@
 
 use super::{Cluster, choices::choices_per_row, shows_failure};
 use crate::{
-    reconcile::operation::REPLACE,
     screen::{
-        Context, Destination, Effect, Exit,
+        Context, Destination, Effect,
         input::{key_hints::KeyHint, keymap::Command},
         live,
     },
+    steps::Operation,
 };
 
 /// Only a healthy cluster shows the table.
@@ -63,10 +63,7 @@ impl Cluster {
             Command::Down | Command::Back => self.in_table = false,
             Command::Shell => return Some(vec![Effect::Open(Destination::Shell)]),
             Command::Enter => {
-                return Some(vec![Effect::Exit(Exit::Operate {
-                    operation: &REPLACE,
-                    node: cx.node,
-                })]);
+                return Some(cx.start(Operation::Replace(cx.selected()?.plan.name.clone())));
             }
             _ => return None,
         }

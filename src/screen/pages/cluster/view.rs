@@ -9,7 +9,6 @@ use ratatui::{
 
 use crate::{
     cluster::fault_tolerance,
-    engine::status::healthy_headline,
     event::{Intent, observation::KnownMember, words::number},
     pki::inspect::SOON,
     screen::{
@@ -24,7 +23,9 @@ use crate::{
             theme::Theme, warnings,
         },
     },
+    status::healthy_headline,
     steps::verify,
+    units,
 };
 
 pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -230,8 +231,9 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let max_rows = writer.rows_left().saturating_sub(choice_rows(cx) + manual_rows + 1).max(1);
     let mut warnings: Vec<_> = run.findings.iter().map(|finding| finding.says.clone()).collect();
     // A check reports failed backups, too.
-    let backup =
-        listing.filter(|(status, _)| !status.warnings.iter().any(|w| warnings.contains(&w.says)));
+    let backup = listing.filter(|(status, _)| {
+        !status.warnings.iter().any(|w| warnings.contains(&w.finding().says))
+    });
     warnings.extend(backup.and_then(|(status, _)| status.warning()));
     let warnings =
         warnings::lines(&warnings, "   Warning       ", theme, (writer.width(), max_rows));
@@ -294,7 +296,7 @@ fn draw_expiry_and_disk(
             writer.line(std::mem::take(&mut line));
         }
         line.push_span(if line.spans.is_empty() { "   Disk          " } else { "Disk  " });
-        line.push_span(format!("99% of writes within {}", text::millis(us)));
+        line.push_span(format!("99% of writes within {}", units::millis(us)));
         if cx.run.nodes.iter().any(verify::has_slow_disk) {
             line.push_span(Span::styled(" !", theme.warn));
             if separate_rows {

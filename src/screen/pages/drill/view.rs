@@ -14,12 +14,9 @@ use crate::{
     screen::{
         Context,
         pages::drill::{Drill, choices, leader, no_quorum},
-        widgets::{
-            row_writer::RowWriter,
-            text::{self, seconds},
-            theme::Theme,
-        },
+        widgets::{row_writer::RowWriter, text, theme::Theme},
     },
+    units::seconds,
 };
 
 /// Length of a bar in tenths of a second, and how many of them come before the stop.

@@ -98,7 +98,7 @@ pub(super) fn propose(
         EditKind::AddMember => Edit::AddMember { name: first, address: second, ssh_host: third },
         EditKind::RemoveMember => {
             check_removal(first, cx, file)?;
-            request.remove.push(first.to_owned());
+            request.consents.remove.push(first.to_owned());
             Edit::RemoveMember(first)
         }
         EditKind::Upgrade => {

@@ -17,6 +17,7 @@ use crate::{
         widgets::{diffs, row_writer::RowWriter, text, theme::Theme, warnings},
     },
     script::layout,
+    units,
 };
 
 const ROLLBACK_NOTE: &str = "A member that does not serve after a restart is rolled back.";
@@ -74,7 +75,7 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let total = cx.run.nodes.len();
     writer.blank();
-    let planned: Vec<_> = cx.changes.changes().iter().map(|change| &*change.description).collect();
+    let planned: Vec<_> = cx.run.changes.rows().iter().map(|row| row.change.to_string()).collect();
     let heading = match total {
         _ if !planned.is_empty() => format!("   {}", plan_heading(cx.run.is_restore())),
         1 => "   On the one machine".to_owned(),
@@ -130,7 +131,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 /// Numbers the first few changes and counts the rest, which the full plan lists.
-fn numbered_changes(changes: &[&str]) -> Vec<String> {
+fn numbered_changes(changes: &[String]) -> Vec<String> {
     const MAX_CHANGES: usize = 5;
     let numbered = changes.iter().zip(1..).map(|(change, n)| format!("{n:>2}. {change}"));
     let (available, more) = match changes.len() {
@@ -166,7 +167,7 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
     let total = cx.run.nodes.len();
     let stopped: Vec<_> = surveys().filter(|s| !s.runs()).map(|s| s.node.as_str()).collect();
     let start = match (stopped.as_slice(), total - stopped.len()) {
-        _ if cx.request.restart_unix.is_some() => {
+        _ if cx.request.operation.restart_before().is_some() => {
             format!("will restart on all {}, one at a time", number(total))
         }
         ([], 1..) => "already running; will restart only for changed settings".to_owned(),
@@ -187,13 +188,15 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
         ("Verify", "checks every member; writes through one, reads from another".to_owned()),
     ];
     changes.extend(version.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));
-    changes.extend(cx.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))));
+    changes.extend(
+        cx.run.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))),
+    );
     changes
 }
 
 /// etcd's goal is 10 ms for 99 of 100 flushes, so an average above that is much too slow.
 fn describe_disks(us: u64, slowest: &MemberName) -> String {
-    let latency = text::millis(us);
+    let latency = units::millis(us);
     if us > 10_000 {
         format!("{latency} for a flush, on average on {slowest}: slow for etcd")
     } else {
@@ -254,9 +257,9 @@ fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
         writer.line(format!("   {id:<16}   {shown}   {:<27}   … :2379", plan.address.peer_url()));
     }
     let is_removed = |name: &MemberName| {
-        cx.changes.changes().iter().any(|c| c.title() == format!("Remove {name}"))
+        cx.run.changes.rows().iter().any(|c| c.change.removes.as_deref() == Some(name.as_str()))
     };
-    for voter in cx.changes.voters().iter().map(|voter| &voter.name) {
+    for voter in cx.run.changes.voters().iter().map(|voter| &voter.name) {
         if cx.run.node(voter).is_none() && !is_removed(voter) {
             let shown = text::pad_to_width(voter.as_str(), name);
             writer.line(format!(

@@ -11,7 +11,7 @@ const MIN_OUTPUT_ROWS: usize = 4;
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>, has_log_pane: bool) {
     writer.blank();
     let max_rows = writer.rows_left();
-    if cx.changes.is_empty() {
+    if cx.run.changes.is_empty() {
         grid::draw(cx, theme, &mut writer, max_rows);
     } else {
         change_list::draw(cx, theme, &mut writer, max_rows.saturating_sub(MIN_OUTPUT_ROWS));

@@ -137,8 +137,12 @@ fn missing_dependencies_are_reported_and_nothing_is_installed() {
         let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
         assert!(!output.status.success() && !stdout.contains("INSTALLED"), "{stdout}");
         let findings = crate::findings::journal(&donor(), &stdout.lines().collect::<Vec<_>>());
-        assert_eq!(findings[0].id, "more-packages-needed");
-        assert!(findings[0].says.contains(dependencies), "{}", findings[0].says);
+        assert_eq!(findings[0].id(), "more-packages-needed");
+        assert!(
+            findings[0].finding().says.contains(dependencies),
+            "{}",
+            findings[0].finding().says
+        );
     }
     let clean_simulation = "echo 'Inst etcd-server (3.4)'; echo 'Inst etcd-client (3.4)'";
     let output = install(&format!("{mock_install}{clean_simulation}\n"));

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use super::{ARCHITECTURES, archive_name, missing_release};
 use crate::{
     cluster::{Cluster, MemberName, etcd::Source},
-    event::Finding,
-    findings::{found, journal},
+    findings::{Diagnosis, found, journal},
     script::layout::RELEASES_DIR,
     steps::{NodeFiles, SurveyedNode},
 };
@@ -17,7 +16,7 @@ pub fn findings(
     cluster: &Cluster,
     files_by_node: &BTreeMap<MemberName, NodeFiles>,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
-) -> Vec<Finding> {
+) -> Vec<Diagnosis> {
     let nodes =
         surveys.iter().filter_map(|(name, node)| Some((name, files_by_node.get(name)?, node)));
     let per_node =
@@ -31,7 +30,7 @@ fn check_archive(
     name: &MemberName,
     files: &NodeFiles,
     SurveyedNode { facts, inputs }: &SurveyedNode,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let version = missing_release(cluster, facts, inputs)?;
     let Some((arch, _)) = ARCHITECTURES.iter().find(|(_, uname)| *uname == facts.arch) else {
         return Some(found("no-release-for-machine", Some(name), &[("arch", &facts.arch)]));
@@ -69,7 +68,7 @@ fn check_archive(
 fn kept_release(
     cluster: &Cluster,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
-) -> Option<Finding> {
+) -> Option<Diagnosis> {
     let members = surveys.values().filter(|SurveyedNode { facts, inputs }| {
         facts.data.is_some() && inputs.foreign_data(cluster, facts).is_none()
     });

@@ -3,17 +3,18 @@
 
 use ratatui::{style::Style, text::Line};
 
-use super::{FailureAction, FailurePanel};
+use super::{FailureAction, FailurePanel, move_aside_nodes};
 use crate::{
     event::Step,
-    reconcile::operation::{COMPACT, RECOVER},
     screen::{
         Context,
         faults::{Fault, describe_changes, faults, headline},
         live,
+        operations::{self, COMPACT},
         pages::cluster::view,
         widgets::{buttons::choice, row_writer::RowWriter, text, theme::Theme},
     },
+    steps::Operation,
 };
 
 /// Maximum lines of evidence on the page, before wrapping; the log has all of it.
@@ -128,8 +129,18 @@ fn evidence_lines(fault: &Fault, cells: usize, max_rows: usize) -> Vec<String> {
 fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {
     let (title, text) = match action {
         FailureAction::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
-        FailureAction::Recover => (RECOVER.title.to_owned(), RECOVER.description),
-        FailureAction::Compact => (COMPACT.title.to_owned(), COMPACT.description),
+        FailureAction::Recover => operations::label(&Operation::Recover),
+        FailureAction::Compact => operations::label(&COMPACT),
+        FailureAction::MoveAside => {
+            let nodes: Vec<_> = cx.run.fixes().into_iter().flat_map(move_aside_nodes).collect();
+            let place = match nodes.as_slice() {
+                [first, others @ ..] if others.iter().all(|other| other == first) => {
+                    first.to_string()
+                }
+                _ => "these nodes".to_owned(),
+            };
+            (format!("Move aside on {place}"), "renames it; shows the plan first")
+        }
         FailureAction::TakeOver => ("Take the members over".to_owned(), "shows the plan first"),
         FailureAction::Restore => ("Restore a backup".to_owned(), "later writes are lost"),
         FailureAction::Repair => ("Repair".to_owned(), "shows the plan first"),

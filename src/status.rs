@@ -1,31 +1,34 @@
 //! Interprets a poll: whether clients can write, and how many more members can fail.
 
+mod no_answer;
+
 use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::no_answer::{DownCause, NoAnswer, NoAnswerKind};
 
 use crate::{
     cluster::{Address, MemberId, fault_tolerance, quorum},
-    diagnose::why_down::DownCause,
-    engine::etcd::RequestError,
     event::{
         observation::{KnownMember, MemberSeen},
         words::{all, capitalize, number},
     },
-    ssh::HostError,
     steps::verify::{self, measurement::nearly_full},
 };
 
 /// The result of polling all members once.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Status {
     /// Members in cluster file order, followed by any that are only in etcd's member list.
     pub members: Vec<MemberStatus>,
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MemberStatus {
     pub name: String,
     pub address: Address,
-    pub response: Result<MemberSeen, RequestError>,
+    pub response: Result<MemberSeen, NoAnswer>,
     /// The maximum database size, if known.
     pub quota_bytes: Option<u64>,
     /// The diagnosis, if the member is down.
@@ -77,30 +80,37 @@ impl MemberStatus {
     /// Learners refuse linearizable reads by design.
     #[must_use]
     pub fn is_learner(&self) -> bool {
-        let is_learner =
-            |seen: &MemberSeen| seen.knows.iter().any(|k| k.id == seen.id && k.learner);
-        self.response.as_ref().is_ok_and(is_learner)
+        self.response.as_ref().is_ok_and(MemberSeen::is_learner)
     }
 
     /// Whether the member answers, but its status is available only over SSH.
     #[must_use]
     pub fn needs_login(&self) -> bool {
-        self.response.as_ref().is_err_and(needs_login)
+        self.fails_with(NoAnswerKind::NeedsLogin)
     }
 
     /// Whether the member's certificate has expired. etcd may still be running.
     fn has_expired(&self) -> bool {
-        self.response.as_ref().is_err_and(RequestError::has_expired)
+        self.fails_with(NoAnswerKind::Expired)
+    }
+
+    #[must_use]
+    pub fn fails_with(&self, kind: NoAnswerKind) -> bool {
+        self.response.as_ref().is_err_and(|error| error.kind == kind)
+    }
+
+    /// Whether nothing changed that a page shows as a fault. Times and sizes differ in every poll.
+    fn has_same_state(&self, other: &Self) -> bool {
+        let state = |member: &Self| {
+            let seen = member.response.clone().map(|seen| (seen.reads, seen.errors, seen.knows));
+            (seen, member.cause.as_ref().map(|cause| (cause.message.clone(), cause.can_start)))
+        };
+        state(self) == state(other)
     }
 
     fn has_alarm(&self, kind: &str) -> bool {
         self.response.as_ref().is_ok_and(|seen| seen.has_alarm(kind))
     }
-}
-
-/// The member answers, but only `etcdctl` on its node can get its status.
-pub(super) fn needs_login(error: &RequestError) -> bool {
-    matches!(error, RequestError::Node(HostError::NoRoot(_)))
 }
 
 /// The headline for a healthy cluster with this many voters.
@@ -116,14 +126,14 @@ pub fn healthy_headline(voters: usize) -> String {
 
 impl Status {
     /// The member list: from a consistent read, or the longest that any member knows.
-    pub(super) fn member_list(&self) -> &[KnownMember] {
+    pub(crate) fn member_list(&self) -> &[KnownMember] {
         let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
         let newest = seen.max_by_key(|seen| (seen.reads, seen.knows.len()));
         newest.map(|seen| seen.knows.as_slice()).unwrap_or_default()
     }
 
     /// Turns the responses of members that are not part of the majority's cluster into errors.
-    pub(super) fn exclude_strangers(&mut self) {
+    pub(crate) fn exclude_strangers(&mut self) {
         let all = || self.members.iter().filter_map(|member| member.response.as_ref().ok());
         let support = |seen: &&MemberSeen| {
             let same = all().filter(|other| other.cluster == seen.cluster);
@@ -136,11 +146,30 @@ impl Status {
             // During an election the leaders differ too, but all members know each other.
             let knows_leader = seen.knows.iter().any(|known| Some(known.id) == ours.leader);
             if seen.cluster != ours.cluster {
-                member.response = Err(RequestError::OtherCluster(seen.cluster));
+                let message = format!("it belongs to another cluster, {}", seen.cluster);
+                member.response = Err(NoAnswer::new(NoAnswerKind::Stranger, message));
             } else if seen.reads && ours.reads && seen.leader != ours.leader && !knows_leader {
-                member.response = Err(RequestError::SplitOff);
+                let message = "it has split off, and has its own leader";
+                member.response = Err(NoAnswer::new(NoAnswerKind::Stranger, message));
             }
         }
+    }
+
+    /// Whether this poll shows what `earlier` showed.
+    #[must_use]
+    pub fn has_same_state(&self, earlier: &Self) -> bool {
+        self.members.len() == earlier.members.len()
+            && self.members.iter().zip(&earlier.members).all(|(now, then)| now.has_same_state(then))
+    }
+
+    /// Whether a quorum serves, and the other members run but cannot reach it. No change of `up`
+    /// repairs that.
+    #[must_use]
+    pub fn is_partitioned(&self) -> bool {
+        let answers = |member: &MemberStatus| member.response.is_ok() && !member.is_learner();
+        self.health() == Health::Degraded
+            && self.members.iter().all(answers)
+            && self.members.iter().any(|member| !member.is_up())
     }
 
     /// The highest share of its quota that a database uses, in percent, if it is nearly full.
@@ -205,8 +234,7 @@ impl Status {
     pub fn health(&self) -> Health {
         if self.members.iter().all(|member| member.response.is_err()) {
             let down = |member: &MemberStatus| {
-                matches!(member.response, Err(RequestError::NotListening(_)))
-                    || member.has_expired()
+                member.fails_with(NoAnswerKind::NotListening) || member.has_expired()
             };
             let needed = quorum(self.members.len());
             let too_many = self.members.iter().filter(|member| down(member)).count() >= needed;
@@ -246,12 +274,9 @@ impl Status {
     fn describe_unavailable(&self) -> String {
         let unavailable: Vec<_> = self.members.iter().filter(|member| !member.is_up()).collect();
         let names: Vec<_> = unavailable.iter().map(|member| member.name.as_str()).collect();
-        let down =
-            |member: &&MemberStatus| matches!(member.response, Err(RequestError::NotListening(_)));
+        let down = |member: &&MemberStatus| member.fails_with(NoAnswerKind::NotListening);
         let isolated = |member: &&MemberStatus| member.response.is_ok();
-        let is_stranger = |member: &&MemberStatus| {
-            matches!(member.response, Err(RequestError::OtherCluster(_) | RequestError::SplitOff))
-        };
+        let is_stranger = |member: &&MemberStatus| member.fails_with(NoAnswerKind::Stranger);
         let predicate =
             match (unavailable.iter().all(down), unavailable.iter().all(isolated), names.len()) {
                 (true, _, 1) => "is down",
@@ -312,16 +337,15 @@ impl Status {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::{
-        cluster::{ClusterId, EtcdVersion},
-        ssh::https::TlsFault,
-    };
+    use crate::cluster::{ClusterId, EtcdVersion};
 
-    const DOWN: RequestError = RequestError::NotListening(2379);
+    pub(crate) fn no_answer(kind: NoAnswerKind) -> Result<bool, NoAnswer> {
+        Err(NoAnswer::new(kind, "no answer"))
+    }
 
     /// Builds a status with one member per entry: `Ok(true)` is up, `Ok(false)` has no quorum, and
     /// `Err` does not respond.
-    pub(crate) fn status(said: &[Result<bool, RequestError>]) -> Status {
+    pub(crate) fn status(said: &[Result<bool, NoAnswer>]) -> Status {
         let known = |n: usize| KnownMember {
             id: MemberId(n as u64),
             name: format!("n{n}"),
@@ -330,7 +354,7 @@ pub(crate) mod tests {
             learner: false,
         };
         let list: Vec<_> = (1..=said.len()).map(known).collect();
-        let member_status = |(index, said): (usize, &Result<bool, RequestError>)| {
+        let member_status = |(index, said): (usize, &Result<bool, NoAnswer>)| {
             let name = format!("n{}", index + 1);
             let seen = |reads| MemberSeen {
                 node: name.parse().unwrap(),
@@ -360,13 +384,10 @@ pub(crate) mod tests {
     #[test]
     fn the_headline_describes_cluster_health() {
         let up = || Ok(true);
-        let down = || Err(DOWN);
-        let unavailable = || Err(RequestError::TimedOut);
-        let no_login = || Err(RequestError::Node(HostError::NoRoot(String::new())));
-        let expired = || {
-            let (fault, reason) = (TlsFault::Expired, String::new());
-            Err(RequestError::Certificate { by_member: false, fault, reason })
-        };
+        let down = || no_answer(NoAnswerKind::NotListening);
+        let unavailable = || no_answer(NoAnswerKind::TimedOut);
+        let no_login = || no_answer(NoAnswerKind::NeedsLogin);
+        let expired = || no_answer(NoAnswerKind::Expired);
         let cases = [
             (vec![up(); 5], Health::Healthy, "All five members are up. You can lose two."),
             (vec![up(); 2], Health::Healthy, "Both members are up. None may fail."),
@@ -450,6 +471,16 @@ pub(crate) mod tests {
         assert_eq!(with_third(split_off), expected);
         let election = with_third(|seen| seen.leader = Some(seen.id));
         assert_eq!(election.1, Health::Healthy);
+    }
+
+    #[test]
+    fn only_members_that_run_beside_a_quorum_are_partitioned() {
+        let down = no_answer(NoAnswerKind::NotListening);
+        assert!(status(&[Ok(true), Ok(true), Ok(false)]).is_partitioned());
+        for third in [Ok(true), down] {
+            assert!(!status(&[Ok(true), Ok(true), third]).is_partitioned());
+        }
+        assert!(!status(&[Ok(false), Ok(false), Ok(false)]).is_partitioned());
     }
 
     #[test]

@@ -1,0 +1,223 @@
+//! A problem as data. It becomes English only in [`Diagnosis::finding`].
+
+use std::fmt::Display;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Fix,
+    catalog::{self, Tag, Templates},
+    pattern::{self, Captures},
+};
+use crate::{
+    cluster::MemberName,
+    event::{Finding, Severity},
+};
+
+/// The value that names the cluster in a fix's command, if the entry has no `{name}` for it.
+pub const CLUSTER_VALUE: &str = "cluster_name";
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Diagnosis {
+    /// A catalog ID, optionally followed by variants that apply in order: `path/inbound/refused`.
+    pub key: String,
+    /// `None` if the whole cluster is affected.
+    pub node: Option<MemberName>,
+    pub severity: Severity,
+    /// The values of the entry's `{placeholders}`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub values: Vec<(String, String)>,
+    /// The observed lines. The log has them in the event's finding.
+    #[serde(skip)]
+    pub evidence: Vec<String>,
+    /// An observed difference, which replaces the entry's presumed cause.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lead: Option<Lead>,
+    /// What the problem does to the cluster. It takes the headline, and this entry's becomes the cause.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effect: Option<Box<Self>>,
+    /// The key of another entry, whose remedy replaces this one's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remedy_key: Option<String>,
+    /// The fixes that the remedy names. [`Self::fixes`] has those that are known to help.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub named_fixes: Vec<Fix>,
+    #[serde(skip)]
+    pub wording: Wording,
+}
+
+/// How a failed node differs from the healthy ones.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Lead {
+    pub node: MemberName,
+    /// Where the difference is: a file's path, or a part of the system.
+    pub source: String,
+    pub description: String,
+}
+
+/// Which of an entry's messages apply.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Wording {
+    #[default]
+    Report,
+    /// A report whose headline ends with a value to copy, and so without a period.
+    Correction,
+    /// The general messages, for a log line that matched a pattern.
+    LogLine,
+}
+
+/// Diagnoses the problem `key`, with a value for each of its `{placeholders}`.
+///
+/// # Panics
+/// In debug builds, if the key is not in the catalog.
+#[must_use]
+pub fn found(key: &str, node: Option<&MemberName>, values: &[(&str, &dyn Display)]) -> Diagnosis {
+    debug_assert!(catalog::lookup(key, true).is_some(), "{key} is not in assets/findings");
+    let values = values.iter().map(|(name, value)| ((*name).to_owned(), value.to_string()));
+    Diagnosis::new(key, node, values.collect(), Wording::Report)
+}
+
+impl Diagnosis {
+    /// A key that the catalog lacks, as in a newer version's log, has no fixes and no tags.
+    #[must_use]
+    pub fn new(
+        key: &str,
+        node: Option<&MemberName>,
+        values: Vec<(String, String)>,
+        wording: Wording,
+    ) -> Self {
+        let templates = catalog::lookup(key, wording != Wording::LogLine);
+        Self {
+            key: key.to_owned(),
+            node: node.cloned(),
+            severity: templates.map_or(Severity::Stop, |templates| templates.entry.severity),
+            values,
+            evidence: Vec::new(),
+            lead: None,
+            effect: None,
+            remedy_key: None,
+            named_fixes: fixes(templates, node),
+            wording,
+        }
+    }
+
+    /// The catalog ID, as `quorate explain` takes it.
+    #[must_use]
+    pub fn id(&self) -> &str {
+        self.key.split_once('/').map_or(&self.key, |(id, _)| id)
+    }
+
+    #[must_use]
+    pub fn has_variant(&self, name: &str) -> bool {
+        self.key.split('/').skip(1).any(|variant| variant == name)
+    }
+
+    #[must_use]
+    pub fn has_tag(&self, tag: Tag) -> bool {
+        catalog::has_tag(self.id(), tag)
+    }
+
+    #[must_use]
+    pub fn is_blocker(&self) -> bool {
+        self.severity == Severity::Stop
+    }
+
+    #[must_use]
+    pub fn value(&self, name: &str) -> Option<&str> {
+        self.values.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Whether both have the same key, and the same values in their headlines.
+    pub(super) fn is_same_problem(&self, other: &Self) -> bool {
+        let mut names = self.templates().into_iter().flat_map(|own| pattern::names(own.says));
+        self.key == other.key && names.all(|name| self.value(name) == other.value(name))
+    }
+
+    /// What quorate can do. Empty if the user has to act first, such as by undoing a difference.
+    #[must_use]
+    pub fn fixes(&self) -> &[Fix] {
+        if self.lead.is_some() && self.remedy_key.is_none() { &[] } else { &self.named_fixes }
+    }
+
+    /// Downgrades the problem to a warning.
+    #[must_use]
+    pub fn look(self) -> Self {
+        Self { severity: Severity::Look, ..self }
+    }
+
+    /// Replaces the entry's fix with one that names several nodes.
+    #[must_use]
+    pub fn with_fix(self, fix: Fix) -> Self {
+        Self { named_fixes: vec![fix], ..self }
+    }
+
+    /// Takes the remedy and the fixes from the entry `key`.
+    #[must_use]
+    pub fn with_remedy_of(self, key: &str) -> Self {
+        let node = self.lead.as_ref().map(|lead| &lead.node).or(self.node.as_ref());
+        let named_fixes = fixes(catalog::lookup(key, true), node);
+        Self { remedy_key: Some(key.to_owned()), named_fixes, ..self }
+    }
+
+    /// Words the problem.
+    ///
+    /// # Panics
+    /// In debug builds, if a report lacks a value.
+    #[must_use]
+    pub fn finding(&self) -> Finding {
+        let fill = |template: &str, values: &Captures| {
+            let is_complete =
+                self.wording == Wording::LogLine || pattern::can_fill(template, values);
+            debug_assert!(is_complete, "{} lacks a value: {template}", self.key);
+            pattern::fill(template, values)
+        };
+        let values = self.placeholders();
+        let (mut says, mut cause, mut remedy) =
+            (self.id().to_owned(), String::new(), String::new());
+        if let Some(own) = self.templates() {
+            (says, cause, remedy) =
+                (fill(own.says, &values), fill(own.cause, &values), fill(own.remedy, &values));
+            if self.wording == Wording::LogLine {
+                cause = format!("{cause} {}", fill(&own.entry.means, &values));
+            }
+        }
+        if let Some(Lead { node, description, .. }) = &self.lead {
+            let values: [(_, &dyn Display); 2] = [("difference", description), ("remedy", &remedy)];
+            Finding { cause, remedy, .. } = found("node-differs", Some(node), &values).finding();
+        }
+        if let Some(other) = self.remedy_key.as_ref().and_then(|key| catalog::lookup(key, true)) {
+            remedy = fill(other.remedy, &values);
+        }
+        says.extend((self.wording != Wording::Correction).then_some('.'));
+        if let Some(effect) = &self.effect {
+            cause = std::mem::replace(&mut says, effect.finding().says);
+        }
+        let (id, node, evidence) = (self.id().to_owned(), self.node.clone(), self.evidence.clone());
+        Finding { id, node, severity: self.severity, says, cause, evidence, remedy }
+    }
+
+    /// The problem as a clause without a period, for a row that already names the node.
+    #[must_use]
+    pub fn short(&self) -> String {
+        let template = self.templates().map_or(self.id(), |own| own.short.unwrap_or(own.says));
+        pattern::fill(template, &self.placeholders())
+    }
+
+    fn templates(&self) -> Option<Templates> {
+        catalog::lookup(&self.key, self.wording != Wording::LogLine)
+    }
+
+    fn placeholders(&self) -> Captures {
+        // In a log line, `name` is whatever the pattern has captured.
+        let name = self.value("name").filter(|_| self.wording != Wording::LogLine);
+        let cluster = self.value(CLUSTER_VALUE).or(name);
+        let mut values = self.values.clone();
+        values.extend(self.node.as_ref().map(|node| ("node".to_owned(), node.to_string())));
+        values.extend(self.named_fixes.first().map(|fix| ("fix".to_owned(), fix.command(cluster))));
+        values
+    }
+}
+
+fn fixes(templates: Option<Templates>, node: Option<&MemberName>) -> Vec<Fix> {
+    templates.iter().flat_map(|templates| templates.fixes).map(|kind| kind.for_node(node)).collect()
+}

@@ -1,0 +1,39 @@
+//! The operations that menus offer, and their labels.
+
+use super::Context;
+use crate::steps::{Operation, request::Defragment};
+
+pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact);
+
+/// The operations under *Make changes*, in menu order.
+#[must_use]
+pub fn menu(cx: &Context) -> Vec<Operation> {
+    let restart = Operation::Restart { before_unix: cx.timestamp().as_second() };
+    let replace = cx.selected().map(|node| Operation::Replace(node.plan.name.clone()));
+    let defragment = Operation::Defragment(Defragment::KeepHistory);
+    [Operation::Apply, restart].into_iter().chain(replace).chain([defragment, COMPACT]).collect()
+}
+
+/// The title, and the operation's purpose or cost.
+#[must_use]
+pub fn label(operation: &Operation) -> (String, &'static str) {
+    let (title, description) = match operation {
+        Operation::Apply => ("Apply the cluster file", "after you have edited cluster.toml"),
+        Operation::Restart { .. } => ("Restart all members", "one at a time; writes continue"),
+        Operation::Replace(node) => {
+            return (format!("Replace {node}"), "once its new machine is up");
+        }
+        Operation::Recover => {
+            ("Continue with the newest data", "what only the lost members had is gone")
+        }
+        Operation::Restore(_) => ("Restore a backup", "later writes are lost"),
+        Operation::Defragment(Defragment::KeepHistory) => {
+            ("Defragment", "frees unused space, one member at a time")
+        }
+        Operation::Defragment(Defragment::Compact) => {
+            ("Compact and defragment", "discards old revisions to free space")
+        }
+        Operation::Reset { .. } => ("Undo everything", "confirm by typing the cluster's name"),
+    };
+    (title.to_owned(), description)
+}

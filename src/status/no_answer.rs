@@ -1,0 +1,52 @@
+//! A member that gives no status: the symptom, and the cause if its node could be inspected.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NoAnswer {
+    pub kind: NoAnswerKind,
+    /// A lower-case clause without the member's name.
+    pub message: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum NoAnswerKind {
+    /// etcd is down, or still starting.
+    NotListening,
+    /// The member hangs, or a firewall drops the packets.
+    TimedOut,
+    /// The member's certificate has expired. etcd may still be running.
+    Expired,
+    /// The member answers, but only `etcdctl` on its node can get its status.
+    NeedsLogin,
+    /// The member answers as part of another cluster.
+    Stranger,
+    #[serde(other)]
+    Other,
+}
+
+/// The diagnosis of a member that is down.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DownCause {
+    /// A lower-case clause without the member's name.
+    pub message: String,
+    /// Whether starting etcd is enough to bring the member back.
+    pub can_start: bool,
+    /// The end of etcd's log.
+    pub log: Vec<String>,
+}
+
+impl NoAnswer {
+    pub fn new(kind: NoAnswerKind, message: impl Into<String>) -> Self {
+        Self { kind, message: message.into() }
+    }
+}
+
+impl fmt::Display for NoAnswer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}

@@ -1,0 +1,209 @@
+//! The one view of a run and its cluster. The screen, plain output, exports and the report all read
+//! it, so they cannot disagree. Pure.
+
+pub mod changes;
+mod legacy;
+#[cfg(test)]
+mod tests;
+
+use std::{collections::BTreeMap, ops::Deref};
+
+use self::changes::Changes;
+use crate::{
+    cluster::MemberName,
+    event::{
+        Ended, Finding, Intent, Observation, RunEvent, RunState, Step, StepOutcome,
+        observation::NodeSeen,
+    },
+    findings::{Diagnosis, Fix, Tag, has_tag},
+    record::{Detail, Record, exercise::ExerciseEvent},
+    status::{Health, Status},
+    steps::OperationKind,
+};
+
+/// Extends the public [`RunState`], to which it dereferences, with what the details say.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct RunView {
+    pub state: RunState,
+    /// `None` if an older log does not reveal it.
+    pub operation: Option<OperationKind>,
+    pub changes: Changes,
+    /// etcd was already running before this run, so its steps cannot be undone.
+    pub was_running: bool,
+    /// The slowest disk's average flush time in microseconds, and its node.
+    pub slowest_disk: Option<(u64, MemberName)>,
+    /// The latest poll, and when it arrived, in milliseconds since the run began.
+    pub status: Option<(u64, Status)>,
+    /// A poll has found the cluster unhealthy.
+    pub was_unhealthy: bool,
+    /// Each with its time in milliseconds.
+    pub exercise_events: Vec<(u64, ExerciseEvent)>,
+    /// The source of each finding in `state`.
+    diagnoses: Vec<(Finding, Diagnosis)>,
+    mistakes: BTreeMap<MemberName, Vec<Diagnosis>>,
+    /// Only for a run that was logged without details.
+    legacy: Option<legacy::Decoder>,
+}
+
+/// How much `up` would do about the problems that a check has found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Repair {
+    Nothing,
+    /// Some problems need the user.
+    Partial,
+    Complete,
+}
+
+impl Deref for RunView {
+    type Target = RunState;
+
+    fn deref(&self) -> &RunState {
+        &self.state
+    }
+}
+
+impl RunView {
+    pub fn apply(&mut self, record: &Record) {
+        let (ms, event) = (record.ms, &record.event);
+        if matches!(event, RunEvent::RunStarted(_)) {
+            let legacy = record.detail.is_none().then(legacy::Decoder::default);
+            *self = Self { state: std::mem::take(&mut self.state), legacy, ..Self::default() };
+        }
+        self.state.apply(ms, event);
+        let decoder = self.legacy.as_mut().filter(|_| record.detail.is_none());
+        let decoded = decoder.and_then(|it| it.decode(&self.state, &mut self.changes, event));
+        self.apply_event(event);
+        if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
+            self.apply_detail(ms, event, detail);
+        }
+    }
+
+    fn apply_event(&mut self, event: &RunEvent) {
+        self.changes.apply(event);
+        match event {
+            RunEvent::Ready => {
+                let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
+                self.was_running = surveys.any(NodeSeen::runs);
+            }
+            RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
+                let own = Some((*average_us, node.clone()));
+                self.slowest_disk = self.slowest_disk.take().max(own);
+            }
+            RunEvent::Watching { node, .. } => drop(self.mistakes.remove(node)),
+            RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well }
+                if self.has_intent(Intent::Up) =>
+            {
+                self.state.findings.retain(|finding| !has_tag(&finding.id, Tag::ResolvedByUp));
+            }
+            _ => {}
+        }
+    }
+
+    fn apply_detail(&mut self, ms: u64, event: &RunEvent, detail: &Detail) {
+        match (detail, event) {
+            (Detail::Operation { kind }, _) => self.operation = Some(*kind),
+            (Detail::Diagnosis(diagnosis), RunEvent::Found { finding }) => {
+                self.diagnoses.retain(|(known, _)| known != finding);
+                self.diagnoses.push((finding.clone(), diagnosis.clone()));
+            }
+            (Detail::Mistakes { diagnoses }, RunEvent::Watched { node, .. }) => {
+                self.mistakes.insert(node.clone(), diagnoses.clone());
+            }
+            (Detail::Diagnosis(_) | Detail::Mistakes { .. }, _) => {}
+            (Detail::Changes { remaining, voters }, _) => {
+                self.changes.update(ms, remaining, voters)
+            }
+            (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
+            (Detail::Exercise(event), _) => self.exercise_events.push((ms, event.clone())),
+        }
+    }
+
+    /// Takes in a poll. Only those that differ from the previous one also arrive as records.
+    pub fn set_status(&mut self, ms: u64, status: Status) {
+        self.was_unhealthy |= matches!(status.health(), Health::Degraded | Health::NoWrites);
+        self.status = Some((ms, status));
+    }
+
+    #[must_use]
+    pub fn has_intent(&self, intent: Intent) -> bool {
+        self.started.as_ref().is_some_and(|started| started.intent == intent)
+    }
+
+    /// Whether the run restores a snapshot, which `up` cannot continue.
+    #[must_use]
+    pub fn is_restore(&self) -> bool {
+        self.operation == Some(OperationKind::Restore)
+    }
+
+    /// The typed source of a finding. Decisions read this; the finding is only shown.
+    #[must_use]
+    pub fn diagnosis(&self, finding: &Finding) -> Diagnosis {
+        let logged = self.diagnoses.iter().find(|(known, _)| known == finding);
+        logged.map_or_else(|| legacy::diagnosis(&self.state, finding), |(_, own)| own.clone())
+    }
+
+    /// One for each current finding.
+    #[must_use]
+    pub fn diagnoses(&self) -> Vec<Diagnosis> {
+        self.findings.iter().map(|finding| self.diagnosis(finding)).collect()
+    }
+
+    /// The current mistakes in the step that the user does by hand on `node`.
+    #[must_use]
+    pub fn mistakes(&self, node: &MemberName) -> &[Diagnosis] {
+        let is_watched = self.node(node).is_some_and(|node| node.watch.is_some());
+        self.mistakes.get(node).filter(|_| is_watched).map_or(&[], Vec::as_slice)
+    }
+
+    /// What quorate can do about the problems that stop the run, each once.
+    #[must_use]
+    pub fn fixes(&self) -> Vec<Fix> {
+        let mut fixes = Vec::new();
+        for fix in self.causes().iter().flat_map(Diagnosis::fixes) {
+            if !fixes.contains(fix) {
+                fixes.push(fix.clone());
+            }
+        }
+        fixes
+    }
+
+    /// Whether `up` would help. After a run of `up` itself, another would end the same.
+    #[must_use]
+    pub fn repair(&self) -> Repair {
+        let cleans_apt_cache = self.findings.iter().any(|finding| finding.id == "apt-cache-full");
+        let helps = |cause: &Diagnosis| {
+            cause.fixes().contains(&Fix::Up) || cause.id() == "data-disk-full" && cleans_apt_cache
+        };
+        let mut outcomes = self.nodes.iter().flat_map(|node| &node.ended);
+        let differs = outcomes.any(|(_, outcome, _)| *outcome == StepOutcome::Differs);
+        let causes = self.causes();
+        match causes.iter().filter(|cause| helps(cause)).count() {
+            _ if !self.has_intent(Intent::Check) => Repair::Nothing,
+            0 if differs && !self.diagnoses().iter().any(Diagnosis::is_blocker) => Repair::Complete,
+            0 => Repair::Nothing,
+            count if count == causes.len() => Repair::Complete,
+            _ => Repair::Partial,
+        }
+    }
+
+    /// The problems that stop the run, without those that only follow from them.
+    fn causes(&self) -> Vec<Diagnosis> {
+        let is_cause = |found: &Diagnosis| found.is_blocker() && !found.has_tag(Tag::Consequence);
+        self.diagnoses().into_iter().filter(is_cause).collect()
+    }
+
+    /// The state of an existing cluster after a run that did not finish.
+    #[must_use]
+    pub fn final_state(&self) -> Option<&Finding> {
+        self.findings.iter().rfind(|finding| finding.id == "unfinished")
+    }
+
+    /// The steps that have changed something, each with the number of nodes that completed it.
+    #[must_use]
+    pub fn changed_steps(&self) -> Vec<(Step, usize)> {
+        let steps = self.started.iter().flat_map(|started| &started.steps);
+        let changed = steps.filter(|step| self.changed(**step).next().is_some());
+        let completed = |step| self.changed(step).filter(|node| node.is_past(step)).count();
+        changed.map(|step| (*step, completed(*step))).collect()
+    }
+}
