@@ -1,15 +1,18 @@
 //! Scripts that run on a node, in POSIX `sh` on a minimal Debian.
 //!
+//! A script consists of `.sh` files and a prelude of quoted variables: see [`ScriptBuilder`].
+//!
 //! A script is shown, logged, exported and run byte for byte. The exception is the content of a
 //! secret file: a placeholder line represents it until the script is sent.
 
+mod builder;
 pub mod layout;
 pub mod move_aside;
 pub mod task;
 
 use std::{borrow::Cow, fmt::Display, path::PathBuf, time::Duration};
 
-pub use self::task::Task;
+pub use self::{builder::ScriptBuilder, task::Task};
 use crate::cluster::Digest;
 
 /// A shell script with its input files and timeout.
@@ -56,6 +59,10 @@ impl LocalFile {
 const DEFAULT_TIMEOUT_SECS: u64 = 20;
 
 impl Script {
+    pub fn builder() -> ScriptBuilder {
+        ScriptBuilder::default()
+    }
+
     /// Creates a script with the default timeout.
     #[must_use]
     pub fn new(text: impl Into<String>) -> Self {
@@ -119,7 +126,8 @@ pub fn here_doc(content: &str) -> String {
     format!("<<'{delimiter}'\n{content}{delimiter}")
 }
 
-/// Replaces each `@NAME@` in a script template with its value. Values are not quoted.
+/// Replaces each `@NAME@` in the template of a file with its value. Values are not quoted, so node
+/// scripts use [`ScriptBuilder`] instead.
 ///
 /// This is a single pass, so a placeholder inside a value is never expanded. A value that consists
 /// of zero or more complete lines also replaces the newline after its placeholder.
