@@ -7,15 +7,16 @@ pub mod configure;
 mod context;
 pub mod defragment;
 mod existing;
+pub(crate) mod files;
 mod inputs;
 pub mod install;
 pub mod members;
 mod node_files;
 pub mod node_lock;
 pub mod preflight;
+pub(crate) mod recover;
 pub mod request;
 pub mod reset;
-pub(crate) mod shortcuts;
 pub mod start;
 pub(crate) mod switch;
 #[cfg(test)]

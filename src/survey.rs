@@ -16,13 +16,14 @@ pub use self::facts::{Facts, ParseFactsError};
 use crate::{
     cluster::{Cluster, Member, file::DATA_DIR},
     script::{
-        Script, fill,
+        Script,
         layout::{self, MIN_FREE_KIB, STATE_DIR},
         quote,
     },
 };
 
-const TEMPLATE: &str = include_str!("survey/survey.sh");
+/// Defines the shell function `connect HOST PORT`.
+pub(crate) const CONNECT: &str = include_str!("survey/connect.sh");
 
 /// Builds the survey script for `member`. Its output parses into [`super::Facts`].
 #[must_use]
@@ -55,24 +56,19 @@ pub fn read_pem(pid: u32, path: &str, label: &str) -> Script {
 
 /// `own` is the address from which the node has to reach `peers`.
 fn build(own: &str, peers: &[String], data_dir: &str) -> Script {
-    let dir = quote(data_dir).into_owned();
-    let text = fill(
-        TEMPLATE,
-        &[
-            ("PEERS", &peers.join(" ")),
-            ("OWN", &own),
-            ("ROUTE", &route::FUNCTION.trim_end()),
-            ("NOBODYS", &wal::no_data_condition(&dir)),
-            ("DATA", &dir),
-            ("KNOWN", &layout::DATA_DIR_ENTRIES),
-            ("EFFECTIVE", &format!("{} {}", settings::READ_COMMAND, layout::ENV_FILE)),
-            ("READ", &settings::READ_COMMAND),
-            ("MIN_FREE_KIB", &MIN_FREE_KIB),
-            ("STATE", &STATE_DIR),
-            ("MARK", &settings::KEY_LIST_PREFIX),
-            ("UNIT", &layout::UNIT_HEADER),
-            ("OURS", &layout::profile_is_managed()),
-        ],
-    );
-    Script::new(text)
+    Script::builder()
+        .var("data", data_dir)
+        .var("own_address", own)
+        .var("peers", peers.join(" "))
+        .var("data_dir_entries", layout::DATA_DIR_ENTRIES)
+        .var("min_free_kib", MIN_FREE_KIB)
+        .var("state_dir", STATE_DIR)
+        .var("key_list", settings::KEY_LIST_PREFIX)
+        .var("unit_header", layout::UNIT_HEADER)
+        .include(route::FUNCTION)
+        .include(settings::READ_SETTINGS)
+        .include(wal::HAS_NO_DATA)
+        .include(layout::profile_is_managed())
+        .include(include_str!("survey/survey.sh"))
+        .build()
 }

@@ -13,8 +13,9 @@ pub use self::{
 use crate::{
     cluster::{Cluster, Member},
     findings::journal::message,
-    script::{Script, layout, quote},
+    script::Script,
     survey::{
+        CONNECT,
         inspect::FATAL,
         route::{self, Route},
     },
@@ -69,19 +70,19 @@ pub enum UnitState {
 #[must_use]
 pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
     let peers = cluster.members.iter().filter(|other| other.name != member.name);
-    let peers: Vec<_> = peers.map(|peer| peer.address.to_string()).collect();
-    let text = format!(
-        "data={} own={} errors={}\nset -- {}\n{FATAL}{}{}{}{}",
-        layout::quoted_data_dir(cluster),
-        member.address,
-        quote(&errors.join("\n")),
-        peers.join(" "),
-        route::FUNCTION,
-        include_str!("evidence/process.sh"),
-        include_str!("evidence/paths.sh"),
-        include_str!("evidence/network.sh"),
-    );
-    Script::new(text).with_timeout(Duration::from_secs(20))
+    Script::builder()
+        .var("data", cluster.data_dir.display())
+        .var("own", member.address)
+        .var("errors", errors.join("\n"))
+        .args(peers.map(|peer| peer.address))
+        .include(FATAL)
+        .include(CONNECT)
+        .include(route::FUNCTION)
+        .include(include_str!("evidence/process.sh"))
+        .include(include_str!("evidence/paths.sh"))
+        .include(include_str!("evidence/network.sh"))
+        .build()
+        .with_timeout(Duration::from_secs(20))
 }
 
 impl Evidence {

@@ -1,3 +1,4 @@
+# shellcheck disable=SC2016 # apt expands it
 host=$(apt-get indextargets --format '$(URI)' 2>/dev/null |
   sed -n 's|^https*://\([^/:]*\).*|\1|p' | head -n 1)
 case $host in *[!0-9.]*) ;; *) exit 0 ;; esac

@@ -27,12 +27,9 @@ use crate::{
     pki::Bundle,
     script::Script,
     ssh::{Cancel, Host, HostError, https::TlsFault},
-    steps::{
-        start::READ_UNIT,
-        verify::{
-            self, Query,
-            measurement::{FailedRequest, Measurement},
-        },
+    steps::verify::{
+        self, Query,
+        measurement::{FailedRequest, Measurement},
     },
     survey::response::{self, RangeResponse},
 };
@@ -47,17 +44,10 @@ const MIN_LOOP_RESTARTS: u32 = 3;
 /// The resolution of process start times in `/proc`.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
 
-/// Like [`uptime_script`], for an etcd that another unit has started.
-pub(super) fn uptime_script_for(pid: u32) -> Script {
-    let read_unit =
-        format!("ActiveState=active MainPID={pid}\n[ -e /proc/{pid}/exe ] || {READ_UNIT}");
-    Script::new(uptime_script().text.replace(READ_UNIT, &read_unit))
-}
-
 /// Prints etcd's unit state and uptime. The uptime is the difference between the start times of
-/// etcd and of a new process, both in clock ticks.
-pub(super) fn uptime_script() -> Script {
-    Script::new(format!("{READ_UNIT}{}", include_str!("verify/uptime.sh")))
+/// etcd and of a new process, both in clock ticks. systemd is not asked while `active_pid` runs.
+pub(super) fn uptime_script(active_pid: Option<u32>) -> Script {
+    Script::builder().args(active_pid).include(include_str!("verify/uptime.sh")).build()
 }
 
 pub struct Verifier {

@@ -319,11 +319,10 @@ impl Worker {
 
     fn probe(&mut self, tasks: &[Task]) -> Result<JobResult, HostError> {
         // The survey may have just run the same probes.
-        let recent = |task: &Task| self.probes.as_ref()?.recent_output(&task.probe);
+        let recent = |task: &Task| self.probes.as_ref()?.recent_output(task);
         let recent: Vec<_> = tasks.iter().map(recent).collect();
         let uncached = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
-        let scripts: Vec<_> = uncached.map(|(task, _)| self.shorten(&task.probe)).collect();
-        let scripts: Vec<_> = scripts.iter().collect();
+        let scripts: Vec<_> = uncached.map(|(task, _)| &task.probe).collect();
         let fresh =
             if scripts.is_empty() { Vec::new() } else { self.run(&scripts, &mut |_, _, _| {})? };
         let mut fresh = fresh.into_iter();
@@ -352,11 +351,6 @@ impl Worker {
             self.emit(RunEvent::TaskEnded { node: node.clone(), task, outcome, took_ms });
         }
         Ok(JobResult::Probed(completed))
-    }
-
-    fn shorten(&self, probe: &Script) -> Script {
-        let shortened = self.probes.as_ref().and_then(|probes| probes.shorten(probe));
-        shortened.unwrap_or_else(|| probe.clone())
     }
 
     fn apply(&mut self, task: &Task) -> Result<JobResult, HostError> {
@@ -527,9 +521,8 @@ impl Worker {
                 }
             }
         }
-        let uptime = self
-            .foreign_pid
-            .map_or_else(|| self.shorten(&verify::uptime_script()), verify::uptime_script_for);
+        let surveyed_pid = self.probes.as_ref().and_then(ProbeCache::active_pid);
+        let uptime = verify::uptime_script(self.foreign_pid.or(surveyed_pid));
         let (Some(verifier), Some(host)) = (&self.verifier, &mut self.host) else {
             return Err(not_connected());
         };

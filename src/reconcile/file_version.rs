@@ -50,11 +50,12 @@ impl FileVersion {
         let (line, path) =
             (format!("{} {}", self.serial, self.digest), format!("{STATE_DIR}/applied"));
         let probe = format!("grep -qsx '{line}' {path} || {{ echo 'not noted yet'; exit 1; }}\n");
-        let change = format!(
-            "set -e\nmkdir -p {STATE_DIR}\necho {line} >{path}.new\nmv -f {path}.new {path}\n"
-        );
+        let change = Script::builder()
+            .var("file", path)
+            .var("version", line)
+            .include(include_str!("file_version.sh"));
         let title = "Note which cluster file was applied";
-        Task::new(step, "applied", title, Script::new(probe), Script::new(change))
+        Task::new(step, "applied", title, Script::new(probe), change.build())
     }
 }
 

@@ -7,7 +7,7 @@ use crate::{
     cluster::{Digest, etcd::variable},
     event::Step,
     script::{
-        Script, Task,
+        Script, ScriptBuilder, Task,
         layout::{self, STATE_DIR},
     },
     steps::{Assignment, NodeContext, configure::env_file, install::tarball},
@@ -51,31 +51,34 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Option<Ta
     let skipped = as_flags.clone().map(|(flag, _)| flag.as_str()).chain(EXCLUDED_FLAGS);
     let skipped: String = skipped.map(|flag| format!("|{}", variable(flag))).collect();
     let staged = restart_member::staged_files(assignment, node);
-    let text = format!(
-        "{fatal}{functions}\
-         set -e\n\
-         new={STATE_DIR}/new\n\
-         rm -rf $new\n\
-         {staging}\
-         set +e\n\
-         {read} $new{path} | grep -vE '^({ours}{skipped})=' |\n\
-         \x20 rehearse {program} {flags} || exit 1\n",
-        fatal = inspect::FATAL,
-        functions = include_str!("rehearsal.sh"),
-        staging = staged.iter().map(|(_, script)| script.as_str()).collect::<String>(),
-        read = settings::READ_COMMAND,
-        path = layout::ENV_FILE,
-        ours = settings::MANAGED_PATTERN,
-        program = tarball::executable(node),
-        flags = inspect::flags(as_flags),
-    );
+    let prepare = Script::builder()
+        .var("new", format!("{STATE_DIR}/new"))
+        .var("skipped", format!("{}{skipped}", settings::MANAGED_PATTERN))
+        .include(inspect::FATAL)
+        .include(settings::READ_SETTINGS)
+        .include(include_str!("rehearsal.sh"))
+        .line("set -e")
+        .line(r#"rm -rf "$new""#);
+    let text: String = staged
+        .into_iter()
+        .map(|(_, script)| script)
+        .fold(prepare, ScriptBuilder::include)
+        .line("set +e")
+        .line(format!(
+            r#"read_settings "$new{}" | grep -vE "^($skipped)=" | rehearse {} {} || exit 1"#,
+            layout::ENV_FILE,
+            tarball::executable(node),
+            inspect::flags(as_flags),
+        ))
+        .into();
     // The user's own settings are part of what was rehearsed.
     let digest = Digest::of(text.as_bytes());
-    let stamp = format!("\"{} $(cat {} 2>/dev/null | cksum)\"", digest.short(), layout::ENV_FILE);
+    let stamp = format!("\"{} $(cksum 2>/dev/null <{})\"", digest.short(), layout::ENV_FILE);
     let probe = format!(
         "grep -qsx {stamp} {STATE_DIR}/new/rehearsed || {{ echo 'not rehearsed yet'; exit 1; }}\n"
     );
-    let mut change = Script::new(format!("{text}echo {stamp} >$new/rehearsed\n"));
+    let mut change =
+        Script::builder().include(&text).line(format!(r#"echo {stamp} >"$new/rehearsed""#)).build();
     if text.contains(&node.files.key.placeholder()) {
         change = change.with_inline_file(node.files.key.clone());
     }

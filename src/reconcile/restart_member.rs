@@ -9,16 +9,15 @@ use crate::{
     findings::{found, journal::message},
     plan::ChangeKind,
     script::{
-        Script, Task, here_doc,
+        Script, ScriptBuilder, Task,
         layout::{self, CA, CERT, CLIENT_CA, KEY, LOCAL_UNIT_PATH, STATE_DIR},
-        quote,
     },
     steps::{
         Assignment, NodeContext,
         backup::{restore, save},
-        certificates::probe_content,
         configure::env_file,
         defragment,
+        files::{cat, probe_content},
         install::tarball,
         start::{self, restart_guard},
         switch::file_functions,
@@ -45,18 +44,20 @@ const FAILURE_PREFIXES: [(&str, &str); 8] = [
 pub(super) fn staged_files(
     assignment: &Assignment,
     node: &NodeContext<'_>,
-) -> Vec<(String, String)> {
-    let staged = |path: &str, write: &dyn Fn(&str) -> String| {
+) -> Vec<(String, ScriptBuilder)> {
+    let staged = |path: &str, write: &dyn Fn(&str) -> ScriptBuilder| {
         let new = format!("$new{path}");
-        (path.to_owned(), format!("mkdir -p \"$(dirname {new})\"\n{}", write(&new)))
+        let folder = Script::builder().line(format!(r#"mkdir -p "$(dirname {new})""#));
+        (path.to_owned(), folder.include(write(&new)))
     };
     let public = |path, content: &str| {
-        staged(path, &|new| format!("cat >{new} {}\nchmod 0644 {new}\n", here_doc(content)))
+        staged(path, &|new| cat(content, new).line(format!("chmod 0644 {new}")))
     };
     let takes_over = assignment.kind == ChangeKind::TakeOver;
     let settings = if takes_over { takeover::settings } else { env_file::write_script };
-    let mut files =
-        vec![staged(layout::ENV_FILE, &|new| format!("{}chmod 0644 {new}\n", settings(node, new)))];
+    let mut files = vec![staged(layout::ENV_FILE, &|new| {
+        settings(node, new).line(format!("chmod 0644 {new}"))
+    })];
     if !assignment.kind.switches() {
         return files;
     }
@@ -69,22 +70,22 @@ pub(super) fn staged_files(
     let release = node.release();
     if let Some(version) = assignment.version {
         let link = format!("{}/current", layout::RELEASES_DIR);
-        files.push(staged(&link, &|new| format!("ln -s {version} {new}\n")));
+        files.push(staged(&link, &|new| Script::builder().line(format!("ln -s {version} {new}"))));
     }
     if release.is_some() && node.facts.obstacles.unit != Some(LocalUnit::Managed) {
         files.push(public(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)));
     }
     if takes_over {
-        let key = here_doc(&format!("{}\n", node.files.key.placeholder()));
+        let key = format!("{}\n", node.files.key.placeholder());
         files.push(public(CERT, &node.files.cert));
         files.push(staged(KEY, &|new| {
-            format!("cat >{new} {key}\nchgrp etcd {new}\nchmod 0640 {new}\n")
+            cat(&key, new).line(format!("chgrp etcd {new}")).line(format!("chmod 0640 {new}"))
         }));
         let removed = [
             Some(format!("{LOCAL_UNIT_PATH}.d")),
             release.is_none().then(|| LOCAL_UNIT_PATH.to_owned()),
         ];
-        files.extend(removed.into_iter().flatten().map(|path| (path, String::new())));
+        files.extend(removed.into_iter().flatten().map(|path| (path, Script::builder())));
     }
     files
 }
@@ -98,57 +99,48 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
     let facts = node.facts;
     let paths: Vec<_> = staged_files(assignment, node).into_iter().map(|(path, _)| path).collect();
     let old_unit = facts.process.as_ref().and_then(|process| process.unit.as_deref());
-    let yes = |is: bool| if is { "yes" } else { "" };
+    let command_line =
+        facts.process.iter().map(|process| format!(" /proc/{}/cmdline", process.pid));
+    let setting_sources = format!(
+        "{} {}{}",
+        layout::ENV_FILE,
+        env_file::REMOVED_KEYS_FILE,
+        command_line.collect::<String>()
+    );
     let ownership = if assignment.kind == ChangeKind::TakeOver {
         include_str!("takeover.sh")
     } else {
-        "adopt() { :; }\ndisown_member() { :; }\n"
+        "adopt() { :; }; disown_member() { :; }\n"
     };
-    let change = format!(
-        "{files}data={data} endpoints={endpoints}\n\
-         own_id={id} own_url='{url}' old_unit={old_unit}\n\
-         paths='{paths}' upgrades={upgrades} can_roll_back={can_roll_back}\n\
-         election_setting={election_setting} setting_sources='{env_file} {removed_keys} {command_line}'\n\
-         {fatal}{quorum_check}{ownership}\
-         stop() {{\n\
-         MainPID=$(systemctl show \"$1\" -p MainPID --value)\n\
-         systemctl stop --no-block \"$1\"\n\
-         {ends}\
-         systemctl stop \"$1\"\n\
-         }}\n\n\
-         {switch}",
-        files = file_functions(),
-        data = layout::quoted_data_dir(node.cluster),
-        endpoints = restart_guard::endpoints(node),
-        id = facts.owner().map_or_else(|| "unknown".to_owned(), |(id, _)| id.to_string()),
-        url = node.member.address.client_url(),
-        old_unit = quote(old_unit.unwrap_or(process::UNIT)),
-        paths = paths.join(" "),
-        upgrades = yes(assignment.kind == ChangeKind::Upgrade),
-        can_roll_back = yes(!facts.is_stranded()),
-        election_setting = election_setting(assignment, facts).unwrap_or_default(),
-        env_file = layout::ENV_FILE,
-        removed_keys = env_file::REMOVED_KEYS_FILE,
-        command_line =
-            facts.process.iter().map(|p| format!("/proc/{}/cmdline", p.pid)).collect::<String>(),
-        fatal = inspect::FATAL,
-        quorum_check = restart_guard::quorum_check(node),
-        ends = restart_guard::await_old_process(facts),
-        switch = include_str!("restart_member.sh"),
-    );
-    let cas = ca_files(node).map(|(path, ca)| probe_content(path, &Digest::of(ca.as_bytes())));
-    let probe = format!(
-        "{}{}[ ! -e {STATE_DIR}/new ] || {{ echo 'the staged files are not in use yet'; exit 1; }}\n",
-        start::start_etcd(node).probe.text,
-        cas.collect::<String>(),
-    );
+    let change = Script::builder()
+        .var("data", node.cluster.data_dir.display())
+        .var("own_id", facts.owner().map_or_else(|| "unknown".to_owned(), |(id, _)| id.to_string()))
+        .var("own_url", node.member.address.client_url())
+        .var("old_unit", old_unit.unwrap_or(process::UNIT))
+        .var("paths", paths.join(" "))
+        .flag("upgrades", assignment.kind == ChangeKind::Upgrade)
+        .flag("can_roll_back", !facts.is_stranded())
+        .var("election_setting", election_setting(assignment, facts).unwrap_or_default())
+        .var("setting_sources", setting_sources)
+        .include(file_functions())
+        .include(inspect::FATAL)
+        .include(restart_guard::functions(node))
+        .include(restart_guard::await_exit(facts))
+        .include(ownership)
+        .include(include_str!("restart_member.sh"));
+    let probe = ca_files(node)
+        .map(|(path, ca)| probe_content(path, &Digest::of(ca.as_bytes())))
+        .fold(start::probe_started(node), ScriptBuilder::include)
+        .line(format!(
+            "[ ! -e {STATE_DIR}/new ] || {{ echo 'the staged files are not in use yet'; exit 1; }}"
+        ));
     let title = "Restart etcd, and roll back unless it serves";
     Task::new(
         Step::Start,
         start::START_TASK,
         title,
-        Script::new(probe),
-        Script::new(change).with_timeout(TIMEOUT),
+        probe.build(),
+        change.build().with_timeout(TIMEOUT),
     )
 }
 
@@ -167,13 +159,13 @@ fn election_setting(assignment: &Assignment, facts: &Facts) -> Option<&'static s
 fn end_of_switch(step: Step, name: &str, title: &str, commands: &str) -> Task {
     let probe =
         format!("[ ! -d {STATE_DIR}/old ] || {{ echo 'a restart was interrupted'; exit 1; }}\n");
-    Task::new(step, name, title, Script::new(probe), Script::new(file_functions() + commands))
+    Task::new(step, name, title, Script::new(probe), file_functions().line(commands).build())
 }
 
 /// Rolls back an interrupted switch after which etcd has failed. An interrupted takeover is
 /// finished instead.
 pub(super) fn roll_back(facts: &Facts) -> Option<Task> {
-    let commands = format!("grep -qx {KEY} $state/old/paths || put old || exit 1\nfinish\n");
+    let commands = format!(r#"grep -qx {KEY} "$state/old/paths" || put old || exit 1; finish"#);
     let title = "Roll back the interrupted restart";
     let task = || end_of_switch(Step::Certificates, "roll-back", title, &commands).with_resurvey();
     (facts.interrupted && facts.has_failed()).then(task)
@@ -182,7 +174,7 @@ pub(super) fn roll_back(facts: &Facts) -> Option<Task> {
 /// Finishes an interrupted switch whose member is serving again.
 pub(super) fn finish(facts: &Facts) -> Option<Task> {
     let title = "Finish the interrupted restart";
-    facts.interrupted.then(|| end_of_switch(Step::Start, "finish", title, "finish\n"))
+    facts.interrupted.then(|| end_of_switch(Step::Start, "finish", title, "finish"))
 }
 
 /// The finding for the output of a failed rehearsal or switch, with etcd's own reason.

@@ -1,7 +1,15 @@
 # Guard, switch, prove, roll back. Once begun, this ends by itself even if quorate is killed.
-# shellcheck disable=SC2154,SC2086 # the variables are set before this file, and some are lists
 trap '' HUP PIPE
 
+# stop UNIT
+stop() {
+  MainPID=$(systemctl show "$1" -p MainPID --value)
+  systemctl stop --no-block "$1"
+  await_exit
+  systemctl stop "$1"
+}
+
+ActiveState='' SubState='' InvocationID=''
 # start UNIT URL: waits until the member answers a consistent read. Otherwise, sets $reason.
 start() {
   systemctl reset-failed "$1" 2>/dev/null
@@ -35,7 +43,7 @@ serves() {
 alarms() { ctl "$1" alarm list 2>/dev/null | grep -o 'alarm:[A-Z]*' | sort -u; }
 
 # Guard.
-end=$(($(date +%s) + 30))
+end=$(($(date +%s) + health_timeout))
 until members=$(ctl "$endpoints" member list 2>/dev/null) && [ -n "$members" ]; do
   [ "$(date +%s)" -lt "$end" ] || { echo 'not restarted: no answer from any member'; exit 1; }
   sleep 1
@@ -47,19 +55,18 @@ all=$(voters | wc -l)
 
 # Keep the restarted member from deposing the leader, unless the user has configured elections.
 # The variable stays in systemd's environment only as long as this script runs.
+# shellcheck disable=SC2086 # a list of files
 if [ -n "$election_setting" ] && [ "$all" -ge 3 ] && ! grep -aqsiE 'pre.vote|tick.advance' $setting_sources; then
   trap 'systemctl unset-environment "$election_setting"' EXIT
   systemctl set-environment "$election_setting"
 fi
 
-# How many of the others a quorum can do without.
-spare=$((all - all / 2 - 2))
-[ "$spare" -ge 0 ] || spare=0
-settled "${peer:-nobody}" "$spare" 'not restarted' || exit 1
+require_quorum_without "${peer:-nobody}" 'not restarted'
 [ -e "$state/new/rehearsed" ] || { echo 'the staged files are gone'; exit 1; }
 
 # Switch. A leader hands over when it is told to stop.
 stop "$old_unit"
+# shellcheck disable=SC2086 # a list of files
 if reason=$({ finish && save $paths && put new && adopt; } 2>&1) && start etcd "$own_url"; then
   # Prove.
   reason=$(alarms "$own_url" | grep -vxF "$known_alarms") || { finish && rm -r "$state/new"; exit; }

@@ -4,7 +4,7 @@ use crate::{
     cluster::{Address, PEER_PORT},
     event::Finding,
     findings::found,
-    script::here_doc,
+    script::{ScriptBuilder, here_doc},
     steps::{NodeContext, NodeInputs, configure::env_file},
     survey::{Facts, settings},
 };
@@ -32,12 +32,12 @@ pub(super) fn kept_settings<'a>(
 }
 
 /// Writes the settings to `new`. Preserved settings are treated as user-managed.
-pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> String {
+pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> ScriptBuilder {
     let escape = |value: &str| value.replace('\\', "\\\\").replace('"', "\\\"");
     let lines = kept_settings(node.facts, node.inputs)
         .map(|(key, value)| format!("{key}=\"{}\"\n", escape(value)));
     let kept = format!("# Kept from before the takeover:\n{}", lines.collect::<String>());
-    format!("{}cat >>{new} {}\n", env_file::write_managed(node, new), here_doc(&kept))
+    env_file::write_managed(node, new).line(format!("cat >>{new} {}", here_doc(&kept)))
 }
 
 /// Refuses a member that quorate cannot manage at all.

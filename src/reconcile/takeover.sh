@@ -1,4 +1,3 @@
-# shellcheck disable=SC2154 # $data and $old_unit are set before this file
 owner=$(stat -L -c %u:%g "$data") data_mode=$(stat -L -c %a "$data") tls_mode=$(stat -c %a /etc/etcd)
 was_enabled=$(systemctl is-enabled "$old_unit" 2>/dev/null)
 export SYSTEMCTL_SKIP_SYSV=1

@@ -17,7 +17,7 @@ use crate::{
         configure::{self, data_dir, env_file, etcdctl_profile},
         defragment,
         install::{self, tarball},
-        start,
+        recover, start,
     },
     survey::Facts,
 };
@@ -116,11 +116,13 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::Start => {
             start::tasks(node).into_iter().chain(restart_member::finish(node.facts)).collect()
         }
-        Action::StartAlone => vec![start::force_new_cluster(node, assignment.restore.as_ref())],
-        Action::Switch => vec![start::reload_units(), restart_member::task(assignment, node)],
+        Action::StartAlone => vec![recover::force_new_cluster(node, assignment.restore.as_ref())],
+        Action::Switch => {
+            vec![start::reload_units(node.facts), restart_member::task(assignment, node)]
+        }
         // A switch has reloaded the unit already.
-        Action::Enable if assignment.kind.switches() => vec![start::enable_etcd()],
-        Action::Enable => [start::reload_units(), start::enable_etcd()]
+        Action::Enable if assignment.kind.switches() => vec![start::enable_etcd(node.facts)],
+        Action::Enable => [start::reload_units(node.facts), start::enable_etcd(node.facts)]
             .into_iter()
             .chain(restart_member::finish(node.facts))
             .collect(),

@@ -15,7 +15,7 @@ use crate::{
     cluster::{Cluster, Identity, Member, MemberName},
     event::Step,
     reconcile::tasks,
-    script::{Task, Upload, fill, here_doc, quote},
+    script::{Script, Task, Upload, fill, here_doc, quote},
     steps::{NodeContext, NodeFiles, SurveyedNode},
 };
 
@@ -58,9 +58,13 @@ pub fn as_sh(
     let starts_first =
         |name: &&str| cluster.asked_first().is_some_and(|m| m.name.as_str() == *name);
     let (first, others): (Vec<_>, Vec<_>) = names.iter().copied().partition(starts_first);
-    let run = fill(RUN_STEPS, &[("FIRST", &first.join(" ")), ("OTHERS", &others.join(" "))]);
-    let writer = names.first().copied().unwrap_or_default();
-    format!("{script}{run}left={writer}\nstep verify\nbarrier 'the end'\n")
+    Script::builder()
+        .include(script)
+        .var("first", first.join(" "))
+        .var("others", others.join(" "))
+        .var("verifier", names.first().copied().unwrap_or_default())
+        .include(RUN_STEPS)
+        .into()
 }
 
 /// The last task of a start waits for a quorum.

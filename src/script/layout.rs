@@ -67,11 +67,11 @@ pub const LEGACY_PROFILE_HEADER: &str = "# etcdctl talks to the cluster ";
 /// The start of [`PROFILE`] as written by this version.
 pub const PROFILE_HEADER: &str = "# etcdctl asks the etcd on this machine";
 
-/// Returns a shell condition that is true if quorate wrote [`PROFILE`].
+/// Defines the shell function `profile_is_managed`, which succeeds if quorate wrote [`PROFILE`].
 #[must_use]
 pub fn profile_is_managed() -> String {
     format!(
-        "head -n 1 {PROFILE} 2>/dev/null | grep -q -e {} -e {}",
+        "profile_is_managed() {{ head -n 1 {PROFILE} 2>/dev/null | grep -q -e {} -e {}; }}\n",
         quote(&format!("^{LEGACY_PROFILE_HEADER}")),
         quote(&format!("^{PROFILE_HEADER}"))
     )

@@ -31,6 +31,9 @@ pub struct Task {
     pub resurvey: bool,
     /// The member that begins the same task first.
     pub after: Option<MemberName>,
+    /// The survey has seen everything that the probe checks, and it passes. Right after that
+    /// survey, the probe is skipped.
+    pub passed_in_survey: bool,
 }
 
 impl Task {
@@ -39,7 +42,16 @@ impl Task {
     pub fn new(step: Step, name: &str, title: &str, probe: Script, change: Script) -> Self {
         let id = TaskId::new(step, name);
         let title = title.to_owned();
-        Self { id, title, probe, change, undo: None, resurvey: false, after: None }
+        Self {
+            id,
+            title,
+            probe,
+            change,
+            undo: None,
+            resurvey: false,
+            after: None,
+            passed_in_survey: false,
+        }
     }
 
     /// Adds an undo script.
@@ -60,6 +72,13 @@ impl Task {
     #[must_use]
     pub fn after(mut self, other: Option<MemberName>) -> Self {
         self.after = other;
+        self
+    }
+
+    /// Notes whether the survey has answered the whole probe.
+    #[must_use]
+    pub fn passed_in_survey(mut self, passed: bool) -> Self {
+        self.passed_in_survey = passed;
         self
     }
 

@@ -3,12 +3,14 @@
 //! The user etcd does not exist before the packages are installed, so at first only root can read the
 //! key; [`super::configure`] gives it to etcd. A renewed key belongs to etcd from the start.
 
-use super::NodeContext;
+use super::{
+    NodeContext,
+    files::{ExpectedFile, back_up_existing, cat, temp_path, write_atomically, write_temp_file},
+};
 use crate::{
-    cluster::Digest,
     event::Step,
     script::{
-        LocalFile, Script, Task, here_doc,
+        LocalFile, Script, Task,
         layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
         move_aside,
     },
@@ -63,42 +65,42 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 /// A task that replaces certificate and key at once. A running etcd reads both for each new connection, and
 /// refuses it if they do not match.
 fn replace_pair(node: &NodeContext<'_>) -> Task {
-    let probe = probe_content(CERT, &Digest::of(node.files.cert.as_bytes()))
-        + &probe_world_readable(CERT)
-        + &probe_content(KEY, &node.files.key.digest)
-        + &probe_private(KEY);
-    let key = format!("{}\n", node.files.key.placeholder());
-    let change = format!(
-        "set -e\n{}{}{}{}mv -f {} {CERT}\nmv -f {} {KEY}\n",
-        write_temp_file(CERT, "root:root", "0644", |temp| cat(&node.files.cert, temp)),
-        write_temp_file(KEY, "root:etcd", "0640", |temp| cat(&key, temp)),
-        back_up_existing(CERT, node.facts),
-        back_up_existing(KEY, node.facts),
-        temp_path(CERT),
-        temp_path(KEY),
-    );
+    let cert = ExpectedFile::public(CERT, &node.files.cert);
+    let key = ExpectedFile::private(KEY, &node.files.key.digest);
+    let key_line = format!("{}\n", node.files.key.placeholder());
+    let change = Script::builder()
+        .line("set -e")
+        .include(write_temp_file(CERT, "root:root", "0644", |temp| cat(&node.files.cert, temp)))
+        .include(write_temp_file(KEY, "root:etcd", "0640", |temp| cat(&key_line, temp)))
+        .include(back_up_existing(CERT, node.facts))
+        .include(back_up_existing(KEY, node.facts))
+        .line(format!("mv -f {} {CERT}", temp_path(CERT)))
+        .line(format!("mv -f {} {KEY}", temp_path(KEY)));
     Task::new(
         Step::Certificates,
         "certificate",
         "Replace kubernetes.pem and its key",
-        Script::new(probe),
-        Script::new(change).with_inline_file(node.files.key.clone()),
+        cert.probe().include(key.probe()).build(),
+        change.build().with_inline_file(node.files.key.clone()),
     )
     .with_undo(move_aside::rename(CERT) + &move_aside::rename(KEY))
+    .passed_in_survey(cert.is_in(node.facts) && key.is_in(node.facts))
 }
 
 /// A task that copies a key, which only root can read.
 fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Facts) -> Task {
+    let expected = ExpectedFile::private(path, &key.digest);
     let line = format!("{}\n", key.placeholder());
+    let change = write_atomically(path, "root:root", "0600", facts, |temp| cat(&line, temp));
     Task::new(
         step,
         name,
         &format!("Copy {}, readable only by root", key.name),
-        Script::new(probe_content(path, &key.digest) + &probe_private(path)),
-        Script::new(write_atomically(path, "root:root", "0600", facts, |temp| cat(&line, temp)))
-            .with_inline_file(key.clone()),
+        expected.probe().build(),
+        change.build().with_inline_file(key.clone()),
     )
     .with_undo(move_aside::rename(path))
+    .passed_in_survey(expected.is_in(facts))
 }
 
 /// A task that writes a world-readable file.
@@ -111,81 +113,9 @@ pub fn public_file(
     content: &str,
     facts: &Facts,
 ) -> Task {
-    let probe = probe_content(path, &Digest::of(content.as_bytes())) + &probe_world_readable(path);
+    let expected = ExpectedFile::public(path, content);
     let change = write_atomically(path, "root:root", "0644", facts, |temp| cat(content, temp));
-    Task::new(step, name, title, Script::new(probe), Script::new(change))
+    Task::new(step, name, title, expected.probe().build(), change.build())
         .with_undo(move_aside::rename(path))
-}
-
-/// Returns a script that writes a file atomically. The commands from `create` write a temporary
-/// file, which gets its final owner and mode, is synced, and is then renamed.
-#[must_use]
-pub fn write_atomically(
-    path: &str,
-    owner: &str,
-    mode: &str,
-    facts: &Facts,
-    create: impl FnOnce(&str) -> String,
-) -> String {
-    let (prepared, kept) =
-        (write_temp_file(path, owner, mode, create), back_up_existing(path, facts));
-    format!("set -e\n{prepared}{kept}mv -f {} {path}\n", temp_path(path))
-}
-
-fn write_temp_file(
-    path: &str,
-    owner: &str,
-    mode: &str,
-    create: impl FnOnce(&str) -> String,
-) -> String {
-    let temp = temp_path(path);
-    format!(
-        "for old in {any}*; do [ -d \"/proc/${{old##*.}}\" ] || rm -f \"$old\"; done\n\
-         {commands}\
-         chown {owner} {temp}\n\
-         chmod {mode} {temp}\n\
-         sync {temp}\n",
-        any = temp.trim_end_matches(".$$"),
-        commands = create(&temp),
-    )
-}
-
-fn back_up_existing(path: &str, facts: &Facts) -> String {
-    if facts.has_file(path) { move_aside::back_up_numbered(path) } else { String::new() }
-}
-
-/// The temporary name of a file. It contains the shell's process ID, so that no two writers share it,
-/// and a file left by a killed writer can be recognized.
-#[must_use]
-pub fn temp_path(path: &str) -> String {
-    let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
-    format!("{dir}/.{name}.new.$$")
-}
-
-fn cat(content: &str, temp: &str) -> String {
-    format!("cat >{temp} {}\n", here_doc(content))
-}
-
-/// Returns a probe that exits with 1 unless the file's SHA-256 is `digest`.
-#[must_use]
-pub fn probe_content(path: &str, digest: &impl std::fmt::Display) -> String {
-    format!(
-        "[ -f {path} ] || {{ echo '{path} does not exist'; exit 1; }}\n\
-         sum=$(sha256sum <{path})\n\
-         [ \"${{sum%% *}}\" = {digest} ] || {{ echo '{path} has different content'; exit 1; }}\n"
-    )
-}
-
-pub(super) fn probe_private(path: &str) -> String {
-    format!(
-        "mode=$(stat -c %a {path})\n\
-         case $mode in *0) ;; *) echo \"{path} can be read by anyone: mode $mode\"; exit 1 ;; esac\n"
-    )
-}
-
-pub(super) fn probe_world_readable(path: &str) -> String {
-    format!(
-        "mode=$(stat -c %a {path})\n\
-         case $mode in *[4567]) ;; *) echo \"{path} cannot be read by etcd: mode $mode\"; exit 1 ;; esac\n"
-    )
+        .passed_in_survey(expected.is_in(facts))
 }

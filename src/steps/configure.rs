@@ -4,14 +4,14 @@ pub mod data_dir;
 pub mod env_file;
 pub mod etcdctl_profile;
 
-use super::{NodeContext, NodeInputs, backup::schedule, certificates::write_atomically};
+use super::{NodeContext, NodeInputs, backup::schedule, files::write_atomically};
 use crate::{
     event::Step,
     script::{
-        Script, Task, fill,
+        Script, Task,
         layout::{self, CA, CERT, CLIENT_KEY, KEY},
     },
-    survey::{facts::Data, settings},
+    survey::facts::Data,
 };
 
 const STEP: Step = Step::Configure;
@@ -39,34 +39,31 @@ pub(crate) fn move_foreign_data(node: &NodeContext<'_>) -> Option<Task> {
 }
 
 fn key_permissions(inputs: &NodeInputs) -> Task {
-    let keys = if inputs.etcd.client_ca.is_some() {
-        format!("{KEY} {CLIENT_KEY}")
-    } else {
-        KEY.to_owned()
-    };
-    let probe = fill(
-        include_str!("configure/key_probe.sh"),
-        &[("CA", &CA), ("CERT", &CERT), ("KEYS", &keys), ("KEY", &KEY)],
-    );
-    let change = format!("set -e\nchown root:etcd {keys}\nchmod 0640 {keys}\n");
-    Task::new(STEP, "key", "Let etcd read its key", Script::new(probe), Script::new(change))
+    let keys: &[_] = if inputs.etcd.client_ca.is_some() { &[KEY, CLIENT_KEY] } else { &[KEY] };
+    let probe = Script::builder()
+        .var("key", KEY)
+        .args([CA, CERT].iter().chain(keys))
+        .include(include_str!("configure/key_probe.sh"));
+    let change = Script::builder()
+        .line("set -e")
+        .line(format!("chown root:etcd {}", keys.join(" ")))
+        .line(format!("chmod 0640 {}", keys.join(" ")));
+    Task::new(STEP, "key", "Let etcd read its key", probe.build(), change.build())
         .with_undo(format!("[ ! -e {KEY} ] || {{ chown root:root {KEY} && chmod 0600 {KEY}; }}\n"))
 }
 
 pub(crate) fn settings(node: &NodeContext<'_>) -> Task {
     let path = layout::ENV_FILE;
-    let probe = format!(
-        "[ -e {path} ] || {{ echo '{path} does not exist'; exit 1; }}\n{read} {path} | {compared}",
-        read = settings::READ_COMMAND,
-        compared = env_file::compare_command(node, "is:        ", &[]),
-    );
-    let change = env_file::record_removed_keys(node)
-        + &write_atomically(path, "root:root", "0644", node.facts, |temp| {
-            env_file::write_script(node, temp)
-        });
-    Task::new(STEP, "settings", "Write /etc/default/etcd", Script::new(probe), Script::new(change))
-        .with_undo(format!(
-            "[ -e {path} ] || exit 0\n{}",
-            env_file::remove_managed(node.facts, node.inputs)
-        ))
+    let probe = Script::builder()
+        .line(format!("[ -e {path} ] || {{ echo '{path} does not exist'; exit 1; }}"))
+        .include(env_file::probe_planned(node));
+    let write = write_atomically(path, "root:root", "0644", node.facts, |temp| {
+        env_file::write_script(node, temp)
+    });
+    let change = Script::builder().include(env_file::record_removed_keys(node)).include(write);
+    let undo = Script::builder()
+        .line(format!("[ -e {path} ] || exit 0"))
+        .include(env_file::remove_managed(node.facts, node.inputs));
+    Task::new(STEP, "settings", "Write /etc/default/etcd", probe.build(), change.build())
+        .with_undo(undo)
 }

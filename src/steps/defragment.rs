@@ -17,15 +17,17 @@ pub fn task(node: &NodeContext<'_>, run_unix: i64) -> Task {
     let probe = format!(
         "grep -qsx {run_unix} {STAMP_FILE} || {{ echo 'not defragmented yet'; exit 1; }}\n"
     );
-    let change = format!(
-        "{}{}own_id={} own_url='{}'\n{}echo {run_unix} >{STAMP_FILE}\n",
-        shell::for_member(node, FAILURE),
-        restart_guard::quorum_check(node),
-        node.facts.owner().map_or_else(|| "unknown".to_owned(), |(id, _)| id.to_string()),
-        node.member.address.client_url(),
-        include_str!("defragment.sh"),
-    );
-    let change = Script::new(change).with_timeout(shell::timeout(node.facts.db_bytes));
+    let change = Script::builder()
+        .include(shell::for_member(node, FAILURE))
+        .include(restart_guard::functions(node))
+        .var(
+            "own_id",
+            node.facts.owner().map_or_else(|| "unknown".to_owned(), |(id, _)| id.to_string()),
+        )
+        .var("own_url", node.member.address.client_url())
+        .include(include_str!("defragment.sh"))
+        .line(format!("echo {run_unix} >{STAMP_FILE}"));
+    let change = change.build().with_timeout(shell::timeout(node.facts.db_bytes));
     Task::new(Step::Configure, "defragment", "Defragment the database", Script::new(probe), change)
 }
 
@@ -33,17 +35,16 @@ pub fn task(node: &NodeContext<'_>, run_unix: i64) -> Task {
 #[must_use]
 pub fn compact(node: &NodeContext<'_>) -> Option<Task> {
     let revision = node.facts.revision().filter(|revision| *revision > 1)?;
-    let functions = shell::for_member(node, FAILURE);
-    let probe = format!(
-        "{functions}own_ctl get quorate/proof --rev {} 2>&1 | grep -q 'has been compacted' ||\n\
-         \x20 {{ echo 'older revisions are still stored'; exit 1; }}\n",
+    let functions = Script::builder().include(shell::for_member(node, FAILURE));
+    let probe = functions.clone().line(format!(
+        "own_ctl get quorate/proof --rev {} 2>&1 | grep -q 'has been compacted' || \
+         {{ echo 'older revisions are still stored'; exit 1; }}",
         revision - 1
-    );
-    let change = format!(
-        "{functions}output=$(own_ctl --command-timeout 4h compaction --physical {revision} 2>&1) ||\n\
-         \x20 fail \"$(error_in \"$output\")\"\n"
-    );
-    let change = Script::new(change).with_timeout(shell::timeout(node.facts.db_bytes));
+    ));
+    let change = functions.line(format!(
+        r#"output=$(own_ctl --command-timeout 4h compaction --physical {revision} 2>&1) || fail "$(error_in "$output")""#
+    ));
+    let change = change.build().with_timeout(shell::timeout(node.facts.db_bytes));
     let title = format!("Compact the history up to revision {revision}");
-    Some(Task::new(Step::Members, "compact", &title, Script::new(probe), change))
+    Some(Task::new(Step::Members, "compact", &title, probe.build(), change))
 }

@@ -8,10 +8,8 @@ reserve_kib=65536
 require_space "$data" "${in_use:-$before}"
 
 members=$(ctl "$own_url" member list) || fail 'the member does not answer'
-all=$(voters | wc -l)
-spare=$((all - all / 2 - 2)) end=$(($(date +%s) + 30))
-[ "$spare" -ge 0 ] || spare=0
-settled "$(voters | awk -v id="$own_id" '$1 == id "" { print $3 }')" "$spare" 'not defragmented' || exit 1
+end=$(($(date +%s) + health_timeout))
+require_quorum_without "$(voters | awk -v id="$own_id" '$1 == id "" { print $3 }')" 'not defragmented'
 
 if [ "$(number leader)" = "$(number member_id)" ]; then
   voters | while read -r id url _; do

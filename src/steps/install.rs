@@ -13,7 +13,7 @@ use self::peer_copy::PeerCopy;
 use super::{NodeContext, preflight::obstacles};
 use crate::{
     event::Step,
-    script::{Script, Task, layout, move_aside},
+    script::{Script, Task, layout},
 };
 
 /// Returns the tasks that install etcd from an upstream release, a peer's packages, or apt.
@@ -33,7 +33,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     }
     tasks.push(drop_in::task(node));
     // Masked first, because finishing an interrupted installation starts etcd, too.
-    tasks.push(apt::mask_unit());
+    tasks.push(apt::mask_unit().passed_in_survey(apt::is_installed(node.facts)));
     if node.facts.dpkg_broken {
         tasks.push(apt::repair_dpkg());
     }
@@ -59,16 +59,14 @@ fn move_user_unit_aside() -> Task {
     let probe = format!(
         "[ ! -e {path} ] || [ {path} -ef /dev/null ] || {{ echo '{path} is there'; exit 1; }}\n"
     );
-    let change = format!(
-        "systemctl stop etcd\nsystemctl disable etcd 2>/dev/null\nset -e\n{}systemctl daemon-reload\n",
-        move_aside::rename(path)
-    );
+    let change =
+        Script::builder().var("unit", path).include(include_str!("install/move_unit_aside.sh"));
     Task::new(
         Step::Install,
         "unit-aside",
         "Move the other etcd.service aside",
         Script::new(probe),
-        Script::new(change).with_timeout(Duration::from_mins(2)),
+        change.build().with_timeout(Duration::from_mins(2)),
     )
     .with_resurvey()
 }

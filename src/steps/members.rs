@@ -10,12 +10,10 @@ use super::NodeInputs;
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, Member, MemberId, PEER_PORT},
     event::Step,
-    script::{Script, Task},
-    survey::{Facts, local_etcd},
+    script::{Script, ScriptBuilder, Task},
+    survey::Facts,
 };
 
-/// etcd refuses changes until all members have been connected for five seconds.
-const MAX_ATTEMPTS: u32 = 30;
 /// Covers all retries, plus the health checks of members that are down.
 const TIMEOUT: Duration = Duration::from_mins(3);
 
@@ -31,52 +29,25 @@ pub struct Host<'a> {
 }
 
 impl Host<'_> {
-    /// Defines `$own`, the member's client URL, and `$members`, the output of `member list`.
-    fn preamble(&self) -> String {
-        format!(
-            "{}own={}\nmembers=$(ctl $own member list) || exit 1\n",
-            quorum_check::functions(self.cluster, self.facts, self.inputs),
-            self.address.client_url(),
-        )
+    /// Both scripts get the `variables`, `$own`, the host's client URL, and `$members`, the output
+    /// of `member list`.
+    fn task(
+        &self,
+        name: &str,
+        title: &str,
+        variables: ScriptBuilder,
+        probe: &str,
+        change: &str,
+    ) -> Task {
+        let prelude = variables
+            .var("own", self.address.client_url())
+            .include(quorum_check::functions(self.cluster, self.facts, self.inputs))
+            .line(r#"members=$(ctl "$own" member list) || exit 1"#);
+        let probe = prelude.clone().include(probe).build().with_timeout(TIMEOUT);
+        let change = prelude.include(include_str!("members/request.sh")).include(change);
+        Task::new(Step::Members, name, title, probe, change.build().with_timeout(TIMEOUT))
     }
-
-    fn task(&self, name: &str, title: &str, probe: &str, change: &str) -> Task {
-        let script = |script: &str| Script::new(self.preamble() + script).with_timeout(TIMEOUT);
-        Task::new(Step::Members, name, title, script(probe), script(change))
-    }
 }
-
-/// Defines `answering ID`, which counts the voters other than `ID` that serve a linearizable read.
-const COUNT_HEALTHY_VOTERS: &str = r#"answering() {
-  voters | {
-    while read -r id url _; do
-      [ "$id" = "$1" ] || { answers "$url" && echo up; } &
-    done
-    wait
-  } | grep -c up
-}
-"#;
-
-/// Points `$own` at the leader, if it answers from here. With authentication, a follower forwards a
-/// promotion without the credentials, and it times out (etcd issue 20757).
-const SEND_TO_LEADER: &str = r#"leader=$(ctl $own endpoint status -w fields | sed -n 's/^"Leader" : //p')
-leader=$(voters | awk -v id="$(printf %x "${leader:-0}")" '$1 == id "" { print $2 }')
-[ -z "$leader" ] || ! answers "$leader" || own=$leader
-"#;
-
-/// Runs `ctl` with `args`, and retries while the error matches one of the shell `patterns`.
-fn with_retry(args: &str, patterns: &str) -> String {
-    format!(
-        "for try in $(seq {MAX_ATTEMPTS}); do\n\
-         \x20 said=$(ctl $own {args} 2>&1) && {{ echo \"$said\"; exit 0; }}\n\
-         \x20 case $said in {patterns}) sleep 1 ;; *) break ;; esac\n\
-         done\n\
-         echo \"$said\"\n\
-         exit 1\n"
-    )
-}
-
-const UNHEALTHY_CLUSTER: &str = "*'unhealthy cluster'*";
 
 /// Removes a member from the list. A leader hands over first, so that writes continue.
 #[must_use]
@@ -84,39 +55,34 @@ pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, name: &str) -> Task 
     let probe = format!(
         "! echo \"$members\" | grep -q '^{id}, ' || {{ echo 'member {id} is in the cluster'; exit 1; }}\n"
     );
-    let change = format!(
-        r#"{COUNT_HEALTHY_VOTERS}left=$(voters | grep -cv '^{id} ')
-up=$(answering {id})
-[ "$up" -gt $((left / 2)) ] ||
-  {{ echo "only $up of the other $left members answer, which is not a quorum"; exit 1; }}
-if ctl $own endpoint status -w fields | grep -qx '"Leader" : {decimal}'; then
-  ctl "$(voters | awk '$1 == "{id}" {{ print $2 }}')" move-leader {own}
-fi
-{remove}"#,
-        decimal = id.0,
-        remove = with_retry(&format!("member remove {id}"), UNHEALTHY_CLUSTER),
-    );
-    host.task(&format!("remove-{id}"), &format!("Remove {name} from the cluster"), &probe, &change)
+    let variables =
+        Script::builder().var("member_id", id).var("decimal_id", id.0).var("own_id", own);
+    let (title, change) =
+        (format!("Remove {name} from the cluster"), include_str!("members/remove.sh"));
+    host.task(&format!("remove-{id}"), &title, variables, &probe, change)
 }
 
 /// Adds a member that has no data yet, as a learner if this etcd version supports learners.
 #[must_use]
 pub fn add(host: &Host<'_>, new: &Member) -> Task {
     let as_learner = host.facts.installed.is_none_or(EtcdVersion::knows_learners);
-    let (name, url) = (&new.name, new.address.peer_url());
-    let probe = format!(
-        "echo \"$members\" | awk -F', ' -v url={url} 'index(\",\" $4 \",\", \",\" url \",\") \
-         {{ found = 1 }} END {{ exit !found }}' ||\n\
-         \x20 {{ echo '{name} is not in the cluster'; exit 1; }}\n"
-    );
+    let name = &new.name;
+    let variables =
+        Script::builder().var("member_name", name).var("peer_url", new.address.peer_url());
     let (flag, title) = if as_learner {
         ("--learner ", format!("Add {name} to the cluster, without a vote"))
     } else {
         ("", format!("Add {name} to the cluster"))
     };
     let change =
-        with_retry(&format!("member add {name} {flag}--peer-urls={url}"), UNHEALTHY_CLUSTER);
-    host.task(&format!("add-{name}"), &title, &probe, &change)
+        format!("request 'unhealthy cluster' member add {name} {flag}--peer-urls=\"$peer_url\"\n");
+    host.task(
+        &format!("add-{name}"),
+        &title,
+        variables,
+        include_str!("members/probe_added.sh"),
+        &change,
+    )
 }
 
 /// Promotes a learner, once it has caught up.
@@ -125,22 +91,12 @@ pub fn promote(host: &Host<'_>, id: MemberId, name: &str) -> Task {
     let probe = format!(
         "echo \"$members\" | grep -q '^{id}, .*, false$' || {{ echo '{name} has no vote yet'; exit 1; }}\n"
     );
-    let change = format!(
-        r#"{COUNT_HEALTHY_VOTERS}all=$(voters | wc -l)
-up=$(answering {id})
-[ "$all" = 1 ] || [ "$up" -gt $(((all + 1) / 2)) ] ||
-  {{ echo "only $up of $all members answer: with one more, that is no quorum"; exit 1; }}
-{SEND_TO_LEADER}{promote}"#,
-        promote = with_retry(
-            &format!("member promote {id}"),
-            &format!("{UNHEALTHY_CLUSTER} | *'in sync with leader'*")
-        ),
-    );
     host.task(
         &format!("promote-{name}"),
         &format!("Promote {name} to a voting member"),
+        Script::builder().var("member_id", id),
         &probe,
-        &change,
+        include_str!("members/promote.sh"),
     )
 }
 
@@ -148,32 +104,18 @@ up=$(answering {id})
 /// so they need a quorum without it.
 #[must_use]
 pub fn update_peer_url(host: &Host<'_>, id: MemberId, name: &str, url: &str) -> Task {
-    let probe = format!(
-        "echo \"$members\" | awk -F', ' '$1 == \"{id}\" && $4 == \"{url}\" {{ found = 1 }} END {{ exit !found }}' ||\n\
-         \x20 {{ echo 'member {id} has another peer URL'; exit 1; }}\n"
-    );
-    let address = Address::in_url(url);
-    let listens =
-        address.map_or("false".to_owned(), |address| local_etcd::is_listening(address, PEER_PORT));
-    let change = format!(
-        r#"{COUNT_HEALTHY_VOTERS}all=$(voters | wc -l)
-if [ "$all" -gt 2 ] && ! {listens}; then
-  up=$(answering {id})
-  [ "$up" -gt $((all / 2)) ] ||
-    {{ echo "only $up of the other members answer, which is not a quorum"; exit 1; }}
-fi
-{update}"#,
-        // Members that cannot reach each other yet may trigger elections. Retrying is idempotent.
-        update = with_retry(
-            &format!("member update {id} --peer-urls={url}"),
-            &format!("{UNHEALTHY_CLUSTER} | *'timed out'* | *'leader changed'* | *'no leader'*")
-        ),
-    );
+    let address = Address::in_url(url).map(|address| address.to_string());
+    let variables = Script::builder()
+        .var("member_id", id)
+        .var("peer_url", url)
+        .var("peer_address", address.unwrap_or_default())
+        .var("peer_port", PEER_PORT);
     host.task(
         &format!("address-{id}"),
         &format!("Tell the cluster where {name} is: {url}"),
-        &probe,
-        &change,
+        variables,
+        include_str!("members/probe_peer_url.sh"),
+        include_str!("members/update_peer_url.sh"),
     )
 }
 
@@ -186,13 +128,9 @@ pub fn placeholder_url(id: MemberId) -> String {
 /// Lets clients write again after a database was full.
 #[must_use]
 pub fn disarm(host: &Host<'_>) -> Task {
-    let probe =
-        "! ctl $own alarm list | grep -q NOSPACE || { echo 'the alarm NOSPACE is set'; exit 1; }\n";
-    // etcdctl can only clear all alarms at once.
-    let change = "alarms=$(ctl $own alarm list) || exit 1\n\
-                  ! echo \"$alarms\" | grep CORRUPT || exit 1\n\
-                  ctl $own alarm disarm\n";
-    host.task("disarm", "Clear the alarm NOSPACE", probe, change)
+    let probe = "! ctl \"$own\" alarm list | grep -q NOSPACE || { echo 'the alarm NOSPACE is set'; exit 1; }\n";
+    let change = include_str!("members/disarm.sh");
+    host.task("disarm", "Clear the alarm NOSPACE", Script::builder(), probe, change)
 }
 
 #[cfg(test)]

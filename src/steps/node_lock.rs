@@ -4,10 +4,7 @@
 
 use std::time::Duration;
 
-use crate::{
-    cluster::ClusterName,
-    script::{Script, fill, quote},
-};
+use crate::{cluster::ClusterName, script::Script};
 
 const LOCK_SCRIPT: &str = include_str!("node_lock.sh");
 /// The lock file on the node. It does not survive a reboot.
@@ -48,23 +45,21 @@ impl NodeLock {
     /// Unlocks the node before the connection ends.
     #[must_use]
     pub fn release(&self) -> Script {
-        let text = "read -r run holder _ <@FILE@\n[ \"$run\" != @RUN@ ] || kill -9 \"$holder\"\n";
-        self.render(text, LOCK_FILE)
+        let kill_holder =
+            r#"read -r run holder _ <"$lock"; [ "$run" != "$own_run" ] || kill -9 "$holder""#;
+        self.render(&format!("{kill_holder}\n"), LOCK_FILE)
     }
 
     fn render(&self, text: &str, file: &str) -> Script {
         let identity =
             [self.user.as_str(), &self.host, self.cluster.as_str()].map(sanitize_field).join(" ");
-        let text = fill(
-            text,
-            &[
-                ("FILE", &quote(file)),
-                ("QUIET", &IDLE_TIMEOUT_SECS),
-                ("RUN", &quote(&sanitize_field(&self.run))),
-                ("WHO", &quote(&identity)),
-            ],
-        );
-        Script::new(text)
+        Script::builder()
+            .var("lock", file)
+            .var("idle_timeout", IDLE_TIMEOUT_SECS)
+            .var("own_run", sanitize_field(&self.run))
+            .var("own_identity", identity)
+            .include(text)
+            .build()
     }
 }
 
@@ -167,7 +162,7 @@ mod tests {
         reconnected.disconnect();
         assert_eq!(second.run(&take(&theirs)), "0.\n");
         assert_eq!(
-            second.run(&theirs.render("read -r run _ <@FILE@; echo $run", &file).text),
+            second.run(&theirs.render("read -r run _ <\"$lock\"; echo $run", &file).text),
             "2\n0.\n"
         );
         second.disconnect();
@@ -221,7 +216,7 @@ mod tests {
     fn an_idle_connection_loses_the_lock() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("lock").display().to_string();
-        let text = LOCK_SCRIPT.replace("sleep 5", "sleep 0.1").replace("@QUIET@", "10");
+        let text = LOCK_SCRIPT.replace("sleep 5", "sleep 0.1").replace("$idle_timeout", "10");
         let (mut first, mut second) = (Connection::new(), Connection::new());
         assert_eq!(first.run(&lock("1", "jo").render(&text, &file).text), "0.\n");
         // A long-running script does not count as idle time.

@@ -1,15 +1,14 @@
 # One run of quorate at a time changes this machine. Its lock goes with its connection.
-lock=@FILE@
 exec 9>>"$lock"
 if ! flock -n 9; then
   read -r run holder shell login began who <"$lock" || :
   wait=0
-  if [ "$run" = @RUN@ ]; then
+  if [ "$run" = "$own_run" ]; then
     [ "$shell" = $$ ] && exit 0
     # This run holds the lock through a lost connection. Kill that shell, so that its queued scripts never run.
     kill -9 "$shell" 2>/dev/null
   fi
-  if [ -n "$shell" ] && { [ "$run" = @RUN@ ] || [ ! -d "/proc/$shell" ]; }; then
+  if [ -n "$shell" ] && { [ "$run" = "$own_run" ] || [ ! -d "/proc/$shell" ]; }; then
     kill -9 "$holder" 2>/dev/null
     wait=5
   fi
@@ -49,10 +48,10 @@ done
     read -r now <"/proc/$$/stat" || exit
     if [ "$now" != "$before" ]; then
       quiet=0 before=$now
-    elif [ $((quiet += 5)) -ge @QUIET@ ]; then
+    elif [ $((quiet += 5)) -ge "$idle_timeout" ]; then
       grep -qs "^PPid:[[:space:]]*$$\$" /proc/[0-9]*/status || { kill -9 $$; exit; }
       quiet=0
     fi
   done
 ) </dev/null >/dev/null 2>&1 &
-echo @RUN@ $! $$ "$login" "$(date +%s)" @WHO@ >"$lock"
+echo "$own_run" $! $$ "$login" "$(date +%s)" "$own_identity" >"$lock"

@@ -45,8 +45,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 }
 
 fn stop_etcd() -> Task {
-    let probe = "state=$(systemctl is-active etcd)\n\
-                 case $state in inactive|failed|unknown) ;; *) echo \"etcd is $state\"; exit 1 ;; esac\n";
+    let probe = include_str!("reset/probe_stopped.sh");
     Task::new(STEP, "stopped", "Stop etcd", Script::new(probe), {
         Script::new("systemctl stop etcd\n").with_timeout(Duration::from_secs(100))
     })
@@ -81,26 +80,16 @@ fn move_file_aside(name: &str, path: &str) -> Task {
 }
 
 fn remove_packages() -> Task {
-    let names = apt::PACKAGES;
-    let probe = format!(
-        "for p in {names}; do\n\
-         \x20 [ \"$(dpkg-query -W -f '${{db:Status-Status}}' $p 2>/dev/null)\" != installed ] || \
-         {{ echo \"package $p is installed\"; exit 1; }}\n\
-         done\n"
-    );
-    Task::new(STEP, "packages", "Remove the packages", Script::new(probe), {
+    let probe = Script::builder()
+        .args(apt::PACKAGES.split(' '))
+        .include(include_str!("reset/probe_no_packages.sh"));
+    Task::new(STEP, "packages", "Remove the packages", probe.build(), {
         Script::new(apt::remove_script()).with_timeout(Duration::from_mins(5))
     })
 }
 
 fn remove_state_dir() -> Task {
     let probe = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");
-    let change = file_functions() + "finish && rm -r $state\n";
-    Task::new(
-        Step::Reset,
-        "state",
-        "Remove quorate's notes",
-        Script::new(probe),
-        Script::new(change),
-    )
+    let change = file_functions().line(r#"finish && rm -r "$state""#);
+    Task::new(Step::Reset, "state", "Remove quorate's notes", Script::new(probe), change.build())
 }

@@ -14,28 +14,21 @@ use std::time::Duration;
 
 use super::{
     NodeContext,
-    backup::restore,
-    configure::{data_dir, env_file},
+    configure::env_file,
     install::{drop_in, tarball},
-    verify::Query,
 };
 use crate::{
     event::Step,
     plan::ChangeKind,
     script::{
-        Script, Task, fill,
-        layout::{CA, CLIENT_CA, client_pair},
+        Script, ScriptBuilder, Task,
+        layout::{CA, CLIENT_CA},
     },
-    survey::{inspect, records::RestoreRecord, response::DENIALS},
+    survey::Facts,
 };
 
-/// Sets `$ActiveState` and `$MainPID` with a single call to systemd.
-pub(crate) const READ_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n";
-/// Also sets `$SubState`, because an upstream release's unit restarts instead of becoming `failed`.
-const READ_RELEASE_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,SubState,MainPID)\"\n";
-pub(super) const ACTIVE_PROBE: &str = "state=$(systemctl is-active etcd)\n\
-     [ \"$state\" != failed ] || { echo 'etcd has failed'; exit 1; }\n\
-     [ \"$state\" = active ] || { echo \"etcd is $state\"; exit 1; }\n";
+/// Defines `read_unit`, which sets `$ActiveState`, `$SubState` and `$MainPID` with one call to systemd.
+pub(crate) const READ_UNIT: &str = include_str!("start/read_unit.sh");
 /// Slightly longer than the 90 s that systemd gives etcd to start (`DefaultTimeoutStartSec=`).
 const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
@@ -48,179 +41,112 @@ pub const READY_TASK: &str = "ready";
 /// machine, the probe of [`START_TASK`] can run in between.
 #[must_use]
 pub fn await_environment() -> Script {
-    Script::new(format!(
-        "{READ_UNIT}while [ -e \"/proc/$MainPID/exe\" ] && ! grep -q . \"/proc/$MainPID/environ\"; do sleep 0.02; done\n"
-    ))
+    Script::builder().include(READ_UNIT).include(include_str!("start/await_environment.sh")).build()
 }
 
 /// Returns the tasks that reload systemd, start and enable etcd, and wait for a quorum.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     // Enabling the unit is slow, so it overlaps with the leader election.
-    vec![reload_units(), start_etcd(node), enable_etcd(), await_quorum(node)]
+    vec![reload_units(node.facts), start_etcd(node), enable_etcd(node.facts), await_quorum(node)]
 }
 
-pub(crate) fn reload_units() -> Task {
+fn unit_has(facts: &Facts, property: &str, expected: &str) -> bool {
+    facts.unit.get(property).is_some_and(|value| value == expected)
+}
+
+pub(crate) fn reload_units(facts: &Facts) -> Task {
     // systemd does not notice the first drop-in of a unit by itself.
-    let probe = format!(
-        "case $(systemctl show etcd -p NeedDaemonReload,DropInPaths) in\n\
-         \x20 *NeedDaemonReload=yes*) ;;\n\
-         \x20 *{unit}*) exit 0 ;;\n\
-         \x20 *) [ -e {unit} ] || exit 0 ;;\n\
-         esac\n\
-         echo 'systemd has not reloaded the unit since it changed'\n\
-         exit 1\n",
-        unit = drop_in::PATH,
-    );
+    let probe = Script::builder()
+        .var("drop_in", drop_in::PATH)
+        .include(include_str!("start/probe_loaded.sh"));
     Task::new(
         Step::Start,
         "loaded",
         "Reload systemd's unit files",
-        Script::new(probe),
+        probe.build(),
         Script::new("systemctl daemon-reload\n"),
     )
-}
-
-/// Turns a member into a single-member cluster that keeps its data. `--force-new-cluster` must not
-/// apply to later starts, when others may have joined, so etcd runs once in a transient unit.
-///
-/// A normal start comes first, to detect that there is a quorum after all or the member was
-/// removed.
-pub(crate) fn force_new_cluster(node: &NodeContext<'_>, record: Option<&RestoreRecord>) -> Task {
-    let [back_up, bump_revision] = restore::around_recovery(node, record);
-    let read = Query::Read.etcdctl(node.member.address, client_pair(&node.inputs.etcd));
-    let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
-    let read = format!("{} 2>&1 | grep -q -e '^{{\"header\"'{denials}", read.trim_end());
-    let probe = format!("{read} || {{ echo 'it waits for members that are gone'; exit 1; }}\n");
-    let change = fill(
-        include_str!("start/force_new_cluster.sh"),
-        &[
-            ("READ_UNIT", &READ_UNIT),
-            ("CAN_READ", &read),
-            ("BACK_UP", &back_up),
-            ("BUMP_REVISION", &bump_revision),
-            ("EXECUTABLE", &tarball::executable(node)),
-        ],
-    );
-    Task::new(
-        Step::Start,
-        "alone",
-        "Save a backup, and drop the other members",
-        Script::new(probe),
-        Script::new(change)
-            .with_timeout(restart_guard::TIMEOUT + 4 * inspect::read_timeout(node.facts)),
+    .passed_in_survey(
+        unit_has(facts, "NeedDaemonReload", "no") && unit_has(facts, "DropInPaths", drop_in::PATH),
     )
 }
 
-pub(crate) fn enable_etcd() -> Task {
-    let probe = "state=$(systemctl is-enabled etcd 2>/dev/null)\n\
-                 [ \"$state\" = enabled ] || \
-                 { echo \"etcd is ${state:-unknown} at boot, should be enabled\"; exit 1; }\n";
+pub(crate) fn enable_etcd(facts: &Facts) -> Task {
     Task::new(
         Step::Start,
         "enabled",
         "Start etcd at boot",
-        Script::new(probe),
+        Script::new(include_str!("start/probe_enabled.sh")),
         // The package manages the SysV init links. Updating them costs 0.3 s and two systemd
         // reloads. With `--no-reload`, `systemctl status` would still print "disabled".
         Script::new("SYSTEMCTL_SKIP_SYSV=1 systemctl enable etcd\n"),
     )
     .with_undo("systemctl disable etcd\n")
+    .passed_in_survey(facts.has_boot_link && unit_has(facts, "UnitFileState", "enabled"))
 }
 
-/// The probe compares the process's environment with the plan, because a unit started before its
-/// settings were written is active but misconfigured. etcd also reads the CA file only at startup.
+/// Compares the process's environment with the plan, because a unit started before its settings
+/// were written is active but misconfigured. etcd also reads the CA file only at startup.
 ///
 /// Settings overridden by another environment file are skipped, since no restart would change them.
-pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
+pub(crate) fn probe_started(node: &NodeContext<'_>) -> ScriptBuilder {
     let overridden: Vec<_> =
         node.facts.obstacles.overridden.iter().map(|set| set.key.clone()).collect();
-    let (is_release, executable) = (node.release().is_some(), tarball::executable(node));
-    let executable_check = if is_release {
-        format!(
-            "exe=$(readlink \"/proc/$MainPID/exe\")\n\
-             [ \"$exe\" = {executable} ] || {{ echo \"etcd runs from ${{exe:-nowhere}}, should be {executable}\"; exit 1; }}\n"
+    let ca_files: &[_] =
+        if node.inputs.etcd.client_ca.is_some() { &[CA, CLIENT_CA] } else { &[CA] };
+    let probe = env_file::compare_function(node, &overridden)
+        .var(
+            "release_program",
+            node.release().map(|_| tarball::executable(node)).unwrap_or_default(),
         )
-    } else {
-        String::new()
-    };
-    let check_ca = |ca: &str| {
-        format!(
-            "[ \"$(stat -c %Y {ca})\" -le \"$start\" ] ||\n\
-             \x20 {{ echo 'etcd runs with an older {ca}: it reads that only at its start'; exit 1; }}\n"
-        )
-    };
-    let mut ca_checks = check_ca(CA);
-    if node.inputs.etcd.client_ca.is_some() {
-        ca_checks += &check_ca(CLIENT_CA);
+        .var("ca_files", ca_files.join(" "))
+        .var("removed_keys_file", env_file::REMOVED_KEYS_FILE)
+        .include(READ_UNIT)
+        .include(include_str!("start/start_probe.sh"));
+    match node.inputs.request.restart_unix {
+        Some(since) => probe
+            .var("restart_since_ms", since * 1000 + node.facts.ahead_ms)
+            .include(include_str!("start/probe_restarted.sh")),
+        None => probe,
     }
-    let restart_check = node.inputs.request.restart_unix.map_or_else(String::new, |since| {
-        let since_ms = since * 1000 + node.facts.ahead_ms;
-        // Accurate to one 10 ms tick: etcd's start time is compared with that of a new process.
-        format!(
-            "age=$(awk '{{ sub(/.*\\) /, \"\"); age = $20 - age }} END {{ printf \"%.0f\", age }}' \\\n\
-             \x20 \"/proc/$MainPID/stat\" /proc/self/stat)\n\
-             [ $(($(date +%s%N) / 1000000 - age * 10)) -ge {since_ms} ] ||\n\
-             \x20 {{ echo 'etcd has not been restarted yet'; exit 1; }}\n"
-        )
-    });
-    let probe = fill(
-        include_str!("start/start_probe.sh"),
-        &[
-            ("READ_UNIT", &READ_UNIT),
-            ("CHECK_EXECUTABLE", &executable_check),
-            ("COMPARE_SETTINGS", &env_file::compare_command(node, "runs with: ", &overridden)),
-            ("CHECK_REMOVED_SETTINGS", &env_file::probe_removed_keys()),
-            ("CHECK_CAS", &ca_checks),
-            ("CHECK_RESTARTED", &restart_check),
-        ],
-    );
+}
+
+pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
     // A starting member asks this member first whether the cluster exists.
     let first = node.cluster.asked_first().map(|first| &first.name);
-    let wal_check = if first == Some(&node.member.name) {
-        // etcd responds to peers once it has queried them itself, and then creates its WAL.
-        format!(" &&\n    {}", data_dir::has_wal(node.cluster))
-    } else {
-        String::new()
-    };
     // A member may have come up since it was observed, unless there is no quorum that it could be part of.
     let may_be_serving = node.inputs.assignment.as_ref().is_none_or(|assignment| {
         !matches!(assignment.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress)
     });
-    let not_restarting = if is_release { " && [ \"$SubState\" != auto-restart ]" } else { "" };
-    let is_running = format!(r#"[ "$(readlink "/proc/$MainPID/exe")" = {executable} ]{wal_check}"#);
     // The script uses `restart`, because `start` would leave a running etcd with its old settings.
     // It then polls for the new process, since systemd acts only after `systemctl` returns.
-    let change = fill(
-        include_str!("start/start.sh"),
-        &[
-            ("READ_UNIT", &if is_release { READ_RELEASE_UNIT } else { READ_UNIT }),
-            (
-                "RESTART_IF_SERVING",
-                &if may_be_serving {
-                    restart_guard::restart_if_serving(node)
-                } else {
-                    String::new()
-                },
-            ),
-            ("AWAIT_OLD_PROCESS", &restart_guard::await_old_process(node.facts)),
-            ("NOT_FAILED", &format!("[ \"$ActiveState\" != failed ]{not_restarting}")),
-            ("IS_RUNNING", &is_running),
-        ],
-    );
+    let change = Script::builder()
+        .var("data", node.cluster.data_dir.display())
+        .var("program", tarball::executable(node))
+        .flag("is_release", node.release().is_some())
+        .flag("starts_first", first == Some(&node.member.name))
+        .include(READ_UNIT)
+        .include(restart_guard::await_exit(node.facts))
+        .line("systemctl reset-failed etcd 2>/dev/null")
+        .line("read_unit")
+        .include_if(may_be_serving, restart_guard::restart_if_serving(node))
+        .include(include_str!("start/start.sh"));
     Task::new(
         Step::Start,
         START_TASK,
         "Start etcd, without waiting",
-        Script::new(probe),
-        Script::new(change).with_timeout(restart_guard::TIMEOUT),
+        probe_started(node).build(),
+        change.build().with_timeout(restart_guard::TIMEOUT),
     )
     .with_undo("systemctl stop etcd\n")
     .after(first.filter(|first| **first != node.member.name).cloned())
 }
 
 fn await_quorum(node: &NodeContext<'_>) -> Task {
-    let probe = format!("{ACTIVE_PROBE}{}", env_file::probe_joined(node.member));
+    let probe = Script::builder()
+        .include(include_str!("start/probe_active.sh"))
+        .include(env_file::probe_joined(node.member));
     // `systemctl start` joins the pending start job, and returns once etcd is ready.
     // An upstream release's unit has no start timeout of its own.
     let start = if node.release().is_some() {
@@ -228,12 +154,37 @@ fn await_quorum(node: &NodeContext<'_>) -> Task {
     } else {
         "systemctl start etcd || exit 1\n"
     };
-    let change = format!("{start}{}", env_file::mark_joined(node.member));
+    let change = Script::builder().include(start).include(env_file::mark_joined(node.member));
     Task::new(
         Step::Start,
         READY_TASK,
         "Wait for a quorum",
-        Script::new(probe),
-        Script::new(change).with_timeout(READY_TIMEOUT),
+        probe.build(),
+        change.build().with_timeout(READY_TIMEOUT),
     )
+    .passed_in_survey(
+        node.facts.active_pid().is_some() && env_file::has_joined(node.member, node.facts),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_probe_is_skipped_only_if_the_survey_saw_all_of_it_pass() {
+        let facts =
+            |lines: &str| Facts::parse(&format!("survey 1\n{lines}\nsurvey ends\n"), 0).unwrap();
+        let unit =
+            |stale| format!("unit NeedDaemonReload={stale}\nunit DropInPaths={}", drop_in::PATH);
+        assert!(reload_units(&facts(&unit("no"))).passed_in_survey);
+        for lines in [&unit("yes"), "unit NeedDaemonReload=no", ""] {
+            assert!(!reload_units(&facts(lines)).passed_in_survey, "{lines}");
+        }
+        assert!(enable_etcd(&facts("unit UnitFileState=enabled\nbootlink there")).passed_in_survey);
+        for lines in ["unit UnitFileState=enabled", "unit UnitFileState=masked\nbootlink there", ""]
+        {
+            assert!(!enable_etcd(&facts(lines)).passed_in_survey, "{lines}");
+        }
+    }
 }

@@ -1,7 +1,7 @@
 //! The shell functions that switch a node between two sets of files.
 
-use crate::script::layout::STATE_DIR;
+use crate::script::{Script, ScriptBuilder, layout::STATE_DIR};
 
-pub(crate) fn file_functions() -> String {
-    format!("state={STATE_DIR}\n{}", include_str!("switch_files.sh"))
+pub(crate) fn file_functions() -> ScriptBuilder {
+    Script::builder().var("state", STATE_DIR).include(include_str!("switch_files.sh"))
 }

@@ -1,5 +1,4 @@
 # $state/new has the staged files, and $state/old those that they replace, each under its full path.
-# shellcheck disable=SC2154 # $state is set before this file
 exists() { [ -e "$1" ] || [ -L "$1" ]; }
 
 # save PATH…: the folder appears whole, and marks the switch as begun.

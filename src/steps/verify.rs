@@ -37,14 +37,11 @@ pub const NO_GATEWAY: &str = "the JSON gateway is not available";
 /// check the other members, so automatic runs never use it.
 #[must_use]
 pub fn manual_task() -> Task {
-    let probe = format!(
-        ". {PROFILE}\n\
-         value=$(etcdctl get {KEY} --print-value-only) || exit 1\n\
-         [ -n \"$value\" ] || {{ echo '{KEY} is not set yet'; exit 1; }}\n"
-    );
-    let change = format!(". {PROFILE}\netcdctl put {KEY} by-hand\n");
+    let probe = Script::builder().var("key", KEY).include(include_str!("verify/probe_written.sh"));
+    let change =
+        Script::builder().line(format!(". {PROFILE}")).line(format!("etcdctl put {KEY} by-hand"));
     let title = "Write a value through this member";
-    Task::new(Step::Verify, "written", title, Script::new(probe), Script::new(change))
+    Task::new(Step::Verify, "written", title, probe.build(), change.build())
 }
 
 /// A request to etcd's JSON gateway: path and body.

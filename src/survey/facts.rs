@@ -61,6 +61,8 @@ pub struct Facts {
     pub peer_error: Option<String>,
     /// The routes to the peers whose port does not answer.
     pub routes: BTreeMap<IpAddr, Route>,
+    /// Whether the link exists that starts etcd at boot.
+    pub has_boot_link: bool,
     /// Whether apt has package lists.
     pub has_apt_lists: bool,
     /// Whether dpkg was interrupted.
@@ -218,6 +220,13 @@ pub enum ParseFactsError {
 }
 
 impl Facts {
+    /// The main process of `etcd.service`, if the unit is active.
+    #[must_use]
+    pub fn active_pid(&self) -> Option<u32> {
+        let is_active = self.unit.get("ActiveState").is_some_and(|state| state == "active");
+        self.unit.get("MainPID")?.parse().ok().filter(|pid| is_active && *pid != 0)
+    }
+
     /// Parses a survey's output. `arrived_ms` is the local Unix time at which its `clock` line
     /// arrived.
     ///
@@ -292,6 +301,7 @@ impl Facts {
                 self.peer_ports.extend(to.parse().ok().map(|to: IpAddr| (to, result)));
             }
             ("route", _) => self.routes.extend(Route::parse(rest)),
+            ("bootlink", _) => self.has_boot_link = true,
             ("lists", _) => self.has_apt_lists = true,
             ("dpkg", _) => self.dpkg_broken = true,
             ("lock", [pid, name @ ..]) => {

@@ -7,7 +7,7 @@ use openssl::base64::decode_block;
 use crate::{
     cluster::{Cluster, Etcd, EtcdVersion},
     script::{
-        Script,
+        Script, ScriptBuilder,
         layout::{self, CA, CERT},
         quote,
     },
@@ -80,7 +80,9 @@ pub fn script(
         _ if facts.data.is_none() => {}
         Some(_) if foreign.is_some() => {}
         Some(process) => calls.push(format!("ca_changed {} {CA}", process.pid)),
-        None => calls.push(format!("last_failure {dir}\nstopped_data {dir} {seconds}")),
+        None => {
+            calls.extend([format!("last_failure {dir}"), format!("stopped_data {dir} {seconds}")]);
+        }
     }
     let minor = |version: Option<EtcdVersion>| version.map(|version| version.minor);
     if (minor(facts.upstream), minor(etcd.version)) == (Some(5), Some(6)) {
@@ -90,8 +92,8 @@ pub fn script(
         let program = layout::program_path(facts.upstream, "etcd");
         calls.push(format!("flags {program} {}", flags(etcd.settings.iter())));
     }
-    let text = format!("{FATAL}{}\n{}\n", include_str!("inspect.sh"), calls.join("\n"));
-    Script::new(text).with_timeout(4 * timeout)
+    let functions = Script::builder().include(FATAL).include(include_str!("inspect.sh"));
+    calls.iter().fold(functions, ScriptBuilder::line).build().with_timeout(4 * timeout)
 }
 
 /// Settings as quoted command-line flags.

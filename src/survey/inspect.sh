@@ -15,9 +15,9 @@ ca_changed() {
 stopped_data() {
   db=$1/member/snap/db
   for ctl in /opt/etcd/current/etcdutl /usr/bin/etcdutl /usr/bin/etcdctl /usr/local/bin/etcdutl; do
-    [ -x $ctl ] && break
+    [ -x "$ctl" ] && break
   done
-  status=$(ETCDCTL_API=3 timeout "$2" $ctl snapshot status "$db" -w json 2>&1)
+  status=$(ETCDCTL_API=3 timeout "$2" "$ctl" snapshot status "$db" -w json 2>&1)
   echo "$status" | sed -n -e 's/^{"hash.*"revision":\([0-9]*\).*/revision \1/p' -e 's/^Error: /failure /p'
   echo "$status" | fatal | sed 's/^/failure /'
   timeout "$2" grep -aoz 'clusterVersion3\.[0-9]\.0' "$db" | tr '\0' '\n' | sed 's/^clusterVersion/data-version /' | sort -u

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
-use super::{facts::RunningEtcd, process::Process};
+use super::{CONNECT, facts::RunningEtcd, process::Process};
 use crate::{
     cluster::{Address, CLIENT_PORT, Etcd},
     event::observation::MemberSeen,
@@ -29,7 +29,7 @@ pub const LOCAL_LABEL: &str = "own";
 pub(crate) fn select_etcdctl(facts: &Facts) -> String {
     let etcdctl = facts.process.as_ref().map(|process| format!("{}ctl", process.executable));
     let etcdctl = etcdctl.unwrap_or_else(|| layout::program_path(facts.upstream, "etcdctl"));
-    format!("etcdctl={}\n[ -x \"$etcdctl\" ] || etcdctl=etcdctl\n", quote(&etcdctl))
+    Script::builder().var("etcdctl", etcdctl).line(r#"[ -x "$etcdctl" ] || etcdctl=etcdctl"#).into()
 }
 
 /// Prints the path of etcdctl, if the node has it.
@@ -39,8 +39,9 @@ pub fn find_etcdctl(facts: &Facts) -> Script {
 }
 
 fn script(facts: &Facts, calls: &str) -> Script {
-    let text = format!("{}{}{calls}", include_str!("local_etcd.sh"), select_etcdctl(facts));
-    Script::new(text).with_timeout(Duration::from_secs(30))
+    let script = Script::builder().include(select_etcdctl(facts));
+    let script = script.include(include_str!("local_etcd.sh")).include(calls);
+    script.build().with_timeout(Duration::from_secs(30))
 }
 
 /// Builds a script that queries the node's etcd, using that process's URLs and certificates.
@@ -82,12 +83,11 @@ pub fn query_remote(facts: &Facts, etcd: &Etcd, addresses: &[Address]) -> Script
     let [cert, key] = client_pair(etcd);
     let ask = |address: &Address| {
         format!(
-            "{} && ask {address} \"$etcdctl\" --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",
-            is_listening(*address, CLIENT_PORT),
+            "connect {address} {CLIENT_PORT} >/dev/null && ask {address} \"$etcdctl\" --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",
             address.client_url(),
         )
     };
-    script(facts, &(addresses.iter().map(ask).collect::<String>() + "wait\n"))
+    script(facts, &format!("{CONNECT}{}wait\n", addresses.iter().map(ask).collect::<String>()))
 }
 
 /// Parses the output lines with `label`. Returns `None` if that member did not respond.
@@ -136,9 +136,4 @@ impl RunningEtcd {
             tls_error: seen.errors.iter().find(|error| *error == response::OLD_CA).cloned(),
         }
     }
-}
-
-/// Returns a shell condition that is true if the port accepts TCP connections.
-pub(crate) fn is_listening(address: Address, port: u16) -> String {
-    format!("timeout 2 bash -c 'exec 3<>/dev/tcp/{address}/{port}' 2>/dev/null")
 }

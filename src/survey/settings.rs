@@ -2,10 +2,10 @@
 
 use std::{collections::BTreeSet, sync::LazyLock};
 
-/// A command that prints the `ETCD_` settings of its file arguments as systemd parses them
+/// Defines `read_settings FILE`, which prints the `ETCD_` settings as systemd parses them
 /// (systemd.exec(5), `EnvironmentFile=`): quotes are stripped, continued lines are joined, and the
 /// last value wins.
-pub const READ_COMMAND: &str = include_str!("read_settings.sh").trim_ascii_end();
+pub const READ_SETTINGS: &str = include_str!("read_settings.sh");
 
 /// Starts the comment that lists the keys from `[etcd.settings]`. The list tells a key that was
 /// later removed from the cluster file apart from one that the user added on the node.

@@ -12,22 +12,23 @@ for line in $(systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,
   esac
   echo "unit $line"
 done
+# systemd caches UnitFileState, and misses a link that was deleted by hand.
+[ ! -L /etc/systemd/system/multi-user.target.wants/etcd.service ] || echo "bootlink there"
 # Environment files after /etc/default/etcd override it.
 for f in ${files#*/etc/default/etcd}; do
-  @READ@ "$f" 2>/dev/null | sed "s|^|override $f |"
+  read_settings "$f" 2>/dev/null | sed "s|^|override $f |"
 done
 # A running etcd would log these connections as errors. Its paths are verified with TLS instead.
 if [ "$state" != active ]; then
   (
-    @ROUTE@
     say=$(timeout 2 bash -c 'for to; do (
         why=$( (exec 3<>"/dev/tcp/$to/2380") 2>&1 ) && echo "reach $to open" && exit
         case $why in *refused*) echo "reach $to refused" ;; *) echo "reach $to unreachable ${why##*: }" ;; esac
-      ) & done; wait' bash @PEERS@ 2>/dev/null)
+      ) & done; wait' bash $peers 2>/dev/null)
     echo "$say"
-    for to in @PEERS@; do
+    for to in $peers; do
       case $say in *"reach $to "*) ;; *) echo "reach $to timeout" ;; esac
-      case $say in *"reach $to open"* | *"reach $to refused"*) ;; *) route @OWN@ "$to" ;; esac
+      case $say in *"reach $to open"* | *"reach $to refused"*) ;; *) route "$own_address" "$to" ;; esac
     done
   ) &
 fi
@@ -42,7 +43,7 @@ done 2>/dev/null
 ip -o addr show scope global 2>/dev/null | while read -r _ _ _ address _; do
   echo "address ${address%/*}"
 done
-at=@DATA@
+at=$data
 until [ -d "$at" ]; do at=${at%/*}; at=${at:-/}; done
 # How often the disk has flushed its writes since boot, and for how long: etcd waits for that.
 line=$(stat -L -c '%d %U' "$at")
@@ -57,14 +58,14 @@ fi
 df -PkT "$at" | while read -r _ type _ used free _ mount; do
   case $free in *[!0-9]*) continue ;; esac
   echo "disk $free $type"
-  [ "$free" -lt @MIN_FREE_KIB@ ] || continue
+  [ "$free" -lt "$min_free_kib" ] || continue
   # What `apt-get clean` would free there.
   cache=
   eval "$(apt-config shell cache Dir::Cache::archives/d 2>/dev/null)"
   if [ -d "$cache" ] && [ "$(stat -c %d "$cache")" = "$(stat -c %d "$at")" ]; then
     cached=$(du -sk "$cache" | cut -f 1)
     echo "cached $cached"
-    [ $((free + cached)) -lt @MIN_FREE_KIB@ ] || continue
+    [ $((free + cached)) -lt "$min_free_kib" ] || continue
   fi
   # Where the space went: folders with more than a tenth of it, the innermost ones.
   timeout 5 du -xk "$mount" 2>/dev/null | awk -v used="$used" '$1 * 10 > used {
@@ -139,27 +140,27 @@ for f in /opt/etcd /opt; do
   [ -w $f ] || echo "readonly_release $f"
   break
 done
-[ -e /etc/default/etcd ] && @EFFECTIVE@ | LC_ALL=C sort | sed -e 's/^/setting /' -e 60q
-@OURS@ && echo "ours /etc/profile.d/etcdctl.sh"
-[ -e /etc/default/etcd ] && grep '^@MARK@' /etc/default/etcd
+[ -e /etc/default/etcd ] && read_settings /etc/default/etcd | LC_ALL=C sort | sed -e 's/^/setting /' -e 60q
+profile_is_managed && echo "ours /etc/profile.d/etcdctl.sh"
+[ -e /etc/default/etcd ] && grep "^$key_list" /etc/default/etcd
 [ -x /opt/etcd/current/etcd ] && echo "upstream $(readlink /opt/etcd/current)"
 # An etcd.service here wins over the package's, and cannot be masked.
 unit=/etc/systemd/system/etcd.service
 if [ -e $unit ] && ! [ $unit -ef /dev/null ]; then
   read -r first <$unit
-  case $first in '@UNIT@'*) echo "oldunit ours" ;; *)
+  case $first in "$unit_header"*) echo "oldunit ours" ;; *)
   grep -qs '^EnvironmentFile=.*/etc/default/' $unit && grep -qs '^ExecStart=/usr/bin/etcd ' $unit &&
     echo "oldunit fits" || echo "oldunit other" ;;
   esac
 fi
 [ -e /usr/bin/etcd ] && ! [ -x /usr/bin/etcd ] && echo "notexecutable $(stat -c %a /usr/bin/etcd)"
 [ -w "$at" ] || echo "readonly $at"
-if [ -d @DATA@ ] && [ "$owner" != etcd ]; then
-  ls -A @DATA@/ | grep -vxE '@KNOWN@' | head -n 3 | sed 's/^/others /'
+if [ -d "$data" ] && [ "$owner" != etcd ]; then
+  ls -A "$data"/ | grep -vxE "$data_dir_entries" | head -n 3 | sed 's/^/others /'
 fi
 head_of() { printf %s $(od -An -v -tx1 -N 256 "$1" 2>/dev/null); }
-if [ -d @DATA@/member ] && ! { @NOBODYS@; }; then
-  set -- @DATA@/member/wal/*.wal
+if [ -d "$data"/member ] && ! has_no_data "$data"; then
+  set -- "$data"/member/wal/*.wal
   echo "data $(head_of "$1")"
   # The first file of a log tells whether anybody has used the cluster; a running etcd tells more.
   case "$state ${1##*/}" in
@@ -168,19 +169,19 @@ if [ -d @DATA@/member ] && ! { @NOBODYS@; }; then
   esac
 elif mount=$(findmnt -no TARGET -T "$at" | tail -n 1) && [ "$mount" != / ]; then
   # Only a private mount namespace sees what is underneath.
-  ! unshare --mount sh -c 'umount -l "$0" && ls "$1"/member/wal/*.wal' "$mount" @DATA@ >/dev/null 2>&1 ||
+  ! unshare --mount sh -c 'umount -l "$0" && ls "$1"/member/wal/*.wal' "$mount" "$data" >/dev/null 2>&1 ||
     echo "hidden $mount"
 fi
-[ ! -e @DATA@/member/snap/db ] || echo "db $(stat -c %s @DATA@/member/snap/db)"
+[ ! -e "$data"/member/snap/db ] || echo "db $(stat -c %s "$data"/member/snap/db)"
 [ ! -r /etc/fstab ] || while read -r device target _ || [ -n "$device" ]; do
   case $device in '#'* | '') continue ;; esac
   case $target in /?*) target=${target%/} ;; *) continue ;; esac
-  case $(readlink -m @DATA@)/ in "$target"/*) mountpoint -q "$target" || echo "unmounted $target" ;; esac
+  case $(readlink -m "$data")/ in "$target"/*) mountpoint -q "$target" || echo "unmounted $target" ;; esac
 done </etc/fstab
-[ ! -d @STATE@ ] || echo "state there"
-[ ! -d @STATE@/old ] || echo "state interrupted"
+[ ! -d "$state_dir" ] || echo "state there"
+[ ! -d "$state_dir"/old ] || echo "state interrupted"
 for f in applied restored backup; do
-  [ -r @STATE@/$f ] && read -r line <@STATE@/$f && printf '%s %s\n' $f "$line"
+  [ -r "$state_dir"/$f ] && read -r line <"$state_dir"/$f && printf '%s %s\n' $f "$line"
 done
 # The data directory in the node's own settings, or else the default of Debian's unit.
 if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ]; then
@@ -207,12 +208,12 @@ if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/
   # If it has ended meanwhile, the lines above are incomplete.
   [ ! -e "/proc/$main/exe" ] || echo "process $main $exe"
 elif [ -e /etc/default/etcd ]; then
-  own=$(@EFFECTIVE@ | sed -n 's/^ETCD_DATA_DIR=//p')
+  own=$(read_settings /etc/default/etcd | sed -n 's/^ETCD_DATA_DIR=//p')
 else
   own=
 fi
 own=${own:-/var/lib/etcd/default}
-if [ -d "$own/member" ] && ! [ "$own" -ef @DATA@ ]; then
+if [ -d "$own/member" ] && ! [ "$own" -ef "$data" ]; then
   set -- "$own"/member/wal/*.wal
   [ -e "$1" ] && echo "elsewhere $(head_of "$1") $own"
 fi

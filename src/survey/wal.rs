@@ -2,20 +2,12 @@
 
 use crate::cluster::{ClusterId, MemberId};
 
-/// Returns a shell condition that is true if `dir` has no member's data. An etcd that was rejected
-/// at startup leaves no WAL, no snapshot and an empty four-page database. `dir` must be quoted.
+/// Defines `has_no_data DIR`, which succeeds if `DIR` has no member's data. An etcd that was rejected
+/// at startup leaves no WAL, no snapshot and an empty four-page database.
 ///
 /// etcd 3.6 adds a fifth page, and grows the file to 16 MB. bbolt stores the number of pages at
 /// byte 56. A member's database can have five pages too, but it has the bucket `members`.
-#[must_use]
-pub fn no_data_condition(dir: &str) -> String {
-    let db = format!("{dir}/member/snap/db");
-    format!(
-        "[ ! -e {dir}/member/wal ] && ! ls {dir}/member/snap/*.snap >/dev/null 2>&1 && \
-         {{ [ \"$(stat -c %s {db} 2>/dev/null || echo 0)\" -le 16384 ] || \
-         {{ [ \"$(od -An -j56 -N8 -tu8 {db} | tr -d ' ')\" = 5 ] && ! grep -qa members {db}; }}; }}"
-    )
-}
+pub const HAS_NO_DATA: &str = include_str!("has_no_data.sh");
 
 /// Parses the member and cluster IDs from the hex-encoded first 256 bytes of the WAL.
 #[must_use]
@@ -184,7 +176,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let member = dir.path().join("member");
         let nobodys = || {
-            let text = no_data_condition(dir.path().to_str().unwrap());
+            let text = format!("{HAS_NO_DATA}has_no_data {}", dir.path().display());
             Command::new("sh").arg("-c").arg(text).status().unwrap().success()
         };
         fs::create_dir_all(member.join("snap")).unwrap();

@@ -24,37 +24,20 @@ pub const PAGE_SIZE: u64 = 1_000;
 /// Sets the restart timer and kills etcd.
 #[must_use]
 pub fn stop() -> Task {
-    let probe = "\
-[ \"$(systemctl is-active etcd)\" != active ] || { echo 'etcd is running'; exit 1; }
-systemctl is-active -q quorate-drill.timer || { echo 'there is no timer to restart it'; exit 1; }
-";
+    let probe = include_str!("drill/probe_stopped.sh");
     // The timer comes first. KILL, not TERM: on TERM, a leader would hand over.
-    let change = format!(
-        "\
-systemctl stop quorate-drill.timer 2>/dev/null
-systemd-run --quiet --collect --unit=quorate-drill --on-active={RESTART_AFTER_SECS} \\
-  --timer-property=AccuracySec=1s systemctl start --no-block etcd || exit 1
-systemctl kill -s KILL etcd
-systemctl stop etcd
-"
-    );
+    let change = Script::builder()
+        .var("restart_after", RESTART_AFTER_SECS)
+        .include(include_str!("drill/stop.sh"));
     let title = "Stop etcd; a timer restarts it";
-    Task::new(Step::Drill, "stop", title, Script::new(probe), Script::new(change))
+    Task::new(Step::Drill, "stop", title, Script::new(probe), change.build())
 }
 
 /// Starts etcd and cancels the restart timer.
 #[must_use]
 pub fn start() -> Task {
-    let probe = "\
-[ \"$(systemctl is-active etcd)\" = active ] || { echo 'etcd is not running'; exit 1; }
-! systemctl is-active -q quorate-drill.timer || { echo 'its timer is still active'; exit 1; }
-";
-    let change = "\
-systemctl reset-failed etcd 2>/dev/null
-systemctl start --no-block etcd || exit 1
-systemctl stop quorate-drill.timer 2>/dev/null
-systemctl start etcd
-";
+    let probe = include_str!("drill/probe_started.sh");
+    let change = include_str!("drill/start.sh");
     let change = Script::new(change).with_timeout(Duration::from_secs(100));
     Task::new(Step::Drill, "start", "Start etcd, and remove the timer", Script::new(probe), change)
 }

@@ -4,10 +4,10 @@ use crate::{
     cluster::{Cluster, MemberName},
     event::Step,
     script::{
-        Script, fill,
+        Script,
         layout::{self, CERT},
     },
-    steps::certificates::public_file,
+    steps::{certificates::public_file, configure::data_dir},
     survey::Facts,
 };
 
@@ -17,7 +17,7 @@ const FILL_DISK: &str = include_str!("faults/full_disk.sh");
 #[derive(Debug)]
 pub struct RepairCheck {
     pub goal: &'static str,
-    /// Exits with 0 once the goal is reached. `@DATA@` stands for the data directory.
+    /// Exits with 0 once the goal is reached. `$data` is the data directory.
     probe: &'static str,
     /// `None` if no single command reaches the goal.
     pub fix: Option<&'static str>,
@@ -58,7 +58,11 @@ const NO_DATA: Row = Row {
     answer: "Its data is gone, so it cannot just start again. It has to be removed from the \
              cluster and added as a new member. Repair does both.",
     is_repairable: true,
-    checks: &[RepairCheck { goal: "has its data", probe: "ls @DATA@/member/wal/*.wal", fix: None }],
+    checks: &[RepairCheck {
+        goal: "has its data",
+        probe: "ls \"$data\"/member/wal/*.wal",
+        fix: None,
+    }],
 };
 
 const WRONG_SETTING: Row = Row {
@@ -105,7 +109,7 @@ const FULL_DISK: Row = Row {
     checks: &[
         RepairCheck {
             goal: "300 MB of free space",
-            probe: "[ \"$(df --output=avail -m @DATA@ | tail -n 1)\" -ge 300 ]",
+            probe: "[ \"$(df --output=avail -m \"$data\" | tail -n 1)\" -ge 300 ]",
             fix: Some("apt-get clean"),
         },
         RUNNING,
@@ -216,9 +220,10 @@ impl InjectedFault {
     /// Returns one read-only script for each of the [checks](Self::checks).
     #[must_use]
     pub fn probes(self, cluster: &Cluster) -> Vec<Script> {
-        let data = layout::quoted_data_dir(cluster);
-        let probe = |check: &RepairCheck| format!("{}\n", check.probe.replace("@DATA@", &data));
-        self.checks().iter().map(|check| Script::new(probe(check))).collect()
+        self.checks()
+            .iter()
+            .map(|check| data_dir::prelude(cluster).line(check.probe).build())
+            .collect()
     }
 
     fn row(self) -> &'static Row {
@@ -247,21 +252,17 @@ impl InjectedFault {
         let others = cluster.members.iter().filter(|member| member.name != *node);
         Ok(Script::new(match self {
             Self::TwoStopped => "systemctl stop etcd\n".to_owned(),
-            Self::NoData | Self::AllDataLost => format!(
-                "systemctl stop etcd\n\
-                 mv {}/member \"/root/etcd-data.$(date +%s)\" || exit 1\n\
-                 systemctl start --no-block etcd\n",
-                layout::quoted_data_dir(cluster)
-            ),
-            Self::WrongSetting => format!(
-                "echo ETCD_HEARTBEAT_INTERVAL=fast >>{}\n\
-                 systemctl restart --no-block etcd\n",
-                layout::ENV_FILE
-            ),
+            Self::NoData | Self::AllDataLost => {
+                data_dir::prelude(cluster).include(include_str!("faults/no_data.sh")).into()
+            }
+            Self::WrongSetting => Script::builder()
+                .line(format!("echo ETCD_HEARTBEAT_INTERVAL=fast >>{}", layout::ENV_FILE))
+                .line("systemctl restart --no-block etcd")
+                .into(),
             Self::Partition => {
                 others.map(|other| format!("ip route add blackhole {}\n", other.address)).collect()
             }
-            Self::FullDisk => fill(FILL_DISK, &[("DATA", &layout::quoted_data_dir(cluster))]),
+            Self::FullDisk => data_dir::prelude(cluster).include(FILL_DISK).into(),
             // The expired certificate uses the same key, and open connections are not affected.
             Self::ExpiredCertificate => {
                 let cert = issue_expired()?;

@@ -1,9 +1,6 @@
 # What could keep this node from the other members. $own is its address, and the arguments are theirs.
-# shellcheck disable=SC2154 # the variables are set before this file
 for peer; do
-  # shellcheck disable=SC2016 # bash expands $0
-  error=$(timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/2380"' "$peer" 2>&1) ||
-    echo "unreached $peer ${error##*: }" &
+  error=$(connect "$peer" 2380) || echo "unreached $peer ${error##*: }" &
   route "$own" "$peer"
   ip -o route get "$peer" 2>/dev/null | grep -oE '(via|mtu( lock)?) [^ ]+' | sed 's/^/routed /'
   ip neighbor show to "$peer" nud permanent 2>/dev/null | sed 's/^/filter neighbor /'

@@ -1,6 +1,5 @@
 # The paths that etcd uses, and those that an error names. $data is the data directory, and $errors the
 # output of a failed task.
-# shellcheck disable=SC2154 # the variables are set before this file
 
 # describe PATH: what should be the same on all nodes, for PATH and its parents.
 describe() (

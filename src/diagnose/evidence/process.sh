@@ -1,5 +1,4 @@
 # How etcd was started, what it runs with, and how it ended. Sets $user, $program and $log.
-# shellcheck disable=SC2034 # paths.sh uses $program
 property() { systemctl show etcd -p "$1" --value; }
 systemctl show etcd -p LoadState,ActiveState,SubState,Result,FreezerState | sed 's/^/unit /'
 pid=$(property MainPID) id=$(property InvocationID) user=$(property User) restarts=$(property NRestarts)

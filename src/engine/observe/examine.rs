@@ -16,9 +16,9 @@ use crate::{
     event::{Intent, TaskId},
     plan::Rules,
     reconcile::{self, KnownCluster},
-    script::Script,
+    script::Task,
     ssh::{Host, HostError, ScriptOutput},
-    steps::{NodeContext, NodeFiles, NodeInputs, SurveyedNode, shortcuts::Shortcuts},
+    steps::{NodeContext, NodeFiles, NodeInputs, SurveyedNode},
     survey::{
         self, Facts,
         inspect::{self, Inspection},
@@ -31,6 +31,8 @@ const SHORT_READ_TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_DRIFT_AGE: Duration = Duration::from_mins(5);
 /// How long a probe's result is cached.
 const MAX_OUTPUT_AGE: Duration = Duration::from_secs(3);
+/// Is logged as the output of a probe that did not run.
+const SKIPPED: &str = "probe skipped: the survey has just checked this\n";
 
 pub(crate) struct Examination<'a> {
     pub(crate) cluster: &'a Cluster,
@@ -47,20 +49,34 @@ pub(crate) struct Examination<'a> {
 pub(crate) struct ProbeCache {
     probed_at: Instant,
     facts: Facts,
-    shortcuts: Shortcuts,
     /// Keyed by the probe's script.
     outputs: BTreeMap<String, (TaskId, ScriptOutput)>,
 }
 
 impl ProbeCache {
-    pub(crate) fn recent_output(&self, script: &Script) -> Option<ScriptOutput> {
-        let (_, answer) = self.outputs.get(&script.text)?;
-        (self.probed_at.elapsed() < MAX_OUTPUT_AGE).then(|| answer.clone())
+    /// The result of a probe that has just run, or that the survey has just answered.
+    pub(crate) fn recent_output(&self, task: &Task) -> Option<ScriptOutput> {
+        if !self.is_recent() {
+            return None;
+        }
+        let cached = self.outputs.get(&task.probe.text).map(|(_, answer)| answer.clone());
+        cached.or_else(|| {
+            task.passed_in_survey.then(|| ScriptOutput {
+                status: 0,
+                stdout: SKIPPED.to_owned(),
+                stderr: String::new(),
+                duration: Duration::ZERO,
+            })
+        })
     }
 
-    /// Drops the checks from `script` that a recent survey has answered.
-    pub(crate) fn shorten(&self, script: &Script) -> Option<Script> {
-        (self.probed_at.elapsed() < MAX_OUTPUT_AGE).then(|| self.shortcuts.apply(script))
+    /// The process of an etcd that the survey has just seen active.
+    pub(crate) fn active_pid(&self) -> Option<u32> {
+        self.facts.active_pid().filter(|_| self.is_recent())
+    }
+
+    fn is_recent(&self) -> bool {
+        self.probed_at.elapsed() < MAX_OUTPUT_AGE
     }
 
     fn is_valid_for(&self, now: &Facts) -> bool {
@@ -151,8 +167,12 @@ impl Examination<'_> {
         probes.take_if(|probes| !probes.is_valid_for(facts));
         let Self { cluster, member, files, .. } = *self;
         let is_due = probes.is_none() && matches!(self.intent, Intent::Up | Intent::Check);
-        let tasks = is_due
-            .then(|| reconcile::probes(&NodeContext { cluster, member, files, facts, inputs }));
+        let tasks = is_due.then(|| {
+            let mut tasks =
+                reconcile::probes(&NodeContext { cluster, member, files, facts, inputs });
+            tasks.retain(|task| !task.passed_in_survey);
+            tasks
+        });
         let script = inspect::script(
             cluster,
             facts,
@@ -160,11 +180,9 @@ impl Examination<'_> {
             timeout,
             !tls::is_identical(files, facts),
         );
-        let shortcuts = Shortcuts::new(facts);
-        let shortened = tasks.iter().flatten().map(|task| shortcuts.apply(&task.probe));
-        let scripts: Vec<_> = shortened.chain([script]).collect();
+        let scripts = tasks.iter().flatten().map(|task| &task.probe).chain([&script]);
         let mut answers =
-            host.run(&scripts.iter().map(root_call).collect::<Vec<_>>(), &mut |_, _, _| {})?;
+            host.run(&scripts.map(root_call).collect::<Vec<_>>(), &mut |_, _, _| {})?;
         if let Some(answer) = answers.pop() {
             facts.inspection = Inspection::parse(&answer.stdout);
         }
@@ -175,7 +193,6 @@ impl Examination<'_> {
             *probes = Some(ProbeCache {
                 probed_at: Instant::now(),
                 facts: facts.clone(),
-                shortcuts,
                 outputs: answers,
             });
         }
@@ -183,5 +200,26 @@ impl Examination<'_> {
         facts.tls =
             self.vault.map(|_| tls::compare(files, facts, (unix_ms() + facts.ahead_ms) / 1000));
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{event::Step, script::Script};
+
+    #[test]
+    fn promise_1_a_probe_is_skipped_whole_only_right_after_the_survey_and_says_so() {
+        let cache = |age| ProbeCache {
+            probed_at: Instant::now().checked_sub(age).unwrap(),
+            facts: Facts::default(),
+            outputs: BTreeMap::new(),
+        };
+        let task = Task::new(Step::Start, "a", "A", Script::new("true\n"), Script::new(":\n"));
+        assert!(cache(Duration::ZERO).recent_output(&task).is_none());
+        let task = task.passed_in_survey(true);
+        let output = cache(Duration::ZERO).recent_output(&task).unwrap();
+        assert_eq!((output.status, output.stdout.as_str()), (0, SKIPPED));
+        assert!(cache(MAX_OUTPUT_AGE).recent_output(&task).is_none());
     }
 }

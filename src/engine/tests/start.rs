@@ -23,7 +23,7 @@ fn the_first_member_responds_before_the_others_start() {
     });
     assert_eq!(others, [true; 4]);
     let scripts: BTreeSet<_> = world.applied_changes().into_iter().collect();
-    let waits = scripts.iter().filter(|(_, script)| script.contains("member/wal ] && exit 0"));
+    let waits = scripts.iter().filter(|(_, script)| script.contains("starts_first=yes"));
     let waits: Vec<_> = waits.map(|(node, _)| node).collect();
     assert_eq!(waits, [&first], "only the first member waits for etcd");
 }

@@ -1,4 +1,6 @@
-# shellcheck disable=SC2154 # the unit's properties are read before this file
+# The argument, if any, is the process ID of an etcd that was just seen active.
+ActiveState=active MainPID=${1:-none}
+[ -e "/proc/$MainPID/exe" ] || { ActiveState=''; eval "$(systemctl show etcd -p ActiveState,MainPID)"; }
 echo "ActiveState=$ActiveState"
 uptime=$(awk '{ sub(/.*\) /, ""); start[NR] = $20 }
   END { if (NR == 2) print "running for", (start[2] - start[1]) / 100, "s" }' \

@@ -1,5 +1,5 @@
 tries=300
-until @HAS_WAL@; do
+until [ -d "$data/member/wal" ]; do
   tries=$((tries - 1))
   if [ "$tries" = 0 ] || systemctl is-failed --quiet etcd; then
     echo 'etcd did not start:'

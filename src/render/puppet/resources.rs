@@ -5,9 +5,8 @@ use crate::{
     cluster::EtcdVersion,
     event::Step,
     script::{
-        LocalFile, Task, fill,
+        LocalFile, Script, Task,
         layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, LOCAL_UNIT_PATH},
-        quote,
     },
     steps::{
         NodeContext,
@@ -58,19 +57,14 @@ pub(super) fn keys<'a>(
 
 /// Fails before any change, unless the machine is bare or was set up from this manifest.
 fn preflight(node: &NodeContext<'_>) -> Resource {
-    let keys: Vec<_> = keys(node).map(|(path, _)| path).collect();
-    let token_line = format!("ETCD_INITIAL_CLUSTER_TOKEN=\"{}\"", node.cluster.token);
     let other_etcd = if node.release().is_some() { "/usr/bin/etcd" } else { "/opt/etcd/current" };
-    let script = fill(
-        include_str!("preflight.sh"),
-        &[
-            ("KEYS", &keys.join(" ")),
-            ("SETTINGS", &layout::ENV_FILE),
-            ("TOKEN_LINE", &quote(&token_line)),
-            ("DATA", &layout::quoted_data_dir(node.cluster)),
-            ("OTHER_ETCD", &other_etcd),
-        ],
-    );
+    let script: String = data_dir::prelude(node.cluster)
+        .var("settings", layout::ENV_FILE)
+        .var("token", &node.cluster.token)
+        .var("other_etcd", other_etcd)
+        .args(keys(node).map(|(path, _)| path))
+        .include(include_str!("preflight.sh"))
+        .into();
     // Puppet shows only the output of `command`, so a failed check runs again there.
     Resource::new("exec", "Check this machine for etcd")
         .with_text("command", "preflight", &script)
@@ -108,27 +102,25 @@ fn release(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Resource> {
 
 /// A blocking start would wait for a quorum, and so for the other machines' Puppet runs.
 fn service() -> Resource {
-    let status = format!(
-        "case $(systemctl is-active etcd) in active | activating) exit 0 ;; esac\n\
-         # While quorate is changing this machine, etcd may be stopped on purpose.\n\
-         [ -e {0} ] && ! flock -n {0} true\n",
-        node_lock::LOCK_FILE
-    );
+    let status = Script::builder()
+        .var("lock", node_lock::LOCK_FILE)
+        .include(include_str!("service_status.sh"));
     Resource::new("service", "etcd")
         .with("ensure", "running")
         .with_flag("enable")
         .with("provider", "systemd")
         .with("start", "systemctl start --no-block etcd")
-        .with_text("status", "service status", &status)
+        .with_text("status", "service status", &String::from(status))
 }
 
 fn mark_joined(node: &NodeContext<'_>) -> Resource {
-    let await_wal =
-        fill(include_str!("await_wal.sh"), &[("HAS_WAL", &data_dir::has_wal(node.cluster))]);
+    let command = data_dir::prelude(node.cluster)
+        .include(include_str!("await_wal.sh"))
+        .include(env_file::mark_joined(node.member));
     // Checking only the state leaves a member alone that was renamed or moved later.
     let is_new = format!("grep -qx ETCD_INITIAL_CLUSTER_STATE=.new. {}", layout::ENV_FILE);
     Resource::new("exec", "Keep etcd from starting without its data")
-        .with_text("command", "joined", &(await_wal + &env_file::mark_joined(node.member)))
+        .with_text("command", "joined", &String::from(command))
         .with("onlyif", &is_new)
 }
 

@@ -7,7 +7,7 @@ use std::{
 use super::*;
 use crate::{
     cluster::{ClusterId, Digest, Release, file::tests::lab},
-    script::{LocalFile, Script},
+    script::LocalFile,
     steps::NodeInputs,
     survey::Facts,
 };

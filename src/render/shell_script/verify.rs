@@ -2,8 +2,7 @@
 
 use crate::{
     cluster::{Cluster, Identity, Member},
-    script::{fill, quote},
-    steps::verify::KEY,
+    script::{Script, quote},
 };
 
 const CHECK_MEMBER: &str = include_str!("verify.sh");
@@ -20,27 +19,23 @@ pub(super) fn checks(cluster: &Cluster) -> Vec<(&'static str, String)> {
     let identity = Identity::predict(cluster);
     let mut ids: Vec<_> = identity.members.values().map(|id| id.0.to_string()).collect();
     ids.sort_unstable();
-    let function = fill(
-        CHECK_MEMBER,
-        &[("CLUSTER_ID", &identity.cluster.0), ("SORTED_IDS", &ids.join(" ")), ("KEY", &KEY)],
-    );
+    let function = Script::builder()
+        .var("cluster_id", identity.cluster.0)
+        .var("sorted_ids", ids.join(" "))
+        .include(CHECK_MEMBER);
     let calls: String = cluster
         .members
         .iter()
         .filter_map(|m| Some((m, identity.members.get(&m.name)?)))
         .map(|(m, id)| format!("asked {} {} {} || exit 1\n", m.name, url(m), id.0))
         .collect();
-    let mut checks = vec![("verify.agrees", function + &calls)];
+    let mut checks = vec![("verify.agrees", function.include(calls).into())];
     if let (Some(first), Some(last)) = (cluster.members.first(), cluster.members.last()) {
-        let (first, last) = (url(first), url(last));
-        let script = format!(
-            ". /etc/profile.d/etcdctl.sh\n\
-             value=$(date +%s)-$$\n\
-             ETCDCTL_ENDPOINTS={first} etcdctl put {KEY} \"$value\" || exit 1\n\
-             read=$(ETCDCTL_ENDPOINTS={last} etcdctl get {KEY} --print-value-only) || exit 1\n\
-             [ \"$read\" = \"$value\" ] || {{ echo \"wrote $value, read $read\"; exit 1; }}\n"
-        );
-        checks.push(("verify.healthy", script));
+        let script = Script::builder()
+            .var("writer", first.address.client_url())
+            .var("reader", last.address.client_url())
+            .include(include_str!("verify_write.sh"));
+        checks.push(("verify.healthy", script.into()));
     }
     checks
 }

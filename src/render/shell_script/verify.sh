@@ -4,7 +4,7 @@ asked() {
   export ETCDCTL_ENDPOINTS=$2
   status=$(etcdctl endpoint status -w json) || return 1
   case $status in
-    *'"cluster_id":@CLUSTER_ID@'[,}]*) ;;
+    *'"cluster_id":'"$cluster_id"[,}]*) ;;
     *) echo "$1 is in another cluster: $status"; return 1 ;;
   esac
   case $status in
@@ -16,6 +16,6 @@ asked() {
   [ "$leader" = "${leads:=$leader}" ] || { echo "$1 follows another leader"; return 1; }
   list=$(etcdctl member list -w json) || return 1
   known=$(printf '%s\n' "$list" | tr ',{}' '\n\n\n' | sed -n 's/^"ID"://p' | sort | tr '\n' ' ')
-  [ "$known" = '@SORTED_IDS@ ' ] || { echo "$1 has a different list of members: $known"; return 1; }
-  etcdctl get @KEY@ >/dev/null || { echo "$1 does not answer a linearizable read"; return 1; }
+  [ "$known" = "$sorted_ids " ] || { echo "$1 has a different list of members: $known"; return 1; }
+  etcdctl get quorate/proof >/dev/null || { echo "$1 does not answer a linearizable read"; return 1; }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
     cluster::{Cluster, ClusterId, Identity, Member, MemberName, Token},
-    script::{here_doc, layout::STATE_DIR},
+    script::{Script, ScriptBuilder, layout::STATE_DIR},
     steps::SurveyedNode,
     survey::{Facts, records::RestoreRecord},
 };
@@ -98,12 +98,11 @@ impl RestoreRecord {
         serde_json::to_string(self).unwrap_or_default() + "\n"
     }
 
-    pub(super) fn write_script(&self) -> String {
-        let path = format!("{STATE_DIR}/restored");
-        format!(
-            "mkdir -p {STATE_DIR}\ncat >{path}.new {}\nsync {path}.new\nmv -f {path}.new {path}\nsync {STATE_DIR}\n",
-            here_doc(&self.to_line())
-        )
+    /// Defines the shell function `record_restore`.
+    pub(super) fn write_function(&self) -> ScriptBuilder {
+        let variables =
+            Script::builder().var("state", STATE_DIR).var("record", self.to_line().trim_end());
+        variables.include(include_str!("record_restore.sh"))
     }
 
     pub(super) fn probe_script(&self) -> String {

@@ -18,7 +18,7 @@ pub(super) fn prefix(node: &NodeContext<'_>) -> String {
 }
 
 /// The path of a new backup. The node's shell fills in the time.
-pub(super) fn path(node: &NodeContext<'_>, occasion: &str) -> String {
+pub(in crate::steps) fn path(node: &NodeContext<'_>, occasion: &str) -> String {
     format!("{}{TIMESTAMP}_{occasion}.db", prefix(node))
 }
 
@@ -26,16 +26,17 @@ pub(super) fn path(node: &NodeContext<'_>, occasion: &str) -> String {
 #[must_use]
 pub fn before_upgrade(node: &NodeContext<'_>) -> Task {
     let probe = format!(
-        "find {}*_before-upgrade.db -newerct '-5 seconds' 2>/dev/null | grep -q . ||\n\
-         \x20 {{ echo 'there is no current backup'; exit 1; }}\n",
+        "find {}*_before-upgrade.db -newerct '-5 seconds' 2>/dev/null | grep -q . || \
+         {{ echo 'there is no current backup'; exit 1; }}\n",
         prefix(node)
     );
-    let change = format!(
-        "{}lock_database\nfile={}\nkeep_backup save_snapshot \"$file\"\ntouch \"$file\"\n",
-        shell::for_member(node, FAILURE),
-        path(node, "before-upgrade"),
-    );
-    let change = Script::new(change).with_timeout(shell::timeout(node.facts.db_bytes));
+    let change = Script::builder()
+        .include(shell::for_member(node, FAILURE))
+        .line("lock_database")
+        .line(format!("file={}", path(node, "before-upgrade")))
+        .line(r#"keep_backup save_snapshot "$file""#)
+        .line(r#"touch "$file""#);
+    let change = change.build().with_timeout(shell::timeout(node.facts.db_bytes));
     Task::new(Step::Configure, "backup", "Save a snapshot", Script::new(probe), change)
 }
 
@@ -45,7 +46,7 @@ pub fn stream(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
     let save = if facts.running.is_some() {
         include_str!("stream.sh")
     } else {
-        "copy_database \"$file\"\ncat \"$file\"\n"
+        "copy_database \"$file\"; cat \"$file\"\n"
     };
     with_scratch_file(cluster, etcd, facts, save)
 }
@@ -57,13 +58,13 @@ pub fn read_revision(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
 }
 
 fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &str) -> Script {
-    let text = format!(
-        "{}dir={}\n{}{commands}",
-        shell::for_process(cluster, facts, ""),
-        shell::backup_dir(etcd),
-        include_str!("scratch_file.sh"),
-    );
-    Script::new(text).with_timeout(shell::timeout(facts.db_bytes))
+    Script::builder()
+        .include(shell::for_process(cluster, facts, ""))
+        .var("dir", shell::backup_dir(etcd))
+        .include(include_str!("scratch_file.sh"))
+        .include(commands)
+        .build()
+        .with_timeout(shell::timeout(facts.db_bytes))
 }
 
 /// Prints a backup's modification time, size and path on each line.

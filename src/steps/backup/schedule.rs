@@ -4,8 +4,11 @@ use super::{save, shell};
 use crate::{
     cluster::{Digest, backup::BackupPolicy},
     event::Step,
-    script::{Script, Task, here_doc, layout::STATE_DIR, quote},
-    steps::{NodeContext, certificates::write_atomically},
+    script::{Script, Task, layout::STATE_DIR, quote},
+    steps::{
+        NodeContext,
+        files::{cat, write_atomically},
+    },
 };
 
 pub const TASK_NAME: &str = "backup-schedule";
@@ -50,30 +53,25 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
     let digest = Digest::of(
         files.iter().map(|(.., content)| content.as_str()).collect::<String>().as_bytes(),
     );
-    let probe = format!(
-        "[ \"$(cat {SCRIPT} {SERVICE} {TIMER} 2>/dev/null | sha256sum)\" = '{digest}  -' ] && [ -e {status} ] ||\n\
-         \x20 {{ echo 'backups should be scheduled ({schedule}, keep {keep} in {dir})'; exit 1; }}\n\
-         [ \"$(systemctl show quorate-backup.timer -p ActiveState,UnitFileState,NeedDaemonReload |\n\
-         \x20 grep -cE '=(active|enabled|no)$')\" = 3 ] || {{ echo 'the backup timer should be running'; exit 1; }}\n",
-        status = status_file(),
-    );
+    let probe = Script::builder()
+        .var("sha256", digest)
+        .var("status_file", status_file())
+        .var("policy", format!("{schedule}, keep {keep} in {dir}"))
+        .args([SCRIPT, SERVICE, TIMER])
+        .include(include_str!("probe_schedule.sh"));
     let [script, service, timer] = files.map(|(path, mode, content)| {
-        write_atomically(path, "root:root", mode, node.facts, |temp| {
-            format!("cat >{temp} {}\n", here_doc(&content))
-        })
+        write_atomically(path, "root:root", mode, node.facts, |temp| cat(&content, temp))
     });
-    let change = format!(
-        "systemd-analyze calendar '{schedule}' || exit 1\n{script}{SCRIPT} --reschedule\n{service}{timer}\
-         systemctl enable -q quorate-backup.timer\nsystemctl restart quorate-backup.timer\n"
-    );
-    Task::new(
-        Step::Configure,
-        TASK_NAME,
-        "Schedule backups",
-        Script::new(probe),
-        Script::new(change),
-    )
-    .with_undo(remove(Step::Configure).change.text)
+    let change = Script::builder()
+        .line(format!("systemd-analyze calendar {} || exit 1", quote(schedule)))
+        .include(script)
+        .line(format!("{SCRIPT} --reschedule"))
+        .include(service)
+        .include(timer)
+        .line("systemctl enable -q quorate-backup.timer")
+        .line("systemctl restart quorate-backup.timer");
+    Task::new(Step::Configure, TASK_NAME, "Schedule backups", probe.build(), change.build())
+        .with_undo(remove(Step::Configure).change.text)
 }
 
 fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
@@ -110,16 +108,8 @@ pub fn remove(step: Step) -> Task {
     let status = status_file();
     let probe =
         format!("[ ! -e {status} ] || {{ echo 'scheduled backups should stop'; exit 1; }}\n");
-    let change = format!(
-        "systemctl disable -q --now quorate-backup.timer 2>/dev/null\n\
-         systemctl stop quorate-backup.service 2>/dev/null\n\
-         rm -f {SCRIPT} {SERVICE} {TIMER} {status}\nsystemctl daemon-reload\n"
-    );
-    Task::new(
-        step,
-        TASK_NAME,
-        "Stop the scheduled backups",
-        Script::new(probe),
-        Script::new(change),
-    )
+    let change = Script::builder()
+        .args([SCRIPT, SERVICE, TIMER, &status])
+        .include(include_str!("remove_schedule.sh"));
+    Task::new(step, TASK_NAME, "Stop the scheduled backups", Script::new(probe), change.build())
 }

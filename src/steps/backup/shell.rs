@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::{
     cluster::{Cluster, Etcd, backup::DEFAULT_DIR},
     script::{
+        Script,
         layout::{self, CA, MIN_FREE_KIB, client_pair},
         quote,
     },
@@ -53,12 +54,13 @@ pub(in crate::steps) fn for_process(cluster: &Cluster, facts: &Facts, failure: &
     )
 }
 
+/// The timer's script on the nodes contains these lines. Any change makes `up` rewrite it.
 fn functions(data: &str, tools: &str, flags: &str, failure: &str) -> String {
-    format!(
-        "data={data} tools={tools} reserve_kib={MIN_FREE_KIB}\n\
-         own_ctl() {{ tool etcdctl {flags} \"$@\"; }}\n\
-         fail() {{ echo \"{failure}$*\" >&2; exit 1; }}\n{}",
-        include_str!("shell.sh"),
-        tools = quote(tools.trim_end_matches('/')),
-    )
+    let tools = quote(tools.trim_end_matches('/'));
+    Script::builder()
+        .line(format!("data={data} tools={tools} reserve_kib={MIN_FREE_KIB}"))
+        .line(format!(r#"own_ctl() {{ tool etcdctl {flags} "$@"; }}"#))
+        .line(format!(r#"fail() {{ echo "{failure}$*" >&2; exit 1; }}"#))
+        .include(include_str!("shell.sh"))
+        .into()
 }

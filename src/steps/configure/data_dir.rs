@@ -6,7 +6,7 @@ use crate::{
     cluster::{Cluster, ClusterId, MemberId},
     event::Step,
     script::{
-        Script, Task,
+        Script, ScriptBuilder, Task,
         layout::{DATA_DIR_ENTRIES, quoted_data_dir},
     },
     survey::wal,
@@ -18,18 +18,12 @@ pub fn has_wal(cluster: &Cluster) -> String {
     format!("[ -d {}/member/wal ]", quoted_data_dir(cluster))
 }
 
-/// Moves `member` into a new, dated directory next to the data directory, or inside it if the data
-/// directory is a mount point.
-pub(crate) fn move_member_dir(cluster: &Cluster) -> String {
-    format!(
-        "dir=$(readlink -f {dir})\n\
-         aside=$dir.{date}\n\
-         ! mountpoint -q \"$dir\" || aside=$dir/aside.{date}\n\
-         install -d -o etcd -g etcd -m 0700 \"$aside\"\n\
-         mv \"$dir/member\" \"$aside\"\n",
-        dir = quoted_data_dir(cluster),
-        date = crate::script::move_aside::TIMESTAMP,
-    )
+/// Defines the shell function `move_data_aside`, which needs `$data` and sets `$aside`.
+pub(crate) const MOVE_DATA_ASIDE: &str = include_str!("data_dir/move_aside.sh");
+
+/// Starts a script with the data directory in `$data`.
+pub(crate) fn prelude(cluster: &Cluster) -> ScriptBuilder {
+    Script::builder().var("data", cluster.data_dir.display())
 }
 
 /// Returns a probe that fails if the directory has data of another cluster or a `removed` member.
@@ -42,29 +36,23 @@ pub fn probe_no_foreign_data(
     cluster_id: ClusterId,
     removed: Option<MemberId>,
 ) -> String {
-    let cluster_hex = wal::cluster_id_hex(cluster_id);
-    let removed = removed.map_or_else(String::new, |id| {
-        let member_hex = wal::ids_hex(id, cluster_id);
-        let dir = quoted_data_dir(cluster);
-        format!("\x20 *{member_hex}*) echo {dir} has the data of member {id}, which was removed; exit 1 ;;\n")
-    });
-    let dir = quoted_data_dir(cluster);
-    let has_no_owner = wal::no_data_condition(&dir);
-    format!(
-        "[ -d {dir}/member ] || exit 0\n\
-         {has_no_owner} && exit 0\n\
-         set -- {dir}/member/wal/*.wal\n\
-         case $(od -An -v -tx1 -N 256 \"$1\" 2>/dev/null | tr -d ' \\n') in\n{removed}\
-         \x20 *{cluster_hex}*) ;;\n\
-         \x20 *) echo {dir} has the data of another cluster; exit 1 ;;\n\
-         esac\n"
-    )
+    prelude(cluster)
+        .var("cluster_hex", wal::cluster_id_hex(cluster_id))
+        .var("removed", removed.map(|id| id.to_string()).unwrap_or_default())
+        .var("removed_hex", removed.map(|id| wal::ids_hex(id, cluster_id)).unwrap_or_default())
+        .include(wal::HAS_NO_DATA)
+        .include(include_str!("data_dir/probe_no_foreign_data.sh"))
+        .into()
 }
 
 /// Moves aside the data that [`probe_no_foreign_data`] finds.
 #[must_use]
 pub fn move_aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<MemberId>) -> Task {
-    let change = format!("set -e\nsystemctl stop etcd\n{}", move_member_dir(cluster));
+    let change = prelude(cluster)
+        .include(MOVE_DATA_ASIDE)
+        .line("set -e")
+        .line("systemctl stop etcd")
+        .line("move_data_aside");
     Task::new(
         Step::Configure,
         "data-aside",
@@ -74,7 +62,7 @@ pub fn move_aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<Memb
             "Move another cluster's data aside"
         },
         Script::new(probe_no_foreign_data(cluster, cluster_id, removed)),
-        Script::new(change).with_timeout(Duration::from_mins(2)),
+        change.build().with_timeout(Duration::from_mins(2)),
     )
     .with_resurvey()
 }
@@ -83,29 +71,19 @@ pub fn move_aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<Memb
 #[must_use]
 pub fn create(cluster: &Cluster) -> Task {
     let dir = quoted_data_dir(cluster);
-    let probe = format!(
-        "[ -d {dir} ] || {{ echo {dir} does not exist; exit 1; }}\n\
-         owner=$(stat -L -c '%U %a' {dir})\n\
-         [ \"$owner\" = 'etcd 700' ] || {{ echo \"{dir} is $owner, should be etcd 700\"; exit 1; }}\n\
-         file=$(find {dir}/member/ ! -user etcd -print -quit 2>/dev/null)\n\
-         [ -z \"$file\" ] || {{ echo \"$file belongs to $(stat -c %U \"$file\"), should be etcd's\"; exit 1; }}\n"
-    );
-    // A directory with other files is never taken over.
-    let change = format!(
-        "set -e\n\
-         if [ -d {dir} ] && [ \"$(stat -L -c %U {dir})\" != etcd ]; then\n\
-         \x20 others=$(ls -A {dir}/ | grep -vxE '{DATA_DIR_ENTRIES}' | head -n 3 | paste -sd ' ')\n\
-         \x20 [ -z \"$others\" ] || {{ echo \"{dir} contains other files ($others). Use {dir}/etcd\"; exit 1; }}\n\
-         fi\n\
-         install -d -o etcd -g etcd -m 0700 {dir}/\n\
-         [ ! -e {dir}/member ] || chown -R etcd:etcd {dir}/member\n"
-    );
+    let probe = prelude(cluster).include(include_str!("data_dir/probe.sh"));
+    let change = prelude(cluster)
+        .var("allowed", DATA_DIR_ENTRIES)
+        .include(include_str!("data_dir/refuse_other_files.sh"))
+        // The checklist offers this line as the command to type, so it has no variable.
+        .line(format!("install -d -o etcd -g etcd -m 0700 {dir}/"))
+        .line(format!("[ ! -e {dir}/member ] || chown -R etcd:etcd {dir}/member"));
     Task::new(
         Step::Configure,
         "data-dir",
         "Create the data directory, for etcd only",
-        Script::new(probe),
-        Script::new(change),
+        probe.build(),
+        change.build(),
     )
 }
 
@@ -121,6 +99,6 @@ pub fn reset(cluster: &Cluster) -> Task {
         "data",
         "Move the data aside",
         Script::new(probe),
-        Script::new(format!("set -e\n{}", move_member_dir(cluster))),
+        prelude(cluster).include(MOVE_DATA_ASIDE).line("set -e").line("move_data_aside").build(),
     )
 }

@@ -2,18 +2,17 @@
 
 use std::{borrow::Cow, collections::BTreeSet};
 
-use super::data_dir;
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
     script::{
-        fill, here_doc,
+        Script, ScriptBuilder,
         layout::{CLIENT_CA, ENV_FILE},
         task::OUTDATED,
     },
-    steps::{NodeContext, NodeInputs},
+    steps::{NodeContext, NodeInputs, files::cat},
     survey::{
         Facts,
-        settings::{KEY_LIST_PREFIX, MANAGED_PATTERN, is_bootstrap_setting},
+        settings::{KEY_LIST_PREFIX, MANAGED_PATTERN, READ_SETTINGS, is_bootstrap_setting},
     },
 };
 
@@ -48,10 +47,12 @@ pub fn settings(cluster: &Cluster, member: &Member) -> Vec<(&'static str, String
 /// The bootstrap settings of a member that has joined. etcd ignores them while it has data. Without
 /// data, they keep it from starting as a new member and voting twice in the same term.
 fn joined_settings(member: &Member) -> [(&'static str, String); 2] {
-    [
-        (INITIAL_CLUSTER, format!("{}={}", member.name, member.address.peer_url())),
-        (INITIAL_CLUSTER_STATE, "existing".to_owned()),
-    ]
+    [(INITIAL_CLUSTER, own_entry(member)), (INITIAL_CLUSTER_STATE, "existing".to_owned())]
+}
+
+/// The member's entry in `ETCD_INITIAL_CLUSTER`.
+pub(crate) fn own_entry(member: &Member) -> String {
+    format!("{}={}", member.name, member.address.peer_url())
 }
 
 /// A variable name and its value.
@@ -122,18 +123,6 @@ pub fn record_removed_keys(node: &NodeContext<'_>) -> String {
 
 /// Lists the names of removed settings. `/run` is enough, because a reboot restarts etcd anyway.
 pub(crate) const REMOVED_KEYS_FILE: &str = "/run/quorate-removed-settings";
-
-/// Returns a probe that fails if `$MainPID` still runs with a removed setting.
-#[must_use]
-pub fn probe_removed_keys() -> String {
-    format!(
-        r#"for key in $(cat {REMOVED_KEYS_FILE} 2>/dev/null); do
-  ! grep -qz "^$key=" "/proc/$MainPID/environ" || grep -q "^$key=" {ENV_FILE} ||
-    {{ echo "etcd still runs with $key"; exit 1; }}
-done
-"#
-    )
-}
 
 /// All settings for a node's first start.
 fn first_start_settings(
@@ -240,116 +229,87 @@ pub(crate) fn value<'a>(facts: &'a Facts, key: &str) -> Option<&'a str> {
 /// Whether a node has no data although its settings show that it joined this cluster.
 #[must_use]
 pub fn lost_its_data(node: &NodeContext<'_>) -> bool {
-    let has_setting = |(key, value)| node.facts.settings_lines.contains(&format!("{key}={value}"));
-    node.facts.data.is_none() && joined_settings(node.member).into_iter().all(has_setting)
+    node.facts.data.is_none() && has_joined(node.member, node.facts)
 }
 
-/// Returns a command that compares the settings on standard input with the planned ones. It prints
-/// each mismatch after `label` and exits with 1. Keys `overridden` by another file are skipped.
-#[must_use]
-pub fn compare_command(node: &NodeContext<'_>, label: &str, overridden: &[String]) -> String {
-    let wanted: String = first_start_settings(node.cluster, node.member, node.facts, node.inputs)
+/// Whether a node's file has the settings that [`mark_joined`] writes.
+pub(crate) fn has_joined(member: &Member, facts: &Facts) -> bool {
+    let has_setting = |(key, value)| facts.settings_lines.contains(&format!("{key}={value}"));
+    joined_settings(member).into_iter().all(has_setting)
+}
+
+/// Defines `compare_settings LABEL`, which compares the settings on standard input with the planned
+/// ones. It prints each mismatch after the label, and fails. Keys `overridden` by another file are
+/// skipped.
+pub(crate) fn compare_function(node: &NodeContext<'_>, overridden: &[String]) -> ScriptBuilder {
+    let wanted: Vec<_> = first_start_settings(node.cluster, node.member, node.facts, node.inputs)
         .into_iter()
         .filter(|(key, _)| !overridden.iter().any(|other| other == key))
-        .map(|(key, value)| format!("{key}={value}\n"))
+        .map(|(key, value)| format!("{key}={value}"))
         .collect();
-    let dropped: String = removed_keys(node.facts, node.inputs)
-        .map(|key| format!("|{}=", key.replace("ETCD_", "")))
-        .collect();
-    fill(
-        include_str!("env_file/compare.sh"),
-        &[
-            ("LABEL", &label),
-            ("HAS_LOG", &data_dir::has_wal(node.cluster)),
-            ("DROPPED", &dropped),
-            ("WANTED", &here_doc(&wanted)),
-        ],
-    )
+    let removed: Vec<_> = removed_keys(node.facts, node.inputs).map(String::as_str).collect();
+    Script::builder()
+        .var("wanted", wanted.join("\n"))
+        .var("data", node.cluster.data_dir.display())
+        .var("removed_keys", removed.join(" "))
+        .include(include_str!("env_file/compare.sh"))
 }
 
-/// Returns a command that prints the file's comments and the user's own settings.
-#[must_use]
-pub fn print_unmanaged(facts: &Facts, inputs: &NodeInputs) -> String {
+/// Returns a probe that fails unless the file has the planned settings.
+pub(crate) fn probe_planned(node: &NodeContext<'_>) -> ScriptBuilder {
+    compare_function(node, &[])
+        .include(READ_SETTINGS)
+        .line(format!("read_settings {ENV_FILE} | compare_settings 'is:        '"))
+}
+
+/// Defines `other_lines`, which prints the file's comments and the user's own settings.
+fn unmanaged_lines(facts: &Facts, inputs: &NodeInputs) -> ScriptBuilder {
     let pattern = managed_pattern(facts, inputs);
-    let mark =
-        if pattern == MANAGED_PATTERN { String::new() } else { format!("|^{KEY_LIST_PREFIX}") };
-    print_without(&pattern, &mark)
+    other_lines(&pattern, if pattern == MANAGED_PATTERN { "" } else { KEY_LIST_PREFIX })
 }
 
-fn print_without(keys: &str, others: &str) -> String {
-    format!(
-        "awk -v ours='^[ \\t]*{keys}[ \\t]*={others}' \\\n\
-         \x20 '!more {{ drop = $0 ~ ours }} {{ more = /\\\\$/ }} !drop' {ENV_FILE}"
-    )
+fn other_lines(managed: &str, key_list: &str) -> ScriptBuilder {
+    let variables = Script::builder().var("managed", managed).var("key_list", key_list);
+    variables.include(include_str!("env_file/other_lines.sh"))
 }
 
 /// Returns a script that writes the managed settings to `temp`, followed by the user's lines.
-#[must_use]
-pub fn write_script(node: &NodeContext<'_>, temp: &str) -> String {
-    format!(
-        "{}# Comments and your own settings stay.\n[ ! -e {ENV_FILE} ] || {} >>{temp}\n",
-        write_managed(node, temp),
-        print_unmanaged(node.facts, node.inputs),
-    )
+pub(crate) fn write_script(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder {
+    write_managed(node, temp)
+        .include(unmanaged_lines(node.facts, node.inputs))
+        .include(include_str!("env_file/keep_other_lines.sh"))
 }
 
-/// Returns a script that writes only the managed settings to `temp`.
-pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> String {
-    let [(members_key, members), (state_key, state)] = joined_settings(node.member);
-    format!(
-        "cat >{temp} {doc}\n\
-         # A member that has data must never start as a new one again.\n\
-         ! {has_log} ||\n\
-         \x20 sed -i -e 's|^{members_key}=.*|{members_key}=\"{members}\"|' \\\n\
-         \x20   -e 's|^{state_key}=.*|{state_key}=\"{state}\"|' {temp}\n",
-        doc = here_doc(&content(node)),
-        has_log = data_dir::has_wal(node.cluster),
-    )
-}
-
-fn joined_lines(member: &Member) -> [String; 2] {
-    joined_settings(member).map(|(key, value)| format!("{key}=\"{value}\""))
+/// Returns a script that writes only the managed settings to `temp`, and sets `$temp`.
+pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder {
+    Script::builder()
+        .line(format!("temp={temp}"))
+        .include(cat(&content(node), r#""$temp""#))
+        .var("data", node.cluster.data_dir.display())
+        .var("own_entry", own_entry(node.member))
+        .include(include_str!("env_file/keep_joined.sh"))
 }
 
 /// Returns a probe that exits with [`OUTDATED`] if the member could still bootstrap a new cluster.
 #[must_use]
 pub fn probe_joined(member: &Member) -> String {
-    let [members, state] = joined_lines(member);
-    format!(
-        "[ \"$(grep -cxF -e '{members}' -e '{state}' {ENV_FILE})\" = 2 ] ||\n\
-         \x20 {{ echo 'without its data, this member would start as a new one'; exit {OUTDATED}; }}\n"
-    )
+    let variables = Script::builder().var("own_entry", own_entry(member)).var("outdated", OUTDATED);
+    variables.include(include_str!("env_file/probe_joined.sh")).into()
 }
 
 /// Returns a script that records in the settings that the member has joined.
 #[must_use]
 pub fn mark_joined(member: &Member) -> String {
-    let temp = "/etc/default/.etcd.new.$$";
-    format!(
-        "# It has joined. If it ever loses its data, it must not start as a new member.\n\
-         set -e\n\
-         {rest} >{temp}\n\
-         cat >>{temp} {doc}\n\
-         chmod 0644 {temp}\n\
-         sync {temp}\n\
-         mv -f {temp} {ENV_FILE}\n",
-        rest = print_without("ETCD_INITIAL_CLUSTER(_STATE)?", ""),
-        doc = here_doc(&(joined_lines(member).join("\n") + "\n")),
-    )
+    other_lines("ETCD_INITIAL_CLUSTER(_STATE)?", "")
+        .var("own_entry", own_entry(member))
+        .include(include_str!("env_file/mark_joined.sh"))
+        .into()
 }
 
 /// Returns a script that removes the managed settings and keeps a dated copy of the file.
 #[must_use]
 pub fn remove_managed(facts: &Facts, inputs: &NodeInputs) -> String {
-    let temp = "/etc/default/.etcd.new.$$";
-    format!(
-        "set -e\n\
-         {rest} >{temp}\n\
-         chmod 0644 {temp}\n\
-         {keep}mv -f {temp} {ENV_FILE}\n",
-        rest = print_unmanaged(facts, inputs),
-        keep = crate::script::move_aside::back_up(ENV_FILE)
-    )
+    unmanaged_lines(facts, inputs).include(include_str!("env_file/remove_managed.sh")).into()
 }
 
 /// Returns a probe that fails if the file contains managed settings.
@@ -370,7 +330,7 @@ mod tests {
         cluster::{ClusterId, MemberId, file::tests::lab},
         event::observation::KnownMember,
         steps::{ExistingCluster, NodeFiles},
-        survey::settings::{READ_COMMAND, expand, parse_key_list},
+        survey::settings::{expand, parse_key_list},
     };
 
     /// A temporary settings file and data directory, for running scripts in a real shell.
@@ -421,12 +381,14 @@ mod tests {
         }
 
         fn differs(&self) -> (i32, String) {
-            let compared = compare_command(&self.context(), "is: ", &[]);
-            self.run(&format!("{READ_COMMAND} {ENV_FILE} | {compared}"))
+            let compare = String::from(compare_function(&self.context(), &[]));
+            self.run(&format!(
+                "{compare}{READ_SETTINGS}read_settings {ENV_FILE} | compare_settings 'is: '"
+            ))
         }
 
         fn write(&self) {
-            let script = write_script(&self.context(), "/etc/default/.etcd.new");
+            let script = String::from(write_script(&self.context(), "/etc/default/.etcd.new"));
             assert_eq!(self.run(&format!("{script}mv /etc/default/.etcd.new {ENV_FILE}\n")).0, 0);
         }
     }
@@ -458,11 +420,13 @@ mod tests {
             ("ETCD_NAME=\n", ""),
             ("ETCD_NAME=it's\n", "it's"),
         ] {
-            let read = Node::new(file).run(&format!("{READ_COMMAND} {ENV_FILE}\n")).1;
+            let read = Node::new(file).run(&format!("{READ_SETTINGS}read_settings {ENV_FILE}\n")).1;
             assert_eq!(read, format!("ETCD_NAME={expected}\n"), "{file:?}");
         }
         assert_eq!(
-            Node::new("# ETCD_NAME=a\nPATH=/bin\n").run(&format!("{READ_COMMAND} {ENV_FILE}\n")).1,
+            Node::new("# ETCD_NAME=a\nPATH=/bin\n")
+                .run(&format!("{READ_SETTINGS}read_settings {ENV_FILE}\n"))
+                .1,
             ""
         );
     }

@@ -9,15 +9,15 @@ use crate::{
     cluster::{Digest, EtcdVersion},
     event::Step,
     script::{
-        Script, Task, fill, here_doc,
+        Script, ScriptBuilder, Task, fill,
         layout::{CA, PROFILE_HEADER, client_pair},
         move_aside,
         task::OUTDATED,
     },
     steps::{
         NodeContext,
-        certificates::{probe_content, probe_world_readable, write_atomically},
         configure::layout::{PROFILE, profile_is_managed},
+        files::{cat, write_atomically},
         install::tarball,
     },
 };
@@ -53,7 +53,7 @@ pub fn profile(node: &NodeContext<'_>) -> String {
     let [cert, key] = client_pair(&node.inputs.etcd);
     let api = if defaults_to_v2 { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
     fill(
-        include_str!("etcdctl_profile/profile.sh"),
+        include_str!("etcdctl_profile/profile.sh.in"),
         &[
             ("HEADER", &PROFILE_HEADER),
             ("KEY", &key),
@@ -65,61 +65,53 @@ pub fn profile(node: &NodeContext<'_>) -> String {
     )
 }
 
-fn wrapper_is_managed() -> String {
-    format!("sed -n 2p {WRAPPER} | grep -aq '^# From quorate'")
+/// Defines the shell function `wrapper_is_managed`, which succeeds if quorate wrote [`WRAPPER`].
+fn wrapper_is_managed() -> ScriptBuilder {
+    Script::builder().line(format!(
+        "wrapper_is_managed() {{ sed -n 2p {WRAPPER} | grep -aq '^# From quorate'; }}"
+    ))
 }
 
 /// Writes the profile and the wrapper. A user's own etcdctl at the wrapper's path is left in place.
 #[must_use]
 pub fn task(node: &NodeContext<'_>) -> Task {
     let (profile, wrapper) = (profile(node), wrapper_script(node));
-    let probe = fill(
-        include_str!("etcdctl_profile/probe.sh"),
-        &[
-            ("PROFILE", &PROFILE),
-            ("PROFILE_MATCHES", &probe_content(PROFILE, &Digest::of(profile.as_bytes()))),
-            ("PROFILE_IS_MANAGED", &profile_is_managed()),
-            ("OUTDATED", &OUTDATED),
-            ("CHECK_MODE", &probe_world_readable(PROFILE)),
-            ("WRAPPER_MATCHES", &probe_content(WRAPPER, &Digest::of(wrapper.as_bytes()))),
-            ("WRAPPER", &WRAPPER),
-            ("WRAPPER_IS_MANAGED", &wrapper_is_managed()),
-        ],
-    );
-    let file = |text: &str| {
-        let doc = here_doc(text);
-        move |temp: &str| format!("cat >{temp} {doc}\n")
-    };
-    let change = format!(
-        "{profile}\
-         [ ! -e {WRAPPER} ] || {is_managed} || exit 0\n\
-         {wrapper}",
-        profile = write_atomically(PROFILE, "root:root", "0644", node.facts, file(&profile)),
-        is_managed = wrapper_is_managed(),
-        wrapper = write_atomically(WRAPPER, "root:root", "0755", node.facts, file(&wrapper)),
-    );
+    let probe = Script::builder()
+        .var("profile", PROFILE)
+        .var("wrapper", WRAPPER)
+        .var("outdated", OUTDATED)
+        .var("profile_sha256", Digest::of(profile.as_bytes()))
+        .var("wrapper_sha256", Digest::of(wrapper.as_bytes()))
+        .include(profile_is_managed())
+        .include(wrapper_is_managed())
+        .include(include_str!("etcdctl_profile/probe.sh"));
+    let change =
+        write_atomically(PROFILE, "root:root", "0644", node.facts, |temp| cat(&profile, temp))
+            .include(wrapper_is_managed())
+            .line(format!("[ ! -e {WRAPPER} ] || wrapper_is_managed || exit 0"))
+            .include(write_atomically(WRAPPER, "root:root", "0755", node.facts, |temp| {
+                cat(&wrapper, temp)
+            }));
     let title = "Set up etcdctl";
-    Task::new(Step::Configure, "etcdctl", title, Script::new(probe), Script::new(change))
+    Task::new(Step::Configure, "etcdctl", title, probe.build(), change.build())
         .with_undo(remove_script())
 }
 
 /// Moves the profile aside and deletes the wrapper, which is only generated code.
-fn remove_script() -> String {
-    format!(
-        "{profile}[ ! -e {WRAPPER} ] || ! {is_managed} || rm {WRAPPER}\n",
-        profile = move_aside::rename(PROFILE),
-        is_managed = wrapper_is_managed(),
-    )
+fn remove_script() -> ScriptBuilder {
+    wrapper_is_managed()
+        .include(move_aside::rename(PROFILE))
+        .line(format!("[ ! -e {WRAPPER} ] || ! wrapper_is_managed || rm {WRAPPER}"))
 }
 
 /// Removes the profile and the wrapper, for `reset`.
 #[must_use]
 pub fn reset() -> Task {
-    let probe = format!(
-        "[ ! -e {PROFILE} ] || {{ echo '{PROFILE} is there'; exit 1; }}\n\
-         [ ! -e {WRAPPER} ] || ! {is_managed} || {{ echo '{WRAPPER} is there'; exit 1; }}\n",
-        is_managed = wrapper_is_managed(),
-    );
+    let probe = wrapper_is_managed()
+        .line(format!("[ ! -e {PROFILE} ] || {{ echo '{PROFILE} is there'; exit 1; }}"))
+        .line(format!(
+            "[ ! -e {WRAPPER} ] || ! wrapper_is_managed || {{ echo '{WRAPPER} is there'; exit 1; }}"
+        ));
     let title = format!("Move {PROFILE} aside");
-    Task::new(Step::Reset, "etcdctl", &title, Script::new(probe), Script::new(remove_script()))
+    Task::new(Step::Reset, "etcdctl", &title, probe.build(), Script::new(remove_script()))
 }

@@ -7,17 +7,17 @@ use std::time::Duration;
 
 use crate::{
     event::Step,
-    script::{Script, Task, fill, quote},
+    script::{Script, ScriptBuilder, Task},
     survey::Facts,
 };
 
 /// How long apt waits for a lock, in seconds.
 const LOCK_TIMEOUT_SECS: u64 = 300;
-/// What apt prints while another process has a lock. `apt/install.sh` matches it too.
+/// What apt prints while another process has a lock.
 pub(super) const LOCK_MESSAGE: &str = "held by process";
 /// apt's options: wait for locks, keep existing settings, and report the progress on fd 3.
-pub(super) const OPTIONS: &str = "-o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confdef \
-                                  -o Dpkg::Options::=--force-confold -o APT::Status-Fd=3";
+const OPTIONS: &str = "-o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confdef \
+                       -o Dpkg::Options::=--force-confold -o APT::Status-Fd=3";
 /// Long enough for downloads over a slow connection.
 const INSTALL_TIMEOUT: Duration = Duration::from_mins(20);
 
@@ -27,28 +27,27 @@ fn package_names(facts: &Facts) -> &'static [&'static str] {
 }
 
 /// A probe that fails unless both packages are fully installed.
-pub(crate) const INSTALLED_PROBE: &str = "\
-state=$(dpkg-query -W -f '${Package}:${db:Status-Status} ' etcd-server etcd-client 2>/dev/null)
-for p in etcd-server etcd-client; do
-  case $state in
-    *$p:installed*) ;;
-    *$p:*) state=${state#*$p:}; echo \"package $p: ${state%% *}\"; exit 1 ;;
-    *) echo \"package $p: not installed\"; exit 1 ;;
-  esac
-done
-";
+pub(crate) const INSTALLED_PROBE: &str = include_str!("apt/probe_installed.sh");
 
-/// Returns a script that retries `command` while its output contains `lock_message`.
-pub(super) fn retry_while_locked(command: &str, lock_message: &str) -> String {
+/// Whether [`INSTALLED_PROBE`] would have passed at the time of the survey.
+pub(super) fn is_installed(facts: &Facts) -> bool {
+    facts.installed.is_some() && facts.upstream.is_none()
+}
+
+/// Defines `apt_install OPTION…`, which installs `packages`. The lesson quotes this line.
+pub(super) fn install_function(packages: &str) -> String {
     format!(
-        "for try in $(seq {LOCK_TIMEOUT_SECS}); do\n\
-         \x20 say=$({command} 2>&1)\n\
-         \x20 status=$?\n\
-         \x20 printf '%s\\n' \"$say\"\n\
-         \x20 case $say in *'{lock_message}'*) sleep 1 ;; *) exit $status ;; esac\n\
-         done\n\
-         exit 1\n"
+        r#"apt_install() {{ DEBIAN_FRONTEND=noninteractive apt-get install -y -q "$@" {OPTIONS} {packages}; }}"#
     )
+}
+
+fn lock_variables(lock_message: &str) -> ScriptBuilder {
+    Script::builder().var("lock_message", lock_message).var("lock_timeout", LOCK_TIMEOUT_SECS)
+}
+
+/// Defines `retry COMMAND…`, which repeats the command while its output contains `lock_message`.
+pub(super) fn retry_function(lock_message: &str) -> ScriptBuilder {
+    lock_variables(lock_message).include(include_str!("apt/retry.sh"))
 }
 
 /// Removes the messages about a lock that `script` has waited out, as they do not explain its failure.
@@ -61,76 +60,70 @@ pub fn drop_outlasted_locks(script: &Script, took: Duration, output: &mut Vec<St
 pub(super) fn repair_dpkg() -> Task {
     // Numbered files in `updates` are dpkg's unmerged journal, and make apt refuse to run.
     // Half-installed packages cannot be configured, so the install task reinstalls them instead.
-    let probe = "! grep -qE '^Status: install [a-z]+ (half-configured|unpacked|triggers-)' \
-                 /var/lib/dpkg/status && ! ls /var/lib/dpkg/updates | grep -q '^[0-9]' || \
-                 { echo 'dpkg was interrupted'; exit 1; }\n";
+    let probe = include_str!("apt/probe_dpkg.sh");
     // A killed run may have left apt running, and dpkg does not wait for its lock.
-    let change = retry_while_locked(
-        "DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a",
-        "locked by another process",
-    );
+    let change = retry_function("locked by another process")
+        .line("retry env DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a");
     Task::new(
         Step::Install,
         "mend",
         "Finish the interrupted installation",
         Script::new(probe),
-        Script::new(change).with_timeout(INSTALL_TIMEOUT),
+        change.build().with_timeout(INSTALL_TIMEOUT),
     )
     .with_resurvey()
 }
 
 pub(crate) fn update_lists() -> Task {
-    let probe = "set -- /var/lib/apt/lists/*_Packages*\n\
-                 [ -e \"$1\" ] || { echo 'apt has no package lists'; exit 1; }\n";
-    // apt-get update does not wait for the lock of its lists.
-    let update = retry_while_locked("apt-get update -q", LOCK_MESSAGE);
-    // A source that no longer works does no harm if the list with etcd has arrived.
-    let change =
-        format!("(\n{update}) || apt-cache show etcd-server >/dev/null 2>&1 || exit 100\n");
+    let probe = include_str!("apt/probe_lists.sh");
+    // apt-get update does not wait for the lock of its lists. A source that no longer works does no
+    // harm if the list with etcd has arrived.
+    let change = retry_function(LOCK_MESSAGE)
+        .line("retry apt-get update -q || apt-cache show etcd-server >/dev/null 2>&1 || exit 100");
     Task::new(
         Step::Install,
         "lists",
         "Fetch apt's package lists",
         Script::new(probe),
-        Script::new(change).with_timeout(INSTALL_TIMEOUT),
+        change.build().with_timeout(INSTALL_TIMEOUT),
     )
     .with_resurvey()
 }
 
 pub(crate) fn mask_unit() -> Task {
-    let probe = format!(
-        "[ /etc/systemd/system/etcd.service -ef /dev/null ] && exit 0\n\
-         (\n{INSTALLED_PROBE}) >/dev/null || {{ echo 'not masked, so the package would start it'; exit 1; }}\n"
-    );
+    let probe = Script::builder()
+        .line("[ /etc/systemd/system/etcd.service -ef /dev/null ] && exit 0")
+        .subshell(
+            INSTALLED_PROBE,
+            ">/dev/null || { echo 'not masked, so the package would start it'; exit 1; }",
+        );
     Task::new(
         Step::Install,
         "hold-back",
         "Keep the package from starting etcd",
-        Script::new(probe),
+        probe.build(),
         Script::new("systemctl mask etcd\n"),
     )
     .with_undo("systemctl unmask etcd\n")
 }
 
 pub(super) fn install_packages(facts: &Facts) -> Task {
-    let names: Vec<_> = package_names(facts).iter().map(|name| quote(name)).collect();
-    let names = names.join(" ");
     // Fd 3 carries apt's progress. dpkg keeps its own pty, so a lost connection does not leave
     // packages half configured. apt waits for dpkg's locks, but not for its download and list
     // locks. Stale lists refer to files that are gone from the mirror, hence the retry after an
     // update. apt considers a half-installed package up to date, hence `--reinstall`.
-    let change = fill(
-        include_str!("apt/install.sh"),
-        &[("LOCK_TIMEOUT", &LOCK_TIMEOUT_SECS), ("OPTIONS", &OPTIONS), ("PACKAGES", &names)],
-    );
+    let change = lock_variables(LOCK_MESSAGE)
+        .line(install_function(&package_names(facts).join(" ")))
+        .include(include_str!("apt/install.sh"));
     Task::new(
         Step::Install,
         "packages",
         &format!("Install {}", package_names(facts).join(", ")),
         Script::new(INSTALLED_PROBE),
-        Script::new(change).with_timeout(INSTALL_TIMEOUT),
+        change.build().with_timeout(INSTALL_TIMEOUT),
     )
     .with_undo(remove_script())
+    .passed_in_survey(is_installed(facts))
     .with_resurvey()
 }
 
@@ -194,6 +187,18 @@ mod tests {
             sh.args(["-c", &repair_dpkg().change.text]).env("PATH", path).output().unwrap();
         assert!(output.status.success(), "{output:?}");
         assert!(String::from_utf8_lossy(&output.stdout).ends_with("Setting up\n"), "{output:?}");
+    }
+
+    #[test]
+    fn the_probe_is_skipped_only_if_the_survey_saw_both_packages() {
+        let server = "package etcd-server installed 3.4.23";
+        let both = format!("{server}\npackage etcd-client installed 3.4.23");
+        for (lines, passed) in
+            [(both.as_str(), true), (server, false), ("upstream 3.6.17", false), ("", false)]
+        {
+            let facts = Facts::parse(&format!("survey 1\n{lines}\nsurvey ends\n"), 0).unwrap();
+            assert_eq!(install_packages(&facts).passed_in_survey, passed, "{lines}");
+        }
     }
 
     #[test]

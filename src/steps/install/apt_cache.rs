@@ -2,14 +2,11 @@
 
 use std::time::Duration;
 
-use super::apt::{LOCK_MESSAGE, retry_while_locked};
+use super::apt::{LOCK_MESSAGE, retry_function};
 use crate::{
     event::Step,
-    script::{
-        Script, Task,
-        layout::{self, MIN_FREE_KIB},
-    },
-    steps::NodeContext,
+    script::{Task, layout::MIN_FREE_KIB},
+    steps::{NodeContext, configure::data_dir},
     survey::Facts,
 };
 
@@ -23,22 +20,17 @@ pub fn cleaning_helps(facts: &Facts) -> bool {
 /// Cleans apt's package cache if that frees enough space. Must run before any download.
 #[must_use]
 pub fn task(node: &NodeContext<'_>) -> Option<Task> {
-    let probe = format!(
-        "at={}\n\
-         until [ -d \"$at\" ]; do at=${{at%/*}}; at=${{at:-/}}; done\n\
-         free=$(df -Pk \"$at\" | awk 'NR == 2 {{ print $4 }}')\n\
-         [ \"$free\" -ge {MIN_FREE_KIB} ] ||\n\
-         \x20 {{ echo \"only $((free / 1024)) MB free for etcd's data\"; exit 1; }}\n",
-        layout::quoted_data_dir(node.cluster)
-    );
-    let change = retry_while_locked("apt-get clean", LOCK_MESSAGE);
+    let probe = data_dir::prelude(node.cluster)
+        .var("min_free_kib", MIN_FREE_KIB)
+        .include(include_str!("apt_cache.sh"));
+    let change = retry_function(LOCK_MESSAGE).line("retry apt-get clean");
     let task = Task::new(
         Step::Install,
         "disk-space",
         "Clean apt's package cache: the disk is full",
-        Script::new(probe),
+        probe.build(),
         // Allows for waiting on apt's lock.
-        Script::new(change).with_timeout(Duration::from_mins(6)),
+        change.build().with_timeout(Duration::from_mins(6)),
     );
     cleaning_helps(node.facts).then(|| task.with_resurvey())
 }

@@ -8,10 +8,10 @@
 use crate::{
     cluster::{Cluster, Digest, Member},
     event::Step,
-    script::{Script, Task, here_doc, move_aside, task::OUTDATED},
+    script::{Script, ScriptBuilder, Task, task::OUTDATED},
     steps::{
         NodeContext,
-        certificates::{probe_content, write_atomically},
+        files::{REMOVE_GENERATED, cat, probe_content, write_atomically},
     },
 };
 
@@ -50,29 +50,31 @@ Restart=on-abnormal
 pub fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster, node.member);
     let check_content = probe_content(PATH, &Digest::of(content.as_bytes()));
-    let change = write_atomically(PATH, "root:root", "0644", node.facts, |temp| {
-        format!("install -d -m 0755 {DIR}\ncat >{temp} {}\n", here_doc(&content))
-    });
+    let create = |temp: &str| {
+        Script::builder().line(format!("install -d -m 0755 {DIR}")).include(cat(&content, temp))
+    };
+    let change = write_atomically(PATH, "root:root", "0644", node.facts, create);
     Task::new(
         Step::Install,
         TASK_NAME,
         "Let etcd come back after a power cut",
-        Script::new(format!("(\n{check_content}) || exit {OUTDATED}\n")),
-        Script::new(change),
+        Script::builder().subshell(check_content, format!("|| exit {OUTDATED}")).build(),
+        change.build(),
     )
     .with_undo(remove_script(node.cluster, node.member))
 }
 
-/// Returns a script that deletes the drop-in, or moves it aside if it was edited.
-pub(crate) fn remove_script(cluster: &Cluster, member: &Member) -> String {
-    let check_content = probe_content(PATH, &Digest::of(content(cluster, member).as_bytes()));
-    format!(
-        "if (\n{check_content}) >/dev/null; then rm {PATH}; fi\n\
-         {changed}\
-         [ ! -d {DIR} ] || rmdir --ignore-fail-on-non-empty {DIR}\n\
-         systemctl daemon-reload\n",
-        changed = move_aside::rename(PATH),
-    )
+/// Defines `remove_drop_in`, which deletes the drop-in, or moves it aside if it was edited.
+pub(super) fn remove_function(cluster: &Cluster, member: &Member) -> ScriptBuilder {
+    Script::builder()
+        .var("drop_in", PATH)
+        .var("drop_in_sha256", Digest::of(content(cluster, member).as_bytes()))
+        .include(REMOVE_GENERATED)
+        .include(include_str!("remove_drop_in.sh"))
+}
+
+fn remove_script(cluster: &Cluster, member: &Member) -> ScriptBuilder {
+    remove_function(cluster, member).line("remove_drop_in")
 }
 
 /// Removes the drop-in, for `reset`.

@@ -12,7 +12,7 @@ pub use self::tasks::{copy_file, receive_packages, send_packages};
 use crate::{
     cluster::{Digest, MemberName},
     event::Remedy,
-    script::{LocalFile, Script, quote},
+    script::{LocalFile, Script},
 };
 
 /// The ID of the finding for an unreachable package mirror.
@@ -69,14 +69,11 @@ const LIST_PACKAGES: &str = include_str!("peer_copy/list_packages.sh");
 pub fn query_script(missing: &MissingItem) -> Script {
     match missing {
         MissingItem::Packages => Script::new(LIST_PACKAGES),
-        MissingItem::File { path, .. } => Script::new(format!(
-            "f={}\n\
-             [ -f \"$f\" ] && [ \"$(stat -Lc %s \"$f\")\" -le {MAX_FILE_BYTES} ] || exit 1\n\
-             echo \"file $(stat -Lc '%U:%G %a %s' \"$f\") $(sha256sum <\"$f\")\"\n\
-             base64 -w 3000 \"$f\"\n\
-             echo whole\n",
-            quote(path)
-        )),
+        MissingItem::File { path, .. } => Script::builder()
+            .var("file", path)
+            .var("max_bytes", MAX_FILE_BYTES)
+            .include(include_str!("peer_copy/offer_file.sh"))
+            .build(),
     }
 }
 

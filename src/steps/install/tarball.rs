@@ -8,11 +8,12 @@ pub(crate) mod unit;
 use std::time::Duration;
 
 pub use self::findings::findings;
+use super::{apt, drop_in};
 use crate::{
     cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source},
     event::Step,
     script::{
-        Script, Task, fill,
+        Script, ScriptBuilder, Task,
         layout::{RELEASES_DIR, program_path},
     },
     steps::{NodeContext, NodeInputs, certificates::public_file},
@@ -129,38 +130,27 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
 /// Purges the package from a running member without stopping etcd or touching its user and data.
 fn retire_package(node: &NodeContext<'_>) -> Task {
     let task = purge_package(node.cluster, node.member);
-    let probe = task.probe.text.clone()
-        + "[ ! -e /etc/default/.etcd.kept ] || { echo 'the settings have not been moved back'; exit 1; }\n";
-    let change = format!(
-        "{}{}",
-        include_str!("tarball/retire_package.sh"),
-        super::drop_in::remove_script(node.cluster, node.member)
-    );
-    Task {
-        probe: Script::new(probe),
-        change: Script::new(change).with_timeout(INSTALL_TIMEOUT),
-        ..task
-    }
+    let probe = Script::builder()
+        .include(&task.probe.text)
+        .line("[ ! -e /etc/default/.etcd.kept ] || { echo 'the settings have not been moved back'; exit 1; }");
+    let change = drop_in::remove_function(node.cluster, node.member)
+        .include(include_str!("tarball/retire_package.sh"))
+        .line("remove_drop_in");
+    Task { probe: probe.build(), change: change.build().with_timeout(INSTALL_TIMEOUT), ..task }
 }
 
 /// Removing the package stops etcd, and purging it deletes `/var/lib/etcd`, even much later. So the
 /// package is purged before the release starts, with the data moved out of the way meanwhile.
 fn purge_package(cluster: &Cluster, member: &Member) -> Task {
-    let probe = "\
-state=$(dpkg-query -W -f '${Package}:${db:Status-Status} ' etcd etcd-server 2>/dev/null)
-case $state in *:[!n]*) echo \"the distribution's package is there: $state\"; exit 1 ;; esac
-[ ! -e /var/lib/etcd.moving ] || { echo '/var/lib/etcd has not been moved back'; exit 1; }
-";
-    let change = fill(
-        include_str!("tarball/purge_package.sh"),
-        &[("REMOVE_DROP_IN", &super::drop_in::remove_script(cluster, member))],
-    );
+    let probe = include_str!("tarball/probe_no_package.sh");
+    let change =
+        drop_in::remove_function(cluster, member).include(include_str!("tarball/purge_package.sh"));
     Task::new(
         Step::Install,
         "package-away",
         "Remove the distribution's etcd package, and keep all data",
         Script::new(probe),
-        Script::new(change).with_timeout(INSTALL_TIMEOUT),
+        change.build().with_timeout(INSTALL_TIMEOUT),
     )
     .with_resurvey()
 }
@@ -168,36 +158,25 @@ case $state in *:[!n]*) echo \"the distribution's package is there: $state\"; ex
 /// HTTPS downloads need the system's CA bundle.
 fn install_ca_bundle(version: EtcdVersion) -> Task {
     let probe = format!(
-        "[ -x {RELEASES_DIR}/{version}/etcd ] || [ -s /etc/ssl/certs/ca-certificates.crt ] ||\n\
-         \x20 {{ echo 'ca-certificates is not installed'; exit 1; }}\n"
+        "[ -x {RELEASES_DIR}/{version}/etcd ] || [ -s /etc/ssl/certs/ca-certificates.crt ] || \
+         {{ echo 'ca-certificates is not installed'; exit 1; }}\n"
     );
     // apt waits for dpkg's locks, but not for those of its lists and downloads.
-    let change = super::apt::retry_while_locked(
-        "{ install || { apt-get update -q; install; }; }",
-        super::apt::LOCK_MESSAGE,
-    );
-    let change = format!(
-        "export DEBIAN_FRONTEND=noninteractive\n\
-         install() {{ apt-get install -y -q -o DPkg::Lock::Timeout=300 ca-certificates; }}\n{change}"
-    );
+    let change = apt::retry_function(apt::LOCK_MESSAGE)
+        .include(include_str!("tarball/install_ca_bundle.sh"));
     Task::new(
         Step::Install,
         "ca-certificates",
         "Install ca-certificates, for the download",
         Script::new(probe),
-        Script::new(change).with_timeout(INSTALL_TIMEOUT),
+        change.build().with_timeout(INSTALL_TIMEOUT),
     )
 }
 
 pub(crate) fn create_user() -> Task {
-    let probe = "getent group etcd >/dev/null && getent passwd etcd >/dev/null || \
+    let probe = "{ getent group etcd && getent passwd etcd; } >/dev/null || \
                  { echo 'the user etcd does not exist'; exit 1; }\n";
-    let change = "\
-set -e
-getent group etcd >/dev/null || groupadd --system etcd
-getent passwd etcd >/dev/null ||
-  useradd --system --gid etcd --home-dir /var/lib/etcd --no-create-home --shell /usr/sbin/nologin etcd
-";
+    let change = include_str!("tarball/create_user.sh");
     let title = "Create the user etcd";
     Task::new(Step::Install, "user", title, Script::new(probe), Script::new(change))
 }
@@ -205,7 +184,7 @@ getent passwd etcd >/dev/null ||
 fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Task {
     let dir = format!("{RELEASES_DIR}/{version}");
     let probe = format!(
-        "[ -x {dir}/etcd ] && [ -x {dir}/etcdctl ] || {{ echo 'etcd {version} is not installed'; exit 1; }}\n"
+        "{{ [ -x {dir}/etcd ] && [ -x {dir}/etcdctl ]; }} || {{ echo 'etcd {version} is not installed'; exit 1; }}\n"
     );
     let change = if let Some(url) = url {
         Script::new(scripts::install_from_url(url, version))
@@ -214,7 +193,7 @@ fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Ta
         Script::new(scripts::install_from_upload(&to, &file.digest, version))
             .with_upload(file.clone(), to)
     } else {
-        Script::new(format!("echo 'no archive of etcd {version} for this machine'\nexit 1\n"))
+        Script::new(format!("echo 'no archive of etcd {version} for this machine'; exit 1\n"))
     };
     Task::new(
         Step::Install,
@@ -234,35 +213,19 @@ fn local_archive<'k>(node: &NodeContext<'k>) -> Option<&'k crate::script::LocalF
 }
 
 fn link_current(version: EtcdVersion) -> Task {
-    let probe = format!(
-        "[ \"$(readlink {RELEASES_DIR}/current)\" = {version} ] || {{ echo '{RELEASES_DIR}/current is not {version}'; exit 1; }}\n\
-         for p in etcd etcdutl; do\n\
-         \x20 [ -e /usr/local/bin/$p ] || [ ! -e {RELEASES_DIR}/current/$p ] ||\n\
-         \x20   {{ echo \"/usr/local/bin/$p does not exist\"; exit 1; }}\n\
-         done\n"
-    );
-    let change = format!(
-        "set -e\n\
-         ln -sfn {version} {RELEASES_DIR}/.current\n\
-         mv -fT {RELEASES_DIR}/.current {RELEASES_DIR}/current\n\
-         # A program of your own stays.\n\
-         for p in etcd etcdutl; do\n\
-         \x20 [ -e /usr/local/bin/$p ] || [ ! -e {RELEASES_DIR}/current/$p ] || ln -sfn {RELEASES_DIR}/current/$p /usr/local/bin/$p\n\
-         done\n"
-    );
+    let variables = Script::builder().var("releases", RELEASES_DIR).var("version", version);
+    let probe = variables.clone().include(include_str!("tarball/probe_current.sh"));
+    let change = variables.include(include_str!("tarball/link_current.sh"));
     let title = format!("Make etcd {version} the current one");
-    Task::new(Step::Install, "current", &title, Script::new(probe), Script::new(change))
+    Task::new(Step::Install, "current", &title, probe.build(), change.build())
         .with_undo(unlink_script())
         .with_resurvey()
 }
 
-fn unlink_script() -> String {
-    format!(
-        "for p in etcd etcdutl; do\n\
-         \x20 [ \"$(readlink /usr/local/bin/$p)\" != {RELEASES_DIR}/current/$p ] || rm /usr/local/bin/$p\n\
-         done\n\
-         rm -f {RELEASES_DIR}/current\n"
-    )
+fn unlink_script() -> ScriptBuilder {
+    Script::builder()
+        .var("releases", RELEASES_DIR)
+        .include(include_str!("tarball/unlink_current.sh"))
 }
 
 fn pin(facts: &Facts) -> Task {
@@ -285,22 +248,18 @@ pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
     if !uses_release(node) {
         return Vec::new();
     }
-    let mark = scripts::MARKER_FILE;
-    let probe = format!(
-        "for f in {PIN_FILE} {STAGING_DIR} {RELEASES_DIR}/current {RELEASES_DIR}/*/{mark}; do\n\
-         \x20 [ ! -e \"$f\" ] || {{ echo \"$f is there\"; exit 1; }}\n\
-         done\n"
-    );
-    let change = format!(
-        "{unlink_script}\
-         rm -rf {STAGING_DIR} {PIN_FILE}\n\
-         for f in {RELEASES_DIR}/*/{mark}; do [ ! -e \"$f\" ] || rm -r \"${{f%/*}}\"; done\n\
-         [ ! -d {RELEASES_DIR} ] || rmdir --ignore-fail-on-non-empty {RELEASES_DIR}\n",
-        unlink_script = unlink_script(),
-    );
+    let variables = Script::builder()
+        .var("pin", PIN_FILE)
+        .var("new", STAGING_DIR)
+        .var("marker", scripts::MARKER_FILE);
+    let probe = variables
+        .clone()
+        .var("releases", RELEASES_DIR)
+        .include(include_str!("tarball/probe_no_releases.sh"));
+    let change =
+        variables.include(unlink_script()).include(include_str!("tarball/remove_releases.sh"));
     let title = "Remove the upstream release";
-    let release =
-        Task::new(Step::Reset, "upstream", title, Script::new(probe), Script::new(change));
+    let release = Task::new(Step::Reset, "upstream", title, probe.build(), change.build());
     vec![unit::reset(node.cluster), release]
 }
 

@@ -3,15 +3,12 @@
 use crate::{
     cluster::{Cluster, EtcdVersion},
     script::{
-        fill,
-        layout::{self, CA, CERT, KEY, client_pair},
+        Script,
+        layout::{self, client_pair},
     },
     steps::{NodeInputs, install::tarball},
-    survey::Facts,
+    survey::{CONNECT, Facts},
 };
-
-/// Whether anything listens at the URL `$1`. etcdctl would wait 5 s for a machine that is off.
-const URL_IS_LISTENING: &str = r#"timeout 2 bash -c 'at=${0#*://}; at=${at//[][]/}; exec 3<>"/dev/tcp/${at%:*}/${at##*:}"' "$1""#;
 
 /// Defines these shell functions:
 ///
@@ -29,20 +26,15 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
     // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.
     let version = inputs.release(cluster, facts).or(facts.installed).or(facts.offered);
     let is_v3 = version.is_some_and(|version| version >= EtcdVersion::new(3, 4, 0));
-    let api = if is_v3 { "env -u ETCDCTL_API" } else { "ETCDCTL_API=3" };
-    let command = |[cert, key]: [&str; 2]| {
-        format!(
-            "  {api} timeout 10 {etcdctl} --cacert {CA} --cert {cert} --key {key} --endpoints \"$@\""
-        )
-    };
-    // While a separate client CA is rolled out, some members still trust only the members' CA.
-    let (client, member) = (client_pair(&inputs.etcd), [CERT, KEY]);
-    let fallback =
-        if client == member { String::new() } else { format!(" ||\n{}", command(member)) };
-    fill(
-        include_str!("quorum_check.sh"),
-        &[("ETCDCTL", &command(client)), ("FALLBACK", &fallback), ("LISTENS", &URL_IS_LISTENING)],
-    )
+    let [cert, key] = client_pair(&inputs.etcd);
+    Script::builder()
+        .var("etcdctl", etcdctl)
+        .var("api", if is_v3 { "--unset=ETCDCTL_API" } else { "ETCDCTL_API=3" })
+        .var("client_cert", cert)
+        .var("client_key", key)
+        .include(CONNECT)
+        .include(include_str!("quorum_check.sh"))
+        .into()
 }
 
 #[cfg(test)]

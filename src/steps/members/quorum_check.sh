@@ -1,6 +1,11 @@
 unset ETCDCTL_ENDPOINTS ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY
+run_etcdctl() { env "$api" timeout 10 "$etcdctl" --cacert /etc/etcd/ca.pem "$@"; }
 ctl() {
-@ETCDCTL@@FALLBACK@
+  run_etcdctl --cert "$client_cert" --key "$client_key" --endpoints "$@" && return
+  ctl_status=$?
+  [ "$client_cert" != /etc/etcd/kubernetes.pem ] || return "$ctl_status"
+  # While a separate client CA is rolled out, some members still trust only the members' CA.
+  run_etcdctl --cert /etc/etcd/kubernetes.pem --key /etc/etcd/kubernetes-key.pem --endpoints "$@"
 }
 voters() {
   echo "$members" | awk -F', ' '$6 != "true" {
@@ -10,7 +15,9 @@ voters() {
   }'
 }
 answers() {
-  @LISTENS@ 2>/dev/null || return 1
+  # etcdctl would wait 5 s for a machine that is off.
+  host=${1#*://}; host=${host%:*}; host=${host#"["}
+  connect "${host%"]"}" "${1##*:}" >/dev/null || return 1
   said=$(ctl "$1" endpoint health 2>&1 </dev/null) && return
   # From 3.5 on, a member with a full database counts as unhealthy. It has a quorum all the same.
   case $said in *'Alarm(s): NOSPACE'*) ;; *) return 1 ;; esac

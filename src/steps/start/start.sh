@@ -1,12 +1,14 @@
-systemctl reset-failed etcd 2>/dev/null
-@READ_UNIT@
-@RESTART_IF_SERVING@
 old=$MainPID
 systemctl restart --no-block etcd || exit 1
-@AWAIT_OLD_PROCESS@
-for try in $(seq 4000); do
-  @READ_UNIT@
-@NOT_FAILED@ || exit 0
-  [ "$MainPID" != "$old" ] && @IS_RUNNING@ && exit 0
+await_exit
+for _ in $(seq 4000); do
+  read_unit
+  [ "$ActiveState" != failed ] || exit 0
+  # An upstream release's unit restarts instead of failing.
+  [ -z "$is_release" ] || [ "$SubState" != auto-restart ] || exit 0
+  if [ "$MainPID" != "$old" ] && [ "$(readlink "/proc/$MainPID/exe")" = "$program" ]; then
+    # etcd responds to its peers once it has created its WAL.
+    if [ -z "$starts_first" ] || [ -d "$data/member/wal" ]; then exit 0; fi
+  fi
   sleep 0.02
 done

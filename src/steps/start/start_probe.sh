@@ -1,14 +1,22 @@
-@READ_UNIT@
+read_unit
 [ "$ActiveState" != failed ] || { echo 'etcd has failed'; exit 1; }
 case $ActiveState in active|activating) ;; *) echo "etcd is $ActiveState"; exit 1 ;; esac
 [ -e "/proc/$MainPID/environ" ] || { echo 'etcd is not running'; exit 1; }
-@CHECK_EXECUTABLE@
-tr '\0' '\n' <"/proc/$MainPID/environ" | @COMPARE_SETTINGS@
-[ $? -eq 0 ] || exit 1
-@CHECK_REMOVED_SETTINGS@
+if [ -n "$release_program" ]; then
+  exe=$(readlink "/proc/$MainPID/exe")
+  [ "$exe" = "$release_program" ] || { echo "etcd runs from ${exe:-nowhere}, should be $release_program"; exit 1; }
+fi
+tr '\0' '\n' <"/proc/$MainPID/environ" | compare_settings 'runs with: ' || exit 1
+# shellcheck disable=SC2013 # a line can have several names
+[ ! -e "$removed_keys_file" ] || for key in $(cat "$removed_keys_file"); do
+  ! grep -qz "^$key=" "/proc/$MainPID/environ" || grep -q "^$key=" /etc/default/etcd ||
+    { echo "etcd still runs with $key"; exit 1; }
+done
 # When it was started: in ticks after the boot, which is known to the second.
 start=$(awk '/^btime / { boot = $2 }
   FILENAME != "/proc/stat" { sub(/.*\) /, ""); print boot + 1 + int($20 / 100) }' \
   /proc/stat "/proc/$MainPID/stat")
-@CHECK_CAS@
-@CHECK_RESTARTED@
+for ca in $ca_files; do
+  [ "$(stat -c %Y "$ca")" -le "$start" ] ||
+    { echo "etcd runs with an older $ca: it reads that only at its start"; exit 1; }
+done

@@ -17,20 +17,20 @@ if ! [ -e $unit ]; then
   [ -e $disk.img ] || {
     truncate -s 4G $disk.new && mkfs.ext4 -q -F -m 0 -J size=4 $disk.new && mv $disk.new $disk.img
   } || exit 1
-  cat >$disk.sh <<'MOUNTS'
+  cat >$disk.sh <<MOUNTS
 set -e
 cd /var/lib/practice-disk
 [ -e /dev/loop-control ] || mknod -m 0600 /dev/loop-control c 10 237
-for n in $(seq 0 255); do [ -e /dev/loop$n ] || mknod -m 0600 /dev/loop$n b 7 $n; done
+for n in \$(seq 0 255); do [ -e /dev/loop\$n ] || mknod -m 0600 /dev/loop\$n b 7 \$n; done
 mount -o loop ../practice-disk.img .
 cd /var/lib/practice-disk
 if ! [ -d etcd ]; then
   cp -a /var/cache/apt/archives archives
-  mv @DATA@ etcd
-  mkdir @DATA@
+  mv '$data' etcd
+  mkdir '$data'
 fi
 mount --bind archives /var/cache/apt/archives
-mount --bind etcd @DATA@
+mount --bind etcd '$data'
 MOUNTS
   cat >$unit <<'UNIT'
 [Unit]
@@ -63,7 +63,7 @@ done
 systemctl start etcd
 # etcd notices a full disk when its database has to grow. quorate's next test value replaces this one.
 . /etc/profile.d/etcdctl.sh
-for try in $(seq 10); do
+for _ in $(seq 10); do
   systemctl -q is-active etcd || exit 0
   head -c 1000000 /dev/zero | tr '\0' x | etcdctl --command-timeout=2s put quorate/proof
 done >/dev/null 2>&1

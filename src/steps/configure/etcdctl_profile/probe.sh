@@ -1,14 +1,14 @@
-[ -e @PROFILE@ ] || { echo '@PROFILE@ does not exist'; exit 1; }
-if (
-@PROFILE_MATCHES@
-) >/dev/null; then :
-elif @PROFILE_IS_MANAGED@; then echo '@PROFILE@ is from an older quorate'; exit @OUTDATED@
-else echo '@PROFILE@ has other content'; exit 1
-fi
-@CHECK_MODE@
-(
-@WRAPPER_MATCHES@
-[ -x @WRAPPER@ ]) >/dev/null && exit 0
+[ -e "$profile" ] || { echo "$profile does not exist"; exit 1; }
+sums=$(sha256sum "$profile" "$wrapper" 2>/dev/null)
+case $sums in
+  *"$profile_sha256  $profile"*) ;;
+  *)
+    profile_is_managed || { echo "$profile has other content"; exit 1; }
+    echo "$profile is from an older quorate"; exit "$outdated" ;;
+esac
+mode=$(stat -c %a "$profile")
+case $mode in *[4567]) ;; *) echo "$profile cannot be read by etcd: mode $mode"; exit 1 ;; esac
+case $sums in *"$wrapper_sha256  $wrapper"*) [ ! -x "$wrapper" ] || exit 0 ;; esac
 # An etcdctl of your own stays.
-[ ! -e @WRAPPER@ ] || @WRAPPER_IS_MANAGED@ || exit 0
-echo '@WRAPPER@ is missing, or from an older quorate'; exit @OUTDATED@
+[ ! -e "$wrapper" ] || wrapper_is_managed || exit 0
+echo "$wrapper is missing, or from an older quorate"; exit "$outdated"

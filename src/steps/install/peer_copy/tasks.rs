@@ -6,10 +6,10 @@ use super::{Deb, PeerCopy};
 use crate::{
     cluster::MemberName,
     event::Step,
-    script::{LocalFile, Script, Task, fill, move_aside, quote},
+    script::{LocalFile, Script, ScriptBuilder, Task, here_doc, move_aside, quote},
     steps::{
-        certificates::{probe_content, write_atomically},
-        install::apt::{self, INSTALLED_PROBE, OPTIONS},
+        files::{probe_content, write_atomically},
+        install::apt::{self, INSTALLED_PROBE},
     },
     survey::Facts,
 };
@@ -23,14 +23,11 @@ const TRANSFER_TIMEOUT: Duration = Duration::from_mins(20);
 /// a temporary folder.
 #[must_use]
 pub fn send_packages(debs: &[Deb], to: &MemberName) -> Task {
-    let mut change = include_str!("send_packages.sh").to_owned();
+    let mut change = Script::builder().include(include_str!("send_packages.sh"));
     for Deb { package, version, content } in debs {
         let spec = format!("{package}={version}");
-        for word in ["give", &spec, &content.name, content.digest.as_str()] {
-            change += &quote(word);
-            change.push(' ');
-        }
-        change.push('\n');
+        let (spec, name) = (quote(&spec), quote(&content.name));
+        change = change.line(format!("give {spec} {name} {}", content.digest));
     }
     // The temporary folder must be gone.
     let probe = "! ls -d /var/tmp/quorate-lend.* >/dev/null 2>&1 || \
@@ -40,7 +37,7 @@ pub fn send_packages(debs: &[Deb], to: &MemberName) -> Task {
         "lend",
         &format!("Send the packages to {to}"),
         Script::new(probe),
-        Script::new(change).with_timeout(TRANSFER_TIMEOUT),
+        change.build().with_timeout(TRANSFER_TIMEOUT),
     )
 }
 
@@ -54,10 +51,9 @@ fn copy_package(from: &MemberName, deb: &Deb) -> Task {
     let content = &deb.content;
     let path = format!("{CACHE}/{}", content.name);
     // apt may clean its cache once the packages are installed.
-    let probe = format!(
-        "( {INSTALLED_PROBE} ) >/dev/null && exit 0\n{}",
-        probe_content(&path, &content.digest)
-    );
+    let probe = Script::builder()
+        .subshell(INSTALLED_PROBE, ">/dev/null && exit 0")
+        .include(probe_content(&path, &content.digest));
     let change = write_atomically(&path, "root:root", "0644", &Facts::default(), |temp| {
         decode_script(content, temp)
     });
@@ -65,36 +61,34 @@ fn copy_package(from: &MemberName, deb: &Deb) -> Task {
         Step::Install,
         &format!("take-{}", deb.package),
         &format!("Copy {} from {from}", deb.package),
-        Script::new(probe),
-        Script::new(change).with_inline_file(content.clone()).with_timeout(TRANSFER_TIMEOUT),
+        probe.build(),
+        change.build().with_inline_file(content.clone()).with_timeout(TRANSFER_TIMEOUT),
     )
     .with_undo(format!("rm -f {path}\n"))
 }
 
 /// Writes the file's content to `temp`. It is sent as base64, because scripts are text.
-pub(super) fn decode_script(content: &LocalFile, temp: &str) -> String {
-    format!(
-        "base64 -d >{temp} <<'EOF'\n{}\nEOF\n\
-         echo \"{}  {temp}\" | sha256sum -c --quiet\n",
-        content.placeholder(),
-        content.digest
-    )
+pub(super) fn decode_script(content: &LocalFile, temp: &str) -> ScriptBuilder {
+    let encoded = here_doc(&format!("{}\n", content.placeholder()));
+    Script::builder()
+        .line(format!("base64 -d >{temp} {encoded}"))
+        .line(format!(r#"echo "{}  {temp}" | sha256sum -c --quiet"#, content.digest))
 }
 
 fn install_offline(from: &MemberName, debs: &[Deb]) -> Task {
     let files: Vec<_> = debs.iter().map(|d| format!("{CACHE}/{}", d.content.name)).collect();
     let names: Vec<_> = debs.iter().map(|d| d.package.as_str()).collect();
     // A dry run first: apt must not install, replace or remove anything else.
-    let change = fill(
-        include_str!("install_packages.sh"),
-        &[("OPTIONS", &OPTIONS), ("FILES", &files.join(" ")), ("PACKAGES", &names.join("|"))],
-    );
+    let change = Script::builder()
+        .var("packages", names.join("|"))
+        .line(apt::install_function(&files.join(" ")))
+        .include(include_str!("install_packages.sh"));
     Task::new(
         Step::Install,
         "packages",
         &format!("Install {} from {from}", names.join(", ")),
         Script::new(INSTALLED_PROBE),
-        Script::new(change).with_timeout(TRANSFER_TIMEOUT),
+        change.build().with_timeout(TRANSFER_TIMEOUT),
     )
     .with_undo(apt::remove_script())
     .with_resurvey()
@@ -104,18 +98,19 @@ fn install_offline(from: &MemberName, debs: &[Deb]) -> Task {
 #[must_use]
 pub fn copy_file(copy: &PeerCopy) -> Option<Task> {
     let PeerCopy::File { from, path, owner, mode, content } = copy else { return None };
-    let probe = format!(
-        "{}[ \"$(stat -c '%U:%G %a' {path})\" = '{owner} {mode}' ] || \
-         {{ echo '{path} has a different owner or mode'; exit 1; }}\n",
-        probe_content(path, &content.digest)
-    );
-    let facts = Facts::default();
-    let change = format!(
-        "[ ! -e {path} ] || {{ echo '{path} already exists, with other content'; exit 1; }}\n{}",
-        write_atomically(path, owner, mode, &facts, |temp| decode_script(content, temp))
-    );
+    let probe = probe_content(path, &content.digest).line(format!(
+        "[ \"$(stat -c '%U:%G %a' {path})\" = '{owner} {mode}' ] || \
+         {{ echo '{path} has a different owner or mode'; exit 1; }}"
+    ));
+    let change = Script::builder()
+        .line(format!(
+            "[ ! -e {path} ] || {{ echo '{path} already exists, with other content'; exit 1; }}"
+        ))
+        .include(write_atomically(path, owner, mode, &Facts::default(), |temp| {
+            decode_script(content, temp)
+        }));
     let title = format!("Copy {path} from {from}");
-    let change = Script::new(change).with_inline_file(content.clone());
-    let task = Task::new(Step::Install, "file", &title, Script::new(probe), change);
+    let change = change.build().with_inline_file(content.clone());
+    let task = Task::new(Step::Install, "file", &title, probe.build(), change);
     Some(task.with_undo(move_aside::rename(path)))
 }

@@ -94,11 +94,12 @@ fn scripts_are_valid_sh() {
 fn a_copied_file_is_checked_where_it_is_written() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("95proxy");
-    let temp = crate::steps::certificates::temp_path(&path.display().to_string());
+    let temp = crate::steps::files::temp_path(&path.display().to_string());
     let content =
         LocalFile { path, name: "95proxy".to_owned(), bytes: 3, digest: Digest::of(b"abc") };
     for (sent, is_valid) in [("YWJj", true), ("YWJk", false)] {
-        let text = tasks::decode_script(&content, &temp).replace(&content.placeholder(), sent);
+        let text = String::from(tasks::decode_script(&content, &temp))
+            .replace(&content.placeholder(), sent);
         let output = std::process::Command::new("sh").args(["-c", &text]).output().unwrap();
         assert_eq!(output.status.success(), is_valid, "{output:?}");
     }

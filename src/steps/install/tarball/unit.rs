@@ -4,10 +4,10 @@
 use crate::{
     cluster::{Cluster, Digest, file::DATA_DIR},
     event::Step,
-    script::{Script, Task, here_doc, layout::LOCAL_UNIT_PATH, move_aside},
+    script::{Script, ScriptBuilder, Task, layout::LOCAL_UNIT_PATH, move_aside},
     steps::{
         NodeContext,
-        certificates::{probe_content, write_atomically},
+        files::{REMOVE_GENERATED, cat, probe_content, write_atomically},
         install::{drop_in, layout::UNIT_HEADER},
     },
 };
@@ -65,37 +65,32 @@ WantedBy=multi-user.target
 /// Writes the unit, and removes the package's drop-in, which would also apply to it.
 pub(super) fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster);
-    let check_content = probe_content(LOCAL_UNIT_PATH, &Digest::of(content.as_bytes()));
-    let probe = format!(
-        "{check_content}[ ! -e {0} ] || {{ echo '{0} is for the package'; exit 1; }}\n",
+    let probe = probe_content(LOCAL_UNIT_PATH, &Digest::of(content.as_bytes())).line(format!(
+        "[ ! -e {0} ] || {{ echo '{0} is for the package'; exit 1; }}",
         drop_in::PATH
-    );
+    ));
     // Back up an existing unit, unless it is only a mask.
-    let write = write_atomically(LOCAL_UNIT_PATH, "root:root", "0644", node.facts, |temp| {
-        format!(
-            "cat >{temp} {}\n[ ! -e {LOCAL_UNIT_PATH} ] || [ {LOCAL_UNIT_PATH} -ef /dev/null ] || {}",
-            here_doc(&content),
+    let create = |temp: &str| {
+        cat(&content, temp).include(format!(
+            "[ ! -e {LOCAL_UNIT_PATH} ] || [ {LOCAL_UNIT_PATH} -ef /dev/null ] || {}",
             move_aside::back_up(LOCAL_UNIT_PATH)
-        )
-    });
-    let change = format!(
-        "{write}[ ! -e {} ] || {{\n{}}}\nsystemctl daemon-reload\n",
-        drop_in::PATH,
-        drop_in::remove_script(node.cluster, node.member)
-    );
+        ))
+    };
+    let change = write_atomically(LOCAL_UNIT_PATH, "root:root", "0644", node.facts, create)
+        .include(drop_in::remove_function(node.cluster, node.member))
+        .line(r#"[ ! -e "$drop_in" ] || remove_drop_in"#)
+        .line("systemctl daemon-reload");
     let title = "Create etcd's service";
-    Task::new(Step::Install, "unit", title, Script::new(probe), Script::new(change))
+    Task::new(Step::Install, "unit", title, probe.build(), change.build())
         .with_undo(remove_script(node.cluster))
 }
 
-fn remove_script(cluster: &Cluster) -> String {
-    let check_content = probe_content(LOCAL_UNIT_PATH, &Digest::of(content(cluster).as_bytes()));
-    format!(
-        "if (\n{check_content}) >/dev/null; then rm {LOCAL_UNIT_PATH}; fi\n\
-         {changed}\
-         systemctl daemon-reload\n",
-        changed = move_aside::rename(LOCAL_UNIT_PATH),
-    )
+fn remove_script(cluster: &Cluster) -> ScriptBuilder {
+    let digest = Digest::of(content(cluster).as_bytes());
+    Script::builder()
+        .include(REMOVE_GENERATED)
+        .line(format!("remove_generated {LOCAL_UNIT_PATH} {digest}"))
+        .line("systemctl daemon-reload")
 }
 
 /// Deletes the unit, or moves it aside if it was edited.

@@ -1,16 +1,11 @@
-@FUNCTIONS@
-if [ "$ActiveState" = active ] && @HAS_LOG@; then
-  end=$(($(date +%s) + @TIMEOUT@))
-  members=$(ctl @URLS@ member list 2>/dev/null)
-  all=$(voters | wc -l)
-  # How many of the others a quorum can do without.
-  spare=$((all - all / 2 - 2))
-  [ "$spare" -ge 0 ] || spare=0
-  settled @OWN_URLS@ "$spare" 'not restarted, since the others may have no quorum without it' || exit 1
+if [ "$ActiveState" = active ] && [ -d "$data/member/wal" ]; then
+  end=$(($(date +%s) + health_timeout))
+  members=$(ctl "$endpoints" member list 2>/dev/null)
+  require_quorum_without "$own_urls" 'not restarted, since the others may have no quorum without it'
   systemctl restart --no-block etcd || exit 1
-@AWAIT_OLD_PROCESS@
+  await_exit
   systemctl start etcd || exit 1
-  end=$(($(date +%s) + @TIMEOUT@))
+  end=$(($(date +%s) + health_timeout))
   settled nobody "$down" 'restarted, but not all members are healthy'
   exit
 fi

@@ -1,25 +1,20 @@
-@VARIABLES@
-@DEFINE_REFUSE@
 fetch() {
   {
     said=$(
       ulimit -f 2097152
       exec 2>&1 >/dev/null 3>&4
-      exec @APT_HELPER@ -o APT::Status-Fd=3 \
+      exec "$apt_helper" -o APT::Sandbox::User=root -o APT::Status-Fd=3 \
         -o Acquire::Retries=3 -o Acquire::http::Timeout=30 -o Acquire::https::Timeout=30 \
         download-file "$1" "$2"
     )
   } 4>&1 && return
-  @RETRY_WITHOUT_APT@
-  @EXTRACT_ERROR@
+  fetch_without_apt "$1" "$2" && return
   # What has come of the archive stays for the next try.
   [ -s "$file" ] || refuse "$said"
   echo "$said"
   exit 1
 }
-install -d -m 0755 @ROOT@
-install -d -m 0700 $new
-rm -f $new/SHA256SUMS
-@FETCH_CHECKSUM@
+install -d -m 0700 "$new"
+rm -f "$new/SHA256SUMS"
+fetch_checksum
 fetch "$url" "$file"
-@UNPACK@

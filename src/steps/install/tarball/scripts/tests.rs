@@ -140,9 +140,9 @@ fn only_an_old_apt_falls_back_to_curl_after_a_denial() {
 #[test]
 fn a_source_is_a_folder_or_names_the_archive() {
     for (source, expected) in [
-        ("https://m/etcd/v{version}/", "https://m/etcd/v3.6.17/etcd-v3.6.17-linux-$arch.tar.gz"),
-        ("https://m", "https://m/etcd-v3.6.17-linux-$arch.tar.gz"),
-        ("http://m/{arch}/{version}.tar.gz", "http://m/$arch/3.6.17.tar.gz"),
+        ("https://m/etcd/v{version}/", "https://m/etcd/v3.6.17/etcd-v3.6.17-linux-{arch}.tar.gz"),
+        ("https://m", "https://m/etcd-v3.6.17-linux-{arch}.tar.gz"),
+        ("http://m/{arch}/{version}.tar.gz", "http://m/{arch}/3.6.17.tar.gz"),
     ] {
         assert_eq!(url(source, VERSION), expected);
     }

@@ -1,4 +1,3 @@
-@VARIABLES@
 # The installation begins with ca-certificates, where they are missing.
 case $url in https:*) [ -s /etc/ssl/certs/ca-certificates.crt ] || exit 0 ;; esac
 [ -d "$new" ] || exit 0
@@ -11,13 +10,10 @@ refuse() {
 fetch() {
   said=$(
     ulimit -f 2097152
-    exec timeout 20 @APT_HELPER@ -o Acquire::Retries=0 -o Acquire::http::Timeout=10 \
-      -o Acquire::https::Timeout=10 download-file "$1" "$2" 2>&1 >/dev/null
+    exec timeout 20 "$apt_helper" -o APT::Sandbox::User=root -o Acquire::Retries=0 \
+      -o Acquire::http::Timeout=10 -o Acquire::https::Timeout=10 download-file "$1" "$2" 2>&1 >/dev/null
   ) && return
   [ $? != 124 ] || exit 0
-  @RETRY_WITHOUT_APT@
-  @EXTRACT_ERROR@
-  refuse "$said"
+  fetch_without_apt "$1" "$2" || refuse "$said"
 }
-@FETCH_CHECKSUM@
-@CHECK_ARCHIVE@
+fetch_checksum

@@ -1,0 +1,10 @@
+all=$(voters | wc -l)
+up=$(answering "$member_id")
+[ "$all" = 1 ] || [ "$up" -gt $(((all + 1) / 2)) ] ||
+  { echo "only $up of $all members answer: with one more, that is no quorum"; exit 1; }
+# Ask the leader, if it answers from here. With authentication, a follower forwards a promotion
+# without the credentials, and it times out (etcd issue 20757).
+leader=$(ctl "$own" endpoint status -w fields | sed -n 's/^"Leader" : //p')
+leader=$(voters | awk -v id="$(printf %x "${leader:-0}")" '$1 == id "" { print $2 }')
+[ -z "$leader" ] || ! answers "$leader" || own=$leader
+request 'unhealthy cluster|in sync with leader' member promote "$member_id"

@@ -1,0 +1,2 @@
+ActiveState='' SubState='' MainPID=''
+read_unit() { eval "$(systemctl show etcd -p ActiveState,SubState,MainPID)"; }
