@@ -1,0 +1,346 @@
+//! Runs shellcheck on node scripts as they are sent. Only there do their variables have values.
+
+#![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::{Path, PathBuf},
+    process::Command,
+    sync::Arc,
+    time::Duration,
+};
+
+use quorate::{
+    cluster::{
+        Cluster, ClusterId, Digest, Etcd, EtcdVersion, MemberId, Release, etcd::Source, file,
+    },
+    diagnose::{common_mistakes, compare_nodes, evidence},
+    event::Step,
+    plan::{Change, ChangeKind},
+    reconcile,
+    render::{plan_text::Basis, puppet, shell_script},
+    script::{LocalFile, Script, Task},
+    steps::{
+        self, Assignment, NodeContext, NodeFiles, Request, SurveyedNode,
+        backup::{
+            restore, save, schedule,
+            snapshot::{Snapshot, SnapshotContent},
+        },
+        install::{
+            peer_copy::{self, Deb, MissingItem, PeerCopy},
+            tarball,
+        },
+        members,
+        node_lock::NodeLock,
+        start,
+    },
+    survey::{
+        self, Facts,
+        facts::Data,
+        inspect, local_etcd,
+        obstacles::LocalUnit,
+        process::Process,
+        records::{FileVersion, RestoreRecord},
+    },
+    training::{drill, faults::InjectedFault},
+};
+
+/// The modules whose `.sh` files are parts of node scripts. `.ci/shellcheck` checks all others.
+const MODULES: [&str; 7] =
+    ["diagnose", "engine", "reconcile", "render", "steps", "survey", "training"];
+
+/// These predate the check and do not pass it. Do not add to the list.
+const LEGACY: [&str; 3] = [
+    include_str!("../src/survey/survey.sh"),
+    include_str!("../src/render/shell_script/frame.sh"),
+    include_str!("../src/render/shell_script/verify.sh"),
+];
+
+const CHANGE_KINDS: [ChangeKind; 25] = {
+    use ChangeKind as Kind;
+    [
+        Kind::SetUp,
+        Kind::StartQuorum,
+        Kind::Start,
+        Kind::RenewCertificates,
+        Kind::ProtectVotes,
+        Kind::ContinueAlone,
+        Kind::FinishJoin,
+        Kind::JoinAsLearner,
+        Kind::JoinAsVoter,
+        Kind::Promote,
+        Kind::Remove,
+        Kind::MoveAddress,
+        Kind::Restart,
+        Kind::Upgrade,
+        Kind::TakeOver,
+        Kind::Repair,
+        Kind::Disarm,
+        Kind::BringBackAddress,
+        Kind::FreeAddress,
+        Kind::BackUp,
+        Kind::Restore,
+        Kind::StopOldCluster,
+        Kind::FinishRestore,
+        Kind::Compact,
+        Kind::Defragment,
+    ]
+};
+const RELEASE: EtcdVersion = EtcdVersion::new(3, 6, 17);
+
+/// Each distinct script, with the name under which it was first seen.
+#[derive(Default)]
+struct Scripts(BTreeMap<String, String>);
+
+impl Scripts {
+    fn add(&mut self, name: &str, scripts: impl IntoIterator<Item = Script>) {
+        for script in scripts {
+            self.0.entry(script.text).or_insert_with(|| name.to_owned());
+        }
+    }
+
+    fn add_tasks(&mut self, tasks: impl IntoIterator<Item = Task>) {
+        for Task { id, probe, change, undo, .. } in tasks {
+            self.add(&format!("{id}.probe"), [probe]);
+            self.add(&format!("{id}.undo"), undo);
+            // Some changes write a script to the node.
+            let files = here_documents(&change.text)
+                .filter(|file| file.starts_with("#!/bin/sh") || file.starts_with("# etcdctl asks"));
+            self.add(&format!("{id}.file"), files.map(Script::new));
+            self.add(&format!("{id}.change"), [change]);
+        }
+    }
+}
+
+fn here_documents(text: &str) -> impl Iterator<Item = &str> {
+    text.split("<<'EOF'\n").skip(1).filter_map(|rest| Some(rest.split_once("\nEOF\n")?.0))
+}
+
+fn local_file(name: &str) -> LocalFile {
+    LocalFile { path: name.into(), name: name.to_owned(), bytes: 1, digest: Digest::of(b"") }
+}
+
+fn snapshot() -> Snapshot {
+    let content =
+        SnapshotContent { revision: 7, version: None, members: vec![], alarms: BTreeSet::new() };
+    Snapshot { file: local_file("a.db"), content, cluster: None, taken_unix: None }
+}
+
+/// The package; a release with every option; and a release that is uploaded.
+fn configurations() -> [Arc<Etcd>; 3] {
+    let (mut full, mut uploaded) = (Etcd::default(), Etcd::default());
+    full.version = Some(RELEASE);
+    full.client_ca = Some("client-ca.pem".into());
+    full.backup = Some(quorate::cluster::backup::BackupPolicy::default());
+    full.settings.insert("snapshot-count".to_owned(), "10000".to_owned());
+    (uploaded.version, uploaded.source) = (Some(RELEASE), Source::Folder("releases".into()));
+    [Etcd::default(), full, uploaded].map(Arc::new)
+}
+
+/// A new machine, a running member, and a machine with everything in the way.
+fn machines(etcd: &Arc<Etcd>) -> [SurveyedNode; 3] {
+    let fresh = Facts::assumed(Release::Bookworm);
+    let mut member =
+        Facts::parse(include_str!("../src/survey/samples/survey-running.txt"), 0).unwrap();
+    let status = include_str!("../src/survey/samples/status-3.5.json");
+    let status = format!(r#"own status [{{"Endpoint":"own","Status":{status}}}]"#);
+    member.running = local_etcd::parse(&status, "own");
+    member.inspection.revision = Some(7);
+    member.process = Some(Process {
+        pid: 7,
+        executable: "/usr/bin/etcd".to_owned(),
+        unit: Some("etcd.service".to_owned()),
+        settings: BTreeMap::new(),
+        ignores_env_file: false,
+        unreadable: BTreeSet::new(),
+    });
+    member.set_by_file.insert("ETCD_LOG_LEVEL".to_owned());
+    member.interrupted = true;
+    let mut busy = fresh.clone();
+    (busy.has_apt_lists, busy.dpkg_broken, busy.has_state_dir) = (false, true, true);
+    (busy.data, busy.obstacles.unit) = (Some(Data::Unknown), Some(LocalUnit::Foreign));
+    (busy.disk, busy.apt_cache_kib) = (Some((0, "ext4".to_owned())), 1 << 20);
+    let mut nodes = [fresh, member, busy].map(|facts| SurveyedNode::new(facts, etcd));
+    for node in &mut nodes[1..] {
+        node.inputs.request = Arc::new(Request {
+            restart_unix: Some(1),
+            restore: Some(snapshot()),
+            remove_packages: true,
+            ..Request::default()
+        });
+    }
+    nodes
+}
+
+fn add_changes(scripts: &mut Scripts, node: &NodeContext<'_>) {
+    for kind in CHANGE_KINDS {
+        let change = Change::for_nodes(kind, Vec::new());
+        let mut assignment = Assignment::new(&change, kind.actions().collect());
+        assignment.version = node.inputs.etcd.version;
+        assignment.run_unix = Some(1);
+        assignment.file = Some(FileVersion { serial: 1, digest: Digest::of(b"") });
+        assignment.restore = Some(RestoreRecord {
+            serial: 1,
+            token: node.cluster.token.clone(),
+            cluster: ClusterId(1),
+            replaces: Vec::new(),
+            revision: 7,
+            pending: Some(Digest::of(b"")),
+            superseded: BTreeSet::new(),
+        });
+        for step in assignment.steps() {
+            scripts.add_tasks(reconcile::assigned_tasks(step, &assignment, node));
+        }
+    }
+    let NodeContext { cluster, member, facts, inputs, .. } = *node;
+    let host = members::Host { cluster, member, facts, inputs, address: member.address };
+    scripts.add_tasks([
+        members::add(&host, member),
+        members::promote(&host, MemberId(2), "b"),
+        members::remove(&host, MemberId(1), MemberId(2), "b"),
+        members::update_peer_url(&host, MemberId(2), "b", &member.address.peer_url()),
+        members::disarm(&host),
+    ]);
+}
+
+fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
+    let NodeContext { cluster, member, facts, inputs, .. } = *node;
+    let etcd = &inputs.etcd;
+    scripts.add("inspect", [inspect::script(cluster, facts, etcd, Duration::from_secs(9), true)]);
+    scripts.add("query", [local_etcd::query_remote(facts, etcd, &[member.address])]);
+    scripts.add("query", facts.process.iter().map(|p| local_etcd::query_local(facts, p)));
+    scripts.add("trial", tarball::trial_download(cluster, member, facts, inputs));
+    scripts.add("backup", [save::stream(cluster, etcd, facts), save::list(cluster, etcd)]);
+    scripts.add("backup", [save::read_revision(cluster, etcd, facts)]);
+    scripts.add("rehearsal", restore::rehearsal(cluster, facts, &snapshot(), 1));
+}
+
+fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
+    let member = &cluster.members[0];
+    scripts.add("survey", [survey::script(cluster, member), survey::script_alone()]);
+    scripts.add("evidence", [evidence::script(cluster, member, &["an error".to_owned()])]);
+    scripts.add("mistakes", common_mistakes::probe(Step::Start));
+    scripts.add("query", [compare_nodes::dns_check(), start::await_environment()]);
+    let (run, user, host) = ("1".to_owned(), "jo".to_owned(), "laptop".to_owned());
+    let lock = NodeLock { run, user, host, cluster: cluster.name.clone() };
+    scripts.add("lock", [lock.acquire(), lock.release()]);
+    scripts.add_tasks([drill::stop(), drill::start(), schedule::remove(Step::Reset)]);
+    for fault in InjectedFault::ALL {
+        scripts.add(fault.id(), fault.probes(cluster));
+        scripts.add(fault.id(), fault.script(cluster, &member.name, || Ok::<_, ()>("a\n".into())));
+    }
+
+    let (from, path) = (member.name.clone(), "/etc/apt/apt.conf".to_owned());
+    let (package, version) = ("etcd-server".to_owned(), "3.4".to_owned());
+    let debs = [Deb { package, version, content: local_file("a.deb") }];
+    let missing =
+        [MissingItem::Packages, MissingItem::File { path: path.clone(), sum: "1".into() }];
+    scripts.add("offer", missing.iter().map(peer_copy::query_script));
+    scripts.add_tasks(peer_copy::receive_packages(&from, &debs));
+    scripts.add_tasks([peer_copy::send_packages(&debs, &from)]);
+    let (owner, mode) = ("root:root".to_owned(), "644".to_owned());
+    let copy = PeerCopy::File { from, path, owner, mode, content: local_file("apt.conf") };
+    scripts.add_tasks(peer_copy::copy_file(&copy));
+}
+
+/// The exported script and its checks, and the commands of the Puppet manifest.
+fn add_exports(scripts: &mut Scripts, node: &NodeContext<'_>, surveyed: &SurveyedNode) {
+    let name = &node.member.name;
+    let (files, surveys) =
+        ([(name.clone(), node.files.clone())], [(name.clone(), surveyed.clone())]);
+    let text = shell_script::as_sh(node.cluster, &files.into(), &surveys.into(), Basis::Surveyed);
+    let checks = text.split("holds() {\n").filter_map(|rest| rest.split_once("}\nproof "));
+    scripts.add("exported-check", checks.map(|(check, _)| Script::new(check)));
+    scripts.add("exported", [Script::new(&text)]);
+
+    let manifest = puppet::manifest(node.cluster, &[*node], Basis::Surveyed);
+    for key in ["preflight", "service status", "joined"] {
+        let (_, rest) = manifest.split_once(&format!("    '{key}' => @")).unwrap();
+        let lines = rest.lines().skip(1).map(|line| line.strip_prefix("      ").unwrap_or(line));
+        let lines = lines.take_while(|line| !line.starts_with('|'));
+        scripts.add(
+            "puppet",
+            [Script::new(lines.map(|line| format!("{line}\n")).collect::<String>())],
+        );
+    }
+}
+
+fn render_all() -> Scripts {
+    let sample = include_str!("../assets/cluster.toml");
+    let cluster = &file::read(sample, Path::new("/lab"), None).unwrap().cluster;
+    let member = cluster.asked_first().unwrap();
+    let mut scripts = Scripts::default();
+    add_independent_scripts(&mut scripts, cluster);
+    for etcd in configurations() {
+        let mut files = NodeFiles::placeholder("key.pem".into(), Arc::clone(&etcd));
+        files.archives = Arc::new([("amd64".to_owned(), local_file("etcd.tar.gz"))].into());
+        let [fresh, running, busy] = &machines(&etcd);
+        let context = |surveyed| NodeContext::new(cluster, member, &files, surveyed);
+        for node in &[fresh, running, busy].map(context) {
+            for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
+                scripts.add_tasks(reconcile::tasks(step, node));
+            }
+            scripts.add_tasks(steps::manual_tasks(Step::Verify, node));
+        }
+        if etcd.source == Source::Upstream {
+            add_changes(&mut scripts, &context(running));
+            add_queries(&mut scripts, &context(running));
+            add_exports(&mut scripts, &context(fresh), fresh);
+        }
+    }
+    scripts
+}
+
+fn shell_files(folder: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    paths
+        .flat_map(|path| if path.is_dir() { shell_files(&path) } else { vec![path] })
+        .filter(|path| path.extension().is_some_and(|extension| extension == "sh"))
+        .collect()
+}
+
+#[test]
+#[ignore = "needs shellcheck"]
+fn every_rendered_script_passes_shellcheck() {
+    let mut scripts = render_all();
+    assert!(scripts.0.len() > 150, "{}", scripts.0.len());
+    // A file that no fixture reaches has to pass without a prelude.
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    for path in MODULES.iter().flat_map(|module| shell_files(&source.join(module))) {
+        let text = fs::read_to_string(&path).unwrap();
+        let is_template = path.ends_with("shell_script/workstation.sh");
+        if !is_template && !scripts.0.keys().any(|script| script.contains(&text)) {
+            let name = path.file_stem().unwrap().to_string_lossy();
+            scripts.add(&format!("in-no-fixture-{name}"), [Script::new(text)]);
+        }
+    }
+
+    let folder = tempfile::tempdir().unwrap();
+    let (mut current, mut legacy) = (Vec::new(), Vec::new());
+    for (number, (text, name)) in scripts.0.iter().enumerate() {
+        let file = format!("{name}.{number}");
+        fs::write(folder.path().join(&file), text).unwrap();
+        let is_legacy = LEGACY.iter().any(|part| text.contains(part));
+        if is_legacy { &mut legacy } else { &mut current }.push(file);
+    }
+    // Sourced files are on the node (SC1091), a script need not use every variable and function that
+    // it includes (SC2034, SC2317), and dash has `test -ef` (SC3013). Legacy scripts are checked only
+    // for unassigned variables (SC2154).
+    let reports =
+        [("--exclude=SC1091,SC2034,SC2317,SC3013", current), ("--include=SC2154", legacy)].map(
+            |(rules, files)| {
+                let mut shellcheck = Command::new("shellcheck");
+                shellcheck.args([
+                    "--norc",
+                    "--shell=sh",
+                    "--enable=check-unassigned-uppercase",
+                    rules,
+                ]);
+                shellcheck.args(files).current_dir(&folder).output().unwrap()
+            },
+        );
+    let text = reports.iter().flat_map(|report| [&report.stdout, &report.stderr]);
+    let text: String = text.map(|bytes| String::from_utf8_lossy(bytes)).collect();
+    assert!(reports.iter().all(|report| report.status.success()), "{text}");
+}
