@@ -4,6 +4,7 @@ pub mod case;
 pub mod common_mistakes;
 pub mod compare_nodes;
 pub mod evidence;
+pub mod task_output;
 pub mod unit;
 
 /// Prints the journal of etcd's last start only, and sets `$id`.

@@ -24,7 +24,6 @@ pub use self::{
     findings::{LocalNames, findings, reason},
     observe::addresses_to_query,
     preflight::{findings as preflight, ignored_settings},
-    restart_member::explain_failure,
     round::assignments,
     takeover::obstacle_in as takeover_obstacle,
     tasks::{assigned_tasks, probes, tasks},

@@ -320,11 +320,10 @@ impl Worker {
 
     fn probe(&mut self, tasks: &[Task]) -> Result<JobResult, HostError> {
         // The survey may have just run the same probes.
-        let recent = |task: &Task| self.probes.as_ref()?.recent_output(&task.probe);
+        let recent = |task: &Task| self.probes.as_ref()?.recent_output(task);
         let recent: Vec<_> = tasks.iter().map(recent).collect();
         let uncached = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
-        let scripts: Vec<_> = uncached.map(|(task, _)| self.shorten(&task.probe)).collect();
-        let scripts: Vec<_> = scripts.iter().collect();
+        let scripts: Vec<_> = uncached.map(|(task, _)| &task.probe).collect();
         let fresh =
             if scripts.is_empty() { Vec::new() } else { self.run(&scripts, &mut |_, _, _| {})? };
         let mut fresh = fresh.into_iter();
@@ -353,11 +352,6 @@ impl Worker {
             self.emit(RunEvent::TaskEnded { node: node.clone(), task, outcome, took_ms });
         }
         Ok(JobResult::Probed(completed))
-    }
-
-    fn shorten(&self, probe: &Script) -> Script {
-        let shortened = self.probes.as_ref().and_then(|probes| probes.shorten(probe));
-        shortened.unwrap_or_else(|| probe.clone())
     }
 
     fn apply(&mut self, task: &Task) -> Result<JobResult, HostError> {
@@ -436,9 +430,11 @@ impl Worker {
         } else {
             format!("the command failed with status {}", change.status)
         };
-        if let Some(finding) =
-            reconcile::explain_failure(&self.config.cluster.name, &self.member.name, &output)
-        {
+        if let Some(finding) = diagnose::task_output::announced_failure(
+            &self.config.cluster.name,
+            &self.member.name,
+            &output,
+        ) {
             self.emit(finding);
             return TaskOutcome::Failed { error, tail: Vec::new() };
         }
@@ -531,9 +527,8 @@ impl Worker {
                 }
             }
         }
-        let uptime = self
-            .foreign_pid
-            .map_or_else(|| self.shorten(&verify::uptime_script()), verify::uptime_script_for);
+        let surveyed_pid = self.probes.as_ref().and_then(ProbeCache::active_pid);
+        let uptime = verify::uptime_script(self.foreign_pid.or(surveyed_pid));
         let (Some(verifier), Some(host)) = (&self.verifier, &mut self.host) else {
             return Err(not_connected());
         };

@@ -115,7 +115,7 @@ pub(crate) fn every_obstacle_is_refused_before_a_member_stops(lab: &Lab) {
     let mut flipped = good.clone();
     flipped[good.len() / 2] ^= 1;
     refuses(&flipped, &confirm).assert_prints("does not match its SHA-256");
-    refuses(&newer_snapshot(dir.path()), &confirm).assert_prints("the snapshot is from etcd 3.6");
+    refuses(&newer_snapshot(dir.path()), &confirm).assert_prints("The snapshot is from etcd 3.6");
     refuses(&good, &["--confirm", "other"]).assert_prints("is not practice");
     // `--yes` does not confirm a restore.
     let unconfirmed = refuses(&good, &[]);
