@@ -70,8 +70,9 @@ impl RunView {
             *self = Self { state: std::mem::take(&mut self.state), legacy, ..Self::default() };
         }
         self.state.apply(ms, event);
-        let decoder = self.legacy.as_mut().filter(|_| record.detail.is_none());
-        let decoded = decoder.and_then(|it| it.decode(&self.state, &mut self.changes, event));
+        let legacy = self.legacy.as_mut().filter(|_| record.detail.is_none());
+        let decoded =
+            legacy.and_then(|legacy| legacy.decode(&self.state, &mut self.changes, event));
         self.apply_event(event);
         if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
             self.apply_detail(ms, event, detail);
@@ -111,7 +112,7 @@ impl RunView {
             }
             (Detail::Diagnosis(_) | Detail::Mistakes { .. }, _) => {}
             (Detail::Changes { remaining, voters }, _) => {
-                self.changes.update(ms, remaining, voters)
+                self.changes.update(ms, remaining, voters);
             }
             (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
             (Detail::Exercise(event), _) => self.exercise_events.push((ms, event.clone())),

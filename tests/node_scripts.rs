@@ -22,7 +22,7 @@ use quorate::{
     render::{plan_text::Basis, puppet, shell_script},
     script::{LocalFile, Script, Task},
     steps::{
-        self, Assignment, NodeContext, NodeFiles, Request, SurveyedNode,
+        self, Assignment, NodeContext, NodeFiles, Operation, SurveyedNode,
         backup::{
             restore, save, schedule,
             snapshot::{Snapshot, SnapshotContent},
@@ -139,7 +139,7 @@ fn configurations() -> [Arc<Etcd>; 3] {
 }
 
 /// A new machine, a running member, and a machine with everything in the way.
-fn machines(etcd: &Arc<Etcd>) -> [SurveyedNode; 3] {
+fn machines(etcd: &Arc<Etcd>, operation: &Operation) -> [SurveyedNode; 3] {
     let fresh = Facts::assumed(Release::Bookworm);
     let mut member =
         Facts::parse(include_str!("../src/survey/samples/survey-running.txt"), 0).unwrap();
@@ -163,12 +163,7 @@ fn machines(etcd: &Arc<Etcd>) -> [SurveyedNode; 3] {
     (busy.disk, busy.apt_cache_kib) = (Some((0, "ext4".to_owned())), 1 << 20);
     let mut nodes = [fresh, member, busy].map(|facts| SurveyedNode::new(facts, etcd));
     for node in &mut nodes[1..] {
-        node.inputs.request = Arc::new(Request {
-            restart_unix: Some(1),
-            restore: Some(snapshot()),
-            remove_packages: true,
-            ..Request::default()
-        });
+        node.inputs.request = Arc::new(operation.clone().into());
     }
     nodes
 }
@@ -272,10 +267,17 @@ fn render_all() -> Scripts {
     let member = cluster.asked_first().unwrap();
     let mut scripts = Scripts::default();
     add_independent_scripts(&mut scripts, cluster);
-    for etcd in configurations() {
+    let operations = [
+        Operation::Restart { before_unix: 1 },
+        Operation::Restore(snapshot()),
+        Operation::Reset { remove_packages: true },
+    ];
+    let cases = configurations()
+        .map(|etcd| operations.each_ref().map(|operation| (Arc::clone(&etcd), operation)));
+    for (etcd, operation) in cases.into_iter().flatten() {
         let mut files = NodeFiles::placeholder("key.pem".into(), Arc::clone(&etcd));
         files.archives = Arc::new([("amd64".to_owned(), local_file("etcd.tar.gz"))].into());
-        let [fresh, running, busy] = &machines(&etcd);
+        let [fresh, running, busy] = &machines(&etcd, operation);
         let context = |surveyed| NodeContext::new(cluster, member, &files, surveyed);
         for node in &[fresh, running, busy].map(context) {
             for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {

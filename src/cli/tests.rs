@@ -102,7 +102,9 @@ fn engine_runs() -> Vec<Vec<Record>> {
 fn decisions(log: &[Record]) -> String {
     let capabilities = Capabilities { renew: true, ..Capabilities::for_intent(Intent::Up) };
     let mut cx = Context { capabilities, ..Context::default() };
-    log.iter().for_each(|record| cx.run.apply(record));
+    for record in log {
+        cx.run.apply(record);
+    }
     let ended = cx.run.ended.unwrap();
     let mut keys: Vec<_> =
         cx.run.diagnoses().into_iter().map(|found| (found.key, found.node)).collect();

@@ -164,7 +164,7 @@ mod tests {
             ),
         ] {
             let found = find(&cluster, member, &[line.to_owned()], &[]);
-            assert_eq!(found.iter().map(|f| f.id()).collect::<Vec<_>>(), [id], "{line}");
+            assert_eq!(found.iter().map(Diagnosis::id).collect::<Vec<_>>(), [id], "{line}");
             assert!(found[0].finding().says.contains(fragment), "{}", found[0].finding().says);
             assert!(!found[0].finding().remedy.is_empty());
         }

@@ -40,7 +40,6 @@ use crate::{
     },
     event::{Intent, Observation, RunEvent, Step, TaskOutcome},
     findings::{self, Diagnosis},
-    reconcile,
     record::{Detail, Entry},
     script::{Script, Task, task::probe_passed},
     ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},

@@ -112,7 +112,7 @@ fn apply_event(model: &mut Model, record: &Record) {
         model.capabilities = Capabilities::for_intent(started.intent);
         model.mode = if started.practice { RunMode::Practice } else { RunMode::Live };
     }
-    model.run.apply(&record);
+    model.run.apply(record);
 }
 
 /// Advances the clock and the current page to `ms`, and draws the screen.

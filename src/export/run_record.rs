@@ -56,7 +56,7 @@ impl RunRecord {
     pub(crate) fn from_events(events: &[Record]) -> Self {
         let mut run = Self::default();
         for record in events {
-            run.state.apply(&record);
+            run.state.apply(record);
             run.apply(record.ms, &record.event);
         }
         // A drill moves the verdict's time, but is not part of the run's duration.

@@ -99,10 +99,10 @@ fn apply(records: &mut Vec<ExerciseRecord>, event: &ExerciseEvent, time: impl Fn
             records.retain(|record| !record.nodes.is_empty());
         }
         (ExerciseAction::Helped { hint }, Some(record)) => {
-            record.help = record.help.max(Some(*hint))
+            record.help = record.help.max(Some(*hint));
         }
         (ExerciseAction::RepairedByHand, Some(record)) => {
-            record.repair = Some((By::Person, time()))
+            record.repair = Some((By::Person, time()));
         }
         (ExerciseAction::Injected, _) | (_, None) => {}
     }

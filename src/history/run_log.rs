@@ -151,7 +151,7 @@ mod tests {
         assert_eq!(events.len(), setup.lines().count() + repair.lines().count());
         let mut played = RunView::default();
         for (index, record) in events.iter().enumerate() {
-            played.apply(&record);
+            played.apply(record);
             if let RunEvent::RunStarted(started) = &record.event {
                 assert_eq!((&started.at, played.ended), (&reader.started().at, None));
             }

@@ -13,7 +13,6 @@ use crate::{
 const UNKNOWN: &str = "…";
 
 /// Diagnoses `reason` from what it contains.
-#[expect(clippy::too_many_lines, reason = "one arm for each reason")]
 pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
     let node_name = |index: NodeIndex| cluster.members.get(index).map(|member| &member.name);
     let name = |index| node_name(index).map_or("a node", MemberName::as_str);

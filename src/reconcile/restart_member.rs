@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use super::takeover;
 use crate::{
-    cluster::{ClusterName, Digest, MemberName},
+    cluster::Digest,
     event::Step,
-    findings::{Diagnosis, found, journal::message},
     plan::ChangeKind,
     script::{
         Script, ScriptBuilder, Task,
@@ -14,9 +13,7 @@ use crate::{
     },
     steps::{
         Assignment, NodeContext,
-        backup::{restore, save},
         configure::env_file,
-        defragment,
         files::{cat, probe_content},
         install::tarball,
         start::{self, restart_guard},

@@ -229,7 +229,7 @@ pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect>
         StateUpdate::Replace(run) => model.run = *run,
         StateUpdate::Apply(events) => {
             for record in &events {
-                model.run.apply(&record);
+                model.run.apply(record);
             }
         }
     }

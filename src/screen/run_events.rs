@@ -14,7 +14,7 @@ pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     model.run_started_at.get_or_insert(started_at);
     // `RunEnded` must not reopen the result if `Judged` has already shown it.
     let had_verdict = model.run.ended.is_some();
-    model.run.apply(&record);
+    model.run.apply(record);
     match &record.event {
         RunEvent::Ready => {
             exercise::on_surveyed(model);

@@ -132,6 +132,7 @@ fn backup() -> Vec<Test> {
         restore::a_restore_that_is_killed_at_ten_moments_finishes_when_run_again => cluster(3),
         restore::fresh_disks_get_every_key_with_the_package => cluster(3),
         restore::fresh_disks_get_every_key_with_a_release => bare(3).gate(),
+        restore::in_a_terminal_a_restore_has_the_screen_of_up => cluster(3),
         restore::a_member_that_was_off_never_serves_its_old_data => cluster(3),
         restore::every_obstacle_is_refused_before_a_member_stops => cluster(3),
         restore::recover_saves_a_backup_and_invalidates_caches => bare(5),
@@ -265,6 +266,7 @@ fn baseline() -> Vec<Test> {
     tests! { setup:
         baseline::up_takes_at_most_a_tenth_longer => installed(5).alone(),
         baseline::check_and_status_take_at_most_a_tenth_longer => cluster(3).alone(),
+        baseline::it_replays_a_new_log_and_its_saved_plan_is_checked => installed(3),
         baseline::its_cluster_needs_no_restart => bare(3),
     }
 }

@@ -12,7 +12,7 @@ const MAX_DIFFERENCES: usize = 4;
 /// A hardened unit has dozens of directives.
 const MAX_DIFFERENCE_CHARS: usize = 600;
 
-impl<'a> Case<'a> {
+impl Case<'_> {
     /// The differences that could explain the state of etcd on `name`.
     pub(super) fn differences(self, name: &MemberName) -> Vec<Lead> {
         let scope = self.evidence.get(name).map(Evidence::scope);

@@ -32,7 +32,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
                 prose::line(&mut writer, Line::raw(format!("     {line}")), &mut skip);
             }
         }
-        for message in &task.says {
+        for message in task.says.iter().filter(|_| !task.holds) {
             let line =
                 Line::from(vec!["   ".into(), theme.warning(), format!(" {message}").into()]);
             prose::line(&mut writer, line, &mut skip);

@@ -129,7 +129,7 @@ mod tests {
             ("1000 failed no space", 0, Some("scheduled-backup-failed")),
         ] {
             let warning = TimerState::parse(line).unwrap().warning(&node, now);
-            assert_eq!(warning.as_ref().map(|finding| finding.id()), expected, "{line}");
+            assert_eq!(warning.as_ref().map(Diagnosis::id), expected, "{line}");
         }
     }
 

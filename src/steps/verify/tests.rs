@@ -9,6 +9,7 @@ use crate::{
         Intent, MemberPlan, Observation, RunEvent, RunStarted, RunState, Severity, Step,
         observation::{MemberSeen, PathSeen},
     },
+    findings::Diagnosis,
     survey::response::{self, AlarmResponse, RangeResponse, StatusResponse},
 };
 
@@ -181,7 +182,7 @@ fn one_member_that_differs_is_found() {
             }
         });
         let findings = findings(&state);
-        let found: Vec<_> = findings.iter().map(|finding| finding.id()).collect();
+        let found: Vec<_> = findings.iter().map(Diagnosis::id).collect();
         assert_eq!(&found, ids);
         assert!(findings.iter().all(|finding| finding.severity == Severity::Stop));
     }

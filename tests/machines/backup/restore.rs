@@ -7,11 +7,12 @@ use tempfile::TempDir;
 use crate::machines::support::{
     background::BackgroundRun,
     backup::{Backup, assert_watch_is_compacted},
-    lab::{Lab, NODES, wait_until},
+    lab::{Lab, NODES, program, wait_until},
     releases::{VERSION, releases},
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
 };
+use crate::support::session::Session;
 
 /// Prints a snapshot of a new cluster of one, which runs in a network of its own.
 const OTHER_SNAPSHOT: &str = r#"cd "$(mktemp -d)" && exec env -i PATH="$PATH" unshare --net sh -ec '
@@ -54,6 +55,22 @@ fn restore_on_fresh_disks(cluster: &Scenario<'_>) -> (RunOutput, u64) {
     assert_ne!(fs::read(&lock).expect("cluster.lock"), old_lock);
     cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(0).assert_prints("No changes");
     (restore, revision)
+}
+
+pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let backup = Backup::take(&cluster, &[]);
+    let (args, state) =
+        (["restore", &backup.path, cluster.save()], [("QUORATE_STATE", lab.state())]);
+    let mut screen = Session::start_with_env(&program(), &args, (80, 24), &state);
+    screen.wait_longer("The cluster changes, all members at once", 6);
+    screen.press("\x1b[C\r");
+    screen.wait_for("Replace all data?");
+    screen.press("practice\r");
+    screen.wait_longer("HEALTHY", 12);
+    screen.press("q");
+    assert_eq!(screen.wait_for_exit().0, 0);
+    backup.assert_restored(&cluster);
 }
 
 pub(crate) fn a_restore_that_is_killed_at_ten_moments_finishes_when_run_again(lab: &Lab) {

@@ -105,6 +105,8 @@ pub(crate) fn status_tells_degraded_from_no_quorum(lab: &Lab) {
     status()
         .assert_exit(4)
         .assert_prints("icc-etcd-3 is down. Writes still work; you can lose one more");
+    // The cause is left out if the login takes long.
+    wait_until("status names the cause", || status().stdout.contains("etcd is stopped; the data"));
     for node in ["icc-etcd-4", "icc-etcd-5"] {
         lab.run_on(node, "systemctl stop etcd\n");
     }

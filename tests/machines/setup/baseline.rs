@@ -75,3 +75,32 @@ pub(crate) fn its_cluster_needs_no_restart(lab: &Lab) {
     timed_up(lab, &lab::program());
     assert_eq!(invocations(), before);
 }
+
+pub(crate) fn it_replays_a_new_log_and_its_saved_plan_is_checked(lab: &Lab) {
+    let baseline = |args: &[&str]| {
+        let mut command = Command::new(program().expect("a baseline"));
+        let output = command.args(args).env("QUORATE_STATE", lab.state()).output().expect("a run");
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    };
+    let number = |plan: &str| {
+        let rest = plan.lines().find_map(|line| line.strip_prefix("Plan ")).expect("a plan");
+        rest.split(' ').next().expect("its number").to_owned()
+    };
+    let file = lab.file();
+    let saved = number(&baseline(&["plan", &file, "--live", "--save"]));
+    let is_same = saved == number(&lab.quorate(&["plan", &file, "--live"]).stdout);
+    let before = lab.fingerprints();
+    let up = lab.quorate(&["up", &file, "--plain", "--yes", "--plan", &saved]);
+    println!("{}", up.stdout);
+    if is_same {
+        up.assert_exit(0);
+    } else {
+        up.assert_exit(3).assert_prints("plan-changed").assert_prints("Nothing was changed");
+        assert!(!up.stdout.contains("There is no"), "the saved plan was not opened");
+        assert_eq!(lab.fingerprints(), before);
+        lab.quorate(&["up", &file, "--plain", "--yes"]).assert_exit(0);
+    }
+    let replay = baseline(&["replay", "last", "--plain"]);
+    assert!(replay.contains("is healthy") && !replay.contains("Skipped"), "{replay}");
+}
