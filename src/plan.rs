@@ -26,9 +26,9 @@ pub use self::{
     change::{Action, Change, ChangeKind},
     forecast::{Plan, plan},
     observed::{
-        Access, Certificate, Data, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
-        MemberReport, Node, NodeIndex, Observed, OldAddress, Request, RestoreProgress,
-        RestoreRequest, Settings, Space, Trust, Unit,
+        Access, CertificateState, Data, InitialState, InstallSource, Lock, MemberEntry,
+        MemberLocation, MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest,
+        RestoreProgress, RestoreRequest, Settings, Space, Trust, Unit,
     },
     reason::Reason,
     reconciler::{Decision, Reconciler, Round},

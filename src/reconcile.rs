@@ -66,7 +66,7 @@ pub struct Assessment {
     /// `None`: no node belongs to the file's cluster.
     pub existing: Option<Arc<ExistingCluster>>,
     pub observed: Observed,
-    pub request: plan::Request,
+    pub request: plan::ResolvedRequest,
     pub rules: Rules,
     /// The new content for `cluster.lock`; `None` if no quorum answers.
     pub known: Option<KnownCluster>,

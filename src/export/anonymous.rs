@@ -145,7 +145,7 @@ fn replace_strings(value: Value, replacer: &mut Replacer) -> Value {
                     return (name, format!("{verb}-{}", replacer.replace(member)).into());
                 }
                 // These values are identifiers of the log format, and must not change.
-                let is_schema_field = matches!(name.as_str(), "is" | "kind" | "key" | "remedy_key" | "status" | "fault" | "step" | "steps" | "task" | "id" if !is_hex_id(&value));
+                let is_schema_field = matches!(name.as_str(), "is" | "kind" | "key" | "remedy_key" | "status" | "step" | "steps" | "task" | "id" if !is_hex_id(&value));
                 (name, if is_schema_field { value } else { replace_strings(value, replacer) })
             })
             .collect(),

@@ -4,7 +4,7 @@
 use super::{
     change::{Change, ChangeKind},
     differences::{NextChange, leader_last},
-    observed::{Certificate, InstallSource, MemberEntry, MemberReport, Node, Trust},
+    observed::{CertificateState, InstallSource, MemberEntry, MemberReport, Node, Trust},
     rules::Rule,
     situation::{Situation, voters},
 };
@@ -25,7 +25,9 @@ pub enum CaStage {
 /// The stage that all members have to reach next.
 pub(super) fn stage(situation: Situation<'_>, members: &[MemberEntry]) -> CaStage {
     let is_done = |node: &Node| {
-        node.trust == Trust::New && node.runs_with_new_ca && node.certificate != Certificate::OldCa
+        node.trust == Trust::New
+            && node.runs_with_new_ca
+            && node.certificate != CertificateState::OldCa
     };
     let mut with_data = situation.nodes().filter(|(_, node)| node.data.is_some());
     let is_on_node = |answer: &MemberReport| {
@@ -49,7 +51,7 @@ pub(super) fn stage(situation: Situation<'_>, members: &[MemberEntry]) -> CaStag
     let nodes = || members.iter().filter_map(|member| situation.node(situation.data_of(member)?.0));
     if !nodes().all(|node| node.runs_with_new_ca || situation.is_locked_out(node)) {
         CaStage::AcceptBoth
-    } else if nodes().any(|node| node.certificate == Certificate::OldCa)
+    } else if nodes().any(|node| node.certificate == CertificateState::OldCa)
         || !members.iter().all(|m| can_have_it(&m))
     {
         // A member that is down may come back with a certificate from the old CA.
@@ -76,7 +78,7 @@ pub(super) fn is_refused(
     }
     let node = situation.data_of(member).and_then(|(index, _)| situation.node(index));
     let renewed = node.is_some_and(|node| {
-        matches!(node.certificate, Certificate::Current | Certificate::Differs)
+        matches!(node.certificate, CertificateState::Current | CertificateState::Differs)
     });
     renewed && !accepts_newcomers(situation, members) && leader_refuses_new_ca(situation, members)
 }
@@ -101,7 +103,7 @@ pub(super) fn rotate_ca(situation: Situation<'_>, members: &[MemberEntry], next:
     {
         let kind = match stage {
             CaStage::AcceptBoth if !node.runs_with_new_ca => ChangeKind::Restart,
-            CaStage::Replace if node.certificate == Certificate::OldCa => {
+            CaStage::Replace if node.certificate == CertificateState::OldCa => {
                 ChangeKind::RenewCertificates
             }
             CaStage::OnlyNew if node.trust != Trust::New => ChangeKind::Restart,

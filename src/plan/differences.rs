@@ -6,8 +6,8 @@ use super::{
     change::{Change, ChangeKind},
     guard,
     observed::{
-        Certificate, InitialState, InstallSource, MemberEntry, MemberLocation, Node, NodeIndex,
-        Space, Trust,
+        CertificateState, InitialState, InstallSource, MemberEntry, MemberLocation, Node,
+        NodeIndex, Space, Trust,
     },
     reason::Reason,
     restore,
@@ -271,7 +271,7 @@ fn is_in_file(situation: Situation<'_>, member: &MemberEntry, members: &[MemberE
 fn changed_certificates(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     let differs = situation.nodes().filter(|(_, node)| {
         node.data.is_some()
-            && node.certificate == Certificate::Differs
+            && node.certificate == CertificateState::Differs
             && node.install_source != InstallSource::Foreign
     });
     for (index, _) in differs.filter(|(index, _)| situation.member_at(*index, members).is_some()) {
@@ -343,7 +343,7 @@ fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut N
             && node.old_address.is_none()
             && node.settings.up_to_date
             && node.install_source != InstallSource::Foreign
-            && (node.trust, node.certificate) == (Trust::New, Certificate::Current)
+            && (node.trust, node.certificate) == (Trust::New, CertificateState::Current)
     });
     let mut nodes: Vec<_> = nodes.map(|(index, _)| index).collect();
     nodes.sort_unstable();

@@ -7,8 +7,8 @@ use super::{
     change::{Action, Change, ChangeKind},
     next::next,
     observed::{
-        Certificate, Data, InitialState, InstallSource, MemberEntry, MemberLocation, MemberReport,
-        Node, NodeIndex, Observed, Settings, Space, Trust, Unit,
+        CertificateState, Data, InitialState, InstallSource, MemberEntry, MemberLocation,
+        MemberReport, Node, NodeIndex, Observed, Settings, Space, Trust, Unit,
     },
     reason::Reason,
     reconciler::is_redundant,
@@ -250,8 +250,8 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
         }
         Action::WriteCertificates => {
             let keeps = change.ca_stage == CaStage::AcceptBoth;
-            if !keeps || node.certificate == Certificate::Unusable {
-                node.certificate = Certificate::Current;
+            if !keeps || node.certificate == CertificateState::Unusable {
+                node.certificate = CertificateState::Current;
             }
         }
         Action::MoveAside => (node.data, node.unit) = (None, Unit::Stopped),
@@ -296,7 +296,8 @@ fn refused_members(observed: &Observed) -> Vec<MemberId> {
     if nodes().all(|node| !node.unit.has_process() || node.runs_with_new_ca) {
         return Vec::new();
     }
-    let new =
-        |node: &&Node| matches!(node.certificate, Certificate::Current | Certificate::Differs);
+    let new = |node: &&Node| {
+        matches!(node.certificate, CertificateState::Current | CertificateState::Differs)
+    };
     nodes().filter(new).filter_map(|node| Some(node.data?.member)).collect()
 }

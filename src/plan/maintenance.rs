@@ -2,11 +2,11 @@
 
 use super::{
     change::{Change, ChangeKind},
-    observed::{Access, Request},
+    observed::{Access, ResolvedRequest},
     situation::Situation,
 };
 
-impl Request {
+impl ResolvedRequest {
     /// The part of the request that is left after these changes.
     pub(super) fn after(&self, changes: &[Change]) -> Self {
         let mut rest = self.clone();

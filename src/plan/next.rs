@@ -9,7 +9,7 @@ use super::{
     first_quorum::sort_newest_first,
     guard,
     maintenance::back_up_first,
-    observed::{Certificate, Data, MemberEntry, Node, NodeIndex, RestoreProgress, Unit},
+    observed::{CertificateState, Data, MemberEntry, Node, NodeIndex, RestoreProgress, Unit},
     reason::Reason,
     reconnect, restore,
     rules::Rule,
@@ -90,7 +90,7 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
 fn renew_instead(situation: Situation<'_>, change: Change) -> Change {
     let only_expired = |node: &Node| {
         node.unit == Unit::Running
-            && node.certificate == Certificate::Unusable
+            && node.certificate == CertificateState::Unusable
             && node.runs_with_new_ca
             && node.old_address.is_none()
     };

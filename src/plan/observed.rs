@@ -96,7 +96,7 @@ pub struct Node {
     pub unit: Unit,
     pub data: Option<Data>,
     pub settings: Settings,
-    pub certificate: Certificate,
+    pub certificate: CertificateState,
     pub trust: Trust,
     /// The running etcd accepts the local CA. etcd reads its CA file only at startup.
     pub runs_with_new_ca: bool,
@@ -180,7 +180,7 @@ pub enum InitialState {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Certificate {
+pub enum CertificateState {
     Current,
     /// Valid, but different from the local certificate.
     Differs,
@@ -230,7 +230,7 @@ pub enum MemberLocation {
 
 /// What the user asked for and agreed to, beyond the cluster file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Request {
+pub struct ResolvedRequest {
     /// Members whose machine was replaced: `quorate replace NODE`.
     pub replace: Vec<MemberId>,
     /// Members whose removal the user has confirmed by name.

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use super::{
     change::{Change, ChangeKind},
     first_quorum::{Voter, can_outvote, may_be_older, sort_newest_first},
-    observed::{Certificate, MemberEntry, NodeIndex, OldAddress, Unit},
+    observed::{CertificateState, MemberEntry, NodeIndex, OldAddress, Unit},
     reason::Reason,
     rules::Rule,
     situation::{Situation, voters},
@@ -60,7 +60,7 @@ pub(super) fn change(
 
 /// The member that gets its old address back keeps its certificate: a new one would lack that address.
 fn can_stay((_, node, _): &Voter<'_>) -> bool {
-    node.old_address == Some(OldAddress::Free) && node.certificate != Certificate::Unusable
+    node.old_address == Some(OldAddress::Free) && node.certificate != CertificateState::Unusable
 }
 
 /// The members that restart at their new addresses, to find the one that gets its old address back.

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use super::{
     observed::{
-        Certificate, Data, InitialState, MemberEntry, MemberReport, Node, NodeIndex, Observed,
-        OldAddress, Request, Trust, Unit,
+        CertificateState, Data, InitialState, MemberEntry, MemberReport, Node, NodeIndex, Observed,
+        OldAddress, ResolvedRequest, Trust, Unit,
     },
     rules::{Rule, Rules},
 };
@@ -14,7 +14,7 @@ use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 #[derive(Clone, Copy)]
 pub struct Situation<'a> {
     pub observed: &'a Observed,
-    pub request: &'a Request,
+    pub request: &'a ResolvedRequest,
     pub rules: Rules,
 }
 
@@ -139,13 +139,15 @@ impl<'a> Situation<'a> {
     /// Whether the node's etcd is running with a certificate that its peers accept.
     pub(super) fn has_accepted_process(self, index: NodeIndex) -> bool {
         let accepted = |node: &Node| match node.certificate {
-            Certificate::Unusable => !self.rules.has(Rule::RenewFirst),
-            Certificate::OldCa if self.refuses_serving_peers(node) || self.is_locked_out(node) => {
+            CertificateState::Unusable => !self.rules.has(Rule::RenewFirst),
+            CertificateState::OldCa
+                if self.refuses_serving_peers(node) || self.is_locked_out(node) =>
+            {
                 false
             }
             // Without a quorum, all members can safely switch to the new CA at once.
-            Certificate::OldCa => node.runs_with_new_ca || self.members().is_some(),
-            Certificate::Current | Certificate::Differs => node.runs_with_new_ca,
+            CertificateState::OldCa => node.runs_with_new_ca || self.members().is_some(),
+            CertificateState::Current | CertificateState::Differs => node.runs_with_new_ca,
         };
         self.node(index).is_some_and(|node| node.unit.has_process() && accepted(node))
     }
@@ -153,7 +155,7 @@ impl<'a> Situation<'a> {
     /// Whether the node's etcd waits for serving members whose CA it does not trust.
     fn refuses_serving_peers(self, node: &Node) -> bool {
         (node.unit, node.trust) == (Unit::Starting, Trust::New)
-            && self.serving_nodes().any(|peer| peer.certificate == Certificate::OldCa)
+            && self.serving_nodes().any(|peer| peer.certificate == CertificateState::OldCa)
     }
 
     /// Whether a member that does not serve has a certificate that serving members no longer trust.
@@ -161,10 +163,10 @@ impl<'a> Situation<'a> {
     pub(super) fn is_locked_out(self, node: &Node) -> bool {
         let has_dropped_old_ca = |peer: &Node| {
             peer.trust == Trust::New
-                && matches!(peer.certificate, Certificate::Current | Certificate::Differs)
+                && matches!(peer.certificate, CertificateState::Current | CertificateState::Differs)
         };
         node.unit != Unit::Running
-            && node.certificate == Certificate::OldCa
+            && node.certificate == CertificateState::OldCa
             && self.serving_nodes().any(has_dropped_old_ca)
     }
 

@@ -12,7 +12,7 @@ fn fresh_node() -> Node {
         unit: Unit::Stopped,
         data: None,
         settings: Settings { initial: InitialState::Unwritten, up_to_date: false },
-        certificate: Certificate::Current,
+        certificate: CertificateState::Current,
         trust: Trust::New,
         runs_with_new_ca: true,
         installed_version: Some(VERSION),
@@ -74,7 +74,7 @@ fn healthy() -> Observed {
 }
 
 fn planned(observed: &Observed) -> Plan {
-    plan(Situation { observed, request: &Request::default(), rules: Rules::ALL })
+    plan(Situation { observed, request: &ResolvedRequest::default(), rules: Rules::ALL })
 }
 
 fn plan_lines(observed: &Observed) -> Vec<String> {
@@ -172,7 +172,7 @@ fn a_stopped_member_starts_before_any_other_restarts() {
     assert_eq!(whys[1..], [2, 3, 5, 1].map(|n| format!("Restart icc-etcd-{n}")));
 }
 
-fn kinds(observed: &Observed, request: &Request) -> (Vec<ChangeKind>, Option<Reason>) {
+fn kinds(observed: &Observed, request: &ResolvedRequest) -> (Vec<ChangeKind>, Option<Reason>) {
     let plan = plan(Situation { observed, request, rules: Rules::ALL });
     (plan.changes.iter().map(|change| change.kind).collect(), plan.blocker)
 }
@@ -180,10 +180,11 @@ fn kinds(observed: &Observed, request: &Request) -> (Vec<ChangeKind>, Option<Rea
 #[test]
 fn the_alarm_stays_while_a_defragmented_database_is_still_full() {
     let full = Observed { space: Space::Full, ..healthy() };
-    let request = Request { compact: true, defragment: vec![3], ..Request::default() };
+    let request =
+        ResolvedRequest { compact: true, defragment: vec![3], ..ResolvedRequest::default() };
     let planned = [ChangeKind::Compact, ChangeKind::Defragment, ChangeKind::Disarm];
     assert_eq!(kinds(&full, &request), (planned.into(), None));
-    assert_eq!(kinds(&full, &Request::default()), (Vec::new(), Some(Reason::NoSpace)));
+    assert_eq!(kinds(&full, &ResolvedRequest::default()), (Vec::new(), Some(Reason::NoSpace)));
 }
 
 #[test]
@@ -194,7 +195,8 @@ fn a_snapshot_needs_an_etcd_that_can_read_it() {
         let version = |minor| Some(EtcdVersion::new(3, minor, 0));
         let observed = Observed { target_version: version(target), ..healthy() };
         let restore = Some(RestoreRequest { version: version(snapshot) });
-        let (_, blocker) = kinds(&observed, &Request { restore, ..Request::default() });
+        let (_, blocker) =
+            kinds(&observed, &ResolvedRequest { restore, ..ResolvedRequest::default() });
         assert_eq!(blocker.is_none(), is_readable, "3.{snapshot} on 3.{target}: {blocker:?}");
     }
 }

@@ -25,6 +25,8 @@ pub struct Check {
     pub message: String,
     /// Empty if the check passed.
     pub remedy: String,
+    /// The packages that quorate offers to install.
+    pub to_install: Vec<&'static str>,
 }
 
 /// The label of the check that reports existing machines.
@@ -102,7 +104,13 @@ fn parse_obstacle(line: &str) -> Option<Check> {
 }
 
 fn ok(label: &'static str, message: impl Into<String>) -> Check {
-    Check { label, verdict: Verdict::Ok, message: message.into(), remedy: String::new() }
+    Check {
+        label,
+        verdict: Verdict::Ok,
+        message: message.into(),
+        remedy: String::new(),
+        to_install: Vec::new(),
+    }
 }
 
 fn problem(
@@ -111,7 +119,7 @@ fn problem(
     message: impl Into<String>,
     remedy: impl Into<String>,
 ) -> Check {
-    Check { label, verdict, message: message.into(), remedy: remedy.into() }
+    Check { label, verdict, message: message.into(), remedy: remedy.into(), to_install: Vec::new() }
 }
 
 fn read(path: &str) -> String {
@@ -144,7 +152,9 @@ fn check_packages(mode: Mode, missing: &[tools::Package]) -> Check {
         Mode::Root | Mode::Sudo => (Verdict::Look, "quorate asks, then runs"),
     };
     let remedy = format!("{action}: apt-get install {}", names.join(" "));
-    problem("packages", verdict, format!("not installed: {}", names.join(", ")), remedy)
+    let check =
+        problem("packages", verdict, format!("not installed: {}", names.join(", ")), remedy);
+    if verdict == Verdict::Look { Check { to_install: names, ..check } } else { check }
 }
 
 fn check_writable(dir: &Path) -> Option<Check> {

@@ -12,8 +12,8 @@ use crate::{
     event::{Step, TaskId, observation::KnownMember},
     findings::{self, Diagnosis},
     plan::{
-        self, Certificate, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
-        MemberReport, Node, NodeIndex, Observed, OldAddress, Request, RestoreProgress,
+        self, CertificateState, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
+        MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest, RestoreProgress,
         RestoreRequest, Rule, Rules, Settings, Space, Trust, Unit, placeholder_id,
     },
     steps::{
@@ -65,7 +65,7 @@ impl<'a> Observer<'a> {
     }
 
     /// The user's request, with IDs instead of names.
-    pub(super) fn request(self) -> Request {
+    pub(super) fn request(self) -> ResolvedRequest {
         let (asked, members) = (self.inputs.request, &self.inputs.cluster.members);
         let replaced = self.member_list().into_iter().flatten().filter(|known| {
             asked.operation.replaced().is_some_and(|name| name.as_str() == known.name)
@@ -80,7 +80,7 @@ impl<'a> Observer<'a> {
         });
         let agreed =
             members.iter().enumerate().filter(|(_, m)| asked.consents.move_aside.contains(&m.name));
-        Request {
+        ResolvedRequest {
             replace: replaced.map(|known| known.id).collect(),
             remove: remove.collect(),
             move_aside: agreed.map(|(at, _)| at).collect(),
@@ -331,7 +331,8 @@ impl<'a> Observer<'a> {
     }
 
     fn local_report(self, facts: &Facts) -> Option<MemberReport> {
-        let is_new = matches!(certificate(facts), Certificate::Current | Certificate::Differs);
+        let is_new =
+            matches!(certificate(facts), CertificateState::Current | CertificateState::Differs);
         let has_new_ca = is_new && runs_with_new_ca(facts);
         if let Some(etcd) = &facts.running {
             return Some(self.report(etcd, local_member_list(facts), has_new_ca));
@@ -397,7 +398,7 @@ impl<'a> Observer<'a> {
         let taker = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
         let is_proved = |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != START_TASK);
         let is_renewed = |id: &TaskId| {
-            id.step == Step::Certificates && certificate(facts) != Certificate::Current
+            id.step == Step::Certificates && certificate(facts) != CertificateState::Current
         };
         let mut drift = facts.drift.iter().flat_map(BTreeMap::keys);
         Some(Node {
@@ -542,8 +543,8 @@ fn was_wiped(node: &MemberName, facts: &Facts) -> bool {
 }
 
 /// Certificates that could not be compared will be replaced.
-fn certificate(facts: &Facts) -> Certificate {
-    facts.tls.as_ref().map_or(Certificate::Differs, |tls| tls.certificate)
+fn certificate(facts: &Facts) -> CertificateState {
+    facts.tls.as_ref().map_or(CertificateState::Differs, |tls| tls.certificate)
 }
 
 fn trust(facts: &Facts) -> Trust {

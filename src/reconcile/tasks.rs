@@ -4,7 +4,7 @@ use super::{address, rehearsal, restart_member, takeover};
 use crate::{
     cluster::Member,
     event::Step,
-    plan::{Action, CaStage, Certificate, Change, ChangeKind},
+    plan::{Action, CaStage, CertificateState, Change, ChangeKind},
     script::{
         Script, Task,
         layout::{CA, CERT, CLIENT_CA, KEY},
@@ -148,7 +148,8 @@ fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Op
         }
         _ => return Some(Action::WriteCertificates),
     };
-    let is_usable = facts.tls.as_ref().is_some_and(|tls| tls.certificate != Certificate::Unusable);
+    let is_usable =
+        facts.tls.as_ref().is_some_and(|tls| tls.certificate != CertificateState::Unusable);
     match path {
         _ if assignment.kind == ChangeKind::TakeOver && takeover::uses_file(facts, path) => None,
         // Without a CA file, the node could not even ask the other members.

@@ -10,7 +10,7 @@ use super::*;
 use crate::{
     cluster::{EtcdVersion, Identity, Member, MemberId, Release, file::tests::lab},
     event::Severity,
-    plan::{Access, Certificate, ChangeKind, Reason, Trust},
+    plan::{Access, CertificateState, ChangeKind, Reason, Trust},
     steps::{Consents, members::placeholder_url},
     survey::{
         Facts,
@@ -45,7 +45,7 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
         facts.drift = Some(BTreeMap::new());
         facts.tls = Some(Tls {
             trust: Trust::New,
-            certificate: Certificate::Current,
+            certificate: CertificateState::Current,
             has_same_cas: true,
             other_cas: BTreeSet::new(),
             other_names: BTreeSet::new(),

@@ -312,7 +312,7 @@ impl Context {
     #[must_use]
     pub fn step(&self) -> Option<Step> {
         // Preflight continues after the surveys while it waits for a member that is starting.
-        let is_up = self.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
+        let is_up = self.run.has_intent(Intent::Up);
         if is_up && self.running() && !self.run.ready && !self.run.went {
             return Some(Step::Preflight);
         }

@@ -42,7 +42,7 @@ pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
 
 /// Whether this run resets the cluster, so that the review comes next.
 fn is_reset(model: &Model) -> bool {
-    model.replay.is_none() && model.run.started.as_ref().is_some_and(|s| s.intent == Intent::Reset)
+    model.replay.is_none() && model.run.has_intent(Intent::Reset)
 }
 
 /// Whether this run changes machines, and the user has not started it yet.

@@ -16,7 +16,7 @@ use super::{
 use crate::{
     cluster::{Address, ClusterId, EtcdVersion, MemberId, Release},
     event::{TaskId, observation::KnownMember},
-    plan::{Access, Certificate, Trust},
+    plan::{Access, CertificateState, Trust},
     script::layout,
     survey::{
         obstacles::{LocalUnit, Obstacles},
@@ -139,7 +139,7 @@ pub struct Facts {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tls {
     pub trust: Trust,
-    pub certificate: Certificate,
+    pub certificate: CertificateState,
     /// Whether the node's CA files are identical to the local ones.
     pub has_same_cas: bool,
     /// The CA certificates that only the node has, as PEM.

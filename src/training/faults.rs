@@ -24,7 +24,7 @@ pub struct RepairCheck {
 }
 
 /// A fault as an exercise. [`InjectedFault`]'s methods describe the fields.
-struct Row {
+struct FaultSpec {
     id: &'static str,
     title: &'static str,
     members: usize,
@@ -40,7 +40,7 @@ const RUNNING: RepairCheck = RepairCheck {
     fix: Some("systemctl restart --no-block etcd"),
 };
 
-const TWO_STOPPED: Row = Row {
+const TWO_STOPPED: FaultSpec = FaultSpec {
     id: "two-stopped",
     title: "Stop two members",
     members: 2,
@@ -50,7 +50,7 @@ const TWO_STOPPED: Row = Row {
     checks: &[RUNNING],
 };
 
-const NO_DATA: Row = Row {
+const NO_DATA: FaultSpec = FaultSpec {
     id: "no-data",
     title: "Lose a member's data",
     members: 1,
@@ -65,7 +65,7 @@ const NO_DATA: Row = Row {
     }],
 };
 
-const WRONG_SETTING: Row = Row {
+const WRONG_SETTING: FaultSpec = FaultSpec {
     id: "wrong-setting",
     title: "Mistype a setting",
     members: 1,
@@ -83,7 +83,7 @@ const WRONG_SETTING: Row = Row {
     ],
 };
 
-const PARTITION: Row = Row {
+const PARTITION: FaultSpec = FaultSpec {
     id: "partition",
     title: "Cut a member off from the others",
     members: 1,
@@ -98,7 +98,7 @@ const PARTITION: Row = Row {
     }],
 };
 
-const FULL_DISK: Row = Row {
+const FULL_DISK: FaultSpec = FaultSpec {
     id: "full-disk",
     title: "Fill a disk",
     members: 1,
@@ -116,7 +116,7 @@ const FULL_DISK: Row = Row {
     ],
 };
 
-const EXPIRED_CERTIFICATE: Row = Row {
+const EXPIRED_CERTIFICATE: FaultSpec = FaultSpec {
     id: "expired-certificate",
     title: "Let a certificate expire",
     members: 1,
@@ -131,7 +131,7 @@ const EXPIRED_CERTIFICATE: Row = Row {
     }],
 };
 
-const ALL_DATA_LOST: Row = Row {
+const ALL_DATA_LOST: FaultSpec = FaultSpec {
     id: "all-data-lost",
     title: "Lose all data",
     members: usize::MAX,
@@ -173,36 +173,36 @@ impl InjectedFault {
     /// The name in run logs, which must not change.
     #[must_use]
     pub fn id(self) -> &'static str {
-        self.row().id
+        self.spec().id
     }
 
     /// The label in the menu.
     #[must_use]
     pub fn title(self) -> &'static str {
-        self.row().title
+        self.spec().title
     }
 
     #[must_use]
     pub fn affected_members(self) -> usize {
-        self.row().members
+        self.spec().members
     }
 
     /// Tells the user where to start investigating, without naming the fault.
     #[must_use]
     pub fn hint(self, node: &MemberName) -> String {
-        format!("On {node}, {}", self.row().hint)
+        format!("On {node}, {}", self.spec().hint)
     }
 
     /// Explains the fault and its repair.
     #[must_use]
     pub fn answer(self) -> &'static str {
-        self.row().answer
+        self.spec().answer
     }
 
     /// Whether `up` repairs the fault.
     #[must_use]
     pub fn is_repairable(self) -> bool {
-        self.row().is_repairable
+        self.spec().is_repairable
     }
 
     /// Whether the fault hits every member, so that only a backup can undo it.
@@ -214,7 +214,7 @@ impl InjectedFault {
     /// The checklist for a repair by hand, in order.
     #[must_use]
     pub fn checks(self) -> &'static [RepairCheck] {
-        self.row().checks
+        self.spec().checks
     }
 
     /// Returns one read-only script for each of the [checks](Self::checks).
@@ -226,7 +226,7 @@ impl InjectedFault {
             .collect()
     }
 
-    fn row(self) -> &'static Row {
+    fn spec(self) -> &'static FaultSpec {
         match self {
             Self::TwoStopped => &TWO_STOPPED,
             Self::NoData => &NO_DATA,

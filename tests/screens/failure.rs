@@ -6,8 +6,8 @@ use quorate::{
     event::{Remedy, RunEvent, Step},
     record::Record,
     screen::{
-        Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, StepStatus, faults,
-        pages::cluster::failure::FailureAction, update,
+        Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, StepStatus,
+        pages::cluster::failure::FailureAction, problems, update,
     },
     steps::Operation,
 };
@@ -245,10 +245,10 @@ fn what_was_there_already_is_not_told_as_changed_by_this_run() {
     let record: Record = serde_json::from_str(after.expect("a step")).expect("an event");
     let model = super::model_at(&stands, record.ms);
     assert!(model.run.went && model.run.nodes.iter().all(|n| n.is_past(Step::Certificates)));
-    assert_eq!(faults::describe_changes(&model), "nothing so far.");
+    assert_eq!(problems::describe_changes(&model), "nothing so far.");
     // The same moment of a run that does it all for the first time.
     let model = super::model_at(super::HEALTHY, record.ms);
-    let told = faults::describe_changes(&model);
+    let told = problems::describe_changes(&model);
     assert!(told.starts_with("certificates on 5 of 5"), "{told}");
     assert!(told.ends_with(". etcd is not running."), "{told}");
 }

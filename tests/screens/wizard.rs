@@ -46,6 +46,7 @@ pub(super) fn welcome() -> Model {
         ("network", Verdict::Ok, "downloads 80 MB once, then works offline", ""),
     ];
     let check = |(what, verdict, says, way_out): (&'static str, Verdict, &str, &str)| Check {
+        to_install: Vec::from_iter((what == "packages").then_some("mmdebstrap")),
         label: what,
         verdict,
         message: says.to_owned(),
@@ -153,6 +154,7 @@ fn without_root_or_prerequisites() -> Model {
         ),
     ];
     let check = |(label, message, remedy): (&'static str, &str, &str)| Check {
+        to_install: Vec::new(),
         label,
         verdict: Verdict::Wrong,
         message: message.to_owned(),
@@ -168,6 +170,7 @@ fn the_wizard() {
     let mut model = welcome();
     model.pages.welcome.checks.clear();
     let check = Check {
+        to_install: Vec::new(),
         label: "addresses",
         verdict: Verdict::Wrong,
         message: "198.18.30.0/24 is already in use on wg0".to_owned(),
@@ -244,6 +247,9 @@ fn what_needs_the_person_most_is_marked_until_they_choose() {
 #[test]
 fn nothing_is_built_before_the_question() {
     let check = |what, verdict| Check {
+        to_install: Vec::from_iter(
+            (what == "packages" && verdict == Verdict::Look).then_some("mmdebstrap"),
+        ),
         label: what,
         verdict,
         message: String::new(),

@@ -8,7 +8,7 @@ use std::{
 use quorate::{
     cluster::{Cluster, Etcd, MemberName},
     event::{Step, TaskId},
-    plan::{Access, Certificate, Trust},
+    plan::{Access, CertificateState, Trust},
     reconcile::addresses_to_query,
     steps::{NodeInputs, SurveyedNode, start::START_TASK},
     survey::{
@@ -114,13 +114,13 @@ impl Operator {
                 _ => Trust::Old,
             },
             certificate: if world.is_expired(node) || machine.trusted_cas == 0 {
-                Certificate::Unusable
+                CertificateState::Unusable
             } else if machine.signed_by != self.ca {
-                Certificate::OldCa
+                CertificateState::OldCa
             } else if machine.certificate == self.certificate {
-                Certificate::Current
+                CertificateState::Current
             } else {
-                Certificate::Differs
+                CertificateState::Differs
             },
             has_same_cas: machine.trusted_cas == ours,
             other_cas: others.map(|ca: u8| ca.to_string()).collect(),

@@ -165,7 +165,7 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
         return Err(usage_error("--idle must be 0 to 60 seconds"));
     }
     check_output_path(&args.out, args.force)?;
-    let run = Run::open(global.quiet, &args.log, args.anonymous)?;
+    let run = Recording::open(global.quiet, &args.log, args.anonymous)?;
     let Size(columns, rows) = args.size;
     #[expect(
         clippy::cast_possible_truncation,
@@ -197,7 +197,7 @@ fn write_and_announce(global: &GlobalArgs, out: &Path, bytes: &[u8], force: bool
     Ok(Exit::Success)
 }
 
-fn render_svg(run: &Run, args: &ExportArgs, options: &RenderOptions) -> Result<String> {
+fn render_svg(run: &Recording, args: &ExportArgs, options: &RenderOptions) -> Result<String> {
     let ms = args.at.as_deref().map_or(Ok(u64::MAX), |moment| run.time_of(moment))?;
     let still = render_still(&run.events, ms, options);
     if !args.animate {
@@ -225,7 +225,7 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     if let Some(out) = &args.out {
         check_output_path(out, args.force)?;
     }
-    let mut events = Run::open(global.quiet, &args.log, false)?.events;
+    let mut events = Recording::open(global.quiet, &args.log, false)?.events;
     if let Some(log) = find::log(&args.log).ok().filter(|log| *log != Path::new(&args.log)) {
         events = lab_events(&log);
     }
@@ -280,14 +280,14 @@ fn save_report_in(dirs: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -
 }
 
 /// A run log, fully loaded into memory.
-struct Run {
+struct Recording {
     events: Vec<Record>,
     chapters: Vec<Chapter>,
     end_ms: u64,
     title: String,
 }
 
-impl Run {
+impl Recording {
     fn open(quiet: bool, query: &str, anonymize: bool) -> Result<Self> {
         let log = open_log(query)?;
         if !quiet {

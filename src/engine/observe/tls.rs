@@ -10,7 +10,7 @@ use openssl::{
 use crate::{
     cluster::Digest,
     pki::describe,
-    plan::{Certificate, Trust},
+    plan::{CertificateState, Trust},
     sanitize,
     script::layout::{CA, CERT, CLIENT_CA, KEY},
     steps::NodeFiles,
@@ -47,7 +47,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
     if is_identical(files, facts) {
         return Tls {
             trust: Trust::New,
-            certificate: Certificate::Current,
+            certificate: CertificateState::Current,
             has_same_cas: true,
             other_cas: BTreeSet::new(),
             other_names: BTreeSet::new(),
@@ -76,12 +76,12 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
     let is_valid = |leaf: &X509| now.as_ref().is_some_and(|now| leaf.not_after() > *now);
     let certificate =
         match (has_text(facts, CERT, &files.cert), has_digest(facts, KEY, &files.key.digest)) {
-            _ if facts.is_foreign() && is_signed(&chain, &local_cas) => Certificate::Differs,
-            (true, true) => Certificate::Current,
-            (true, false) => Certificate::Unusable,
-            _ if !chain.first().is_some_and(is_valid) => Certificate::Unusable,
-            _ if is_signed(&chain, &local_cas) => Certificate::Differs,
-            _ => Certificate::OldCa,
+            _ if facts.is_foreign() && is_signed(&chain, &local_cas) => CertificateState::Differs,
+            (true, true) => CertificateState::Current,
+            (true, false) => CertificateState::Unusable,
+            _ if !chain.first().is_some_and(is_valid) => CertificateState::Unusable,
+            _ if is_signed(&chain, &local_cas) => CertificateState::Differs,
+            _ => CertificateState::OldCa,
         };
     let node_names = &names(&chain) | &names(&on_node(SERVER_CERT));
     Tls {

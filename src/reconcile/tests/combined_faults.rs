@@ -90,7 +90,7 @@ fn a_silent_member_is_removed_only_if_the_leader_refuses_its_ca() {
         let mut world = world_of(3, World::run);
         (1..=3).for_each(|number| world.tls(number).trust = Trust::Both);
         (world.tls(refusing).trust, world.tls(refusing).certificate) =
-            (Trust::Old, Certificate::OldCa);
+            (Trust::Old, CertificateState::OldCa);
         world.node(2).running = None;
         world.assess().plan().has(ChangeKind::Remove)
     };
@@ -101,8 +101,16 @@ fn a_silent_member_is_removed_only_if_the_leader_refuses_its_ca() {
 #[test]
 fn a_member_that_a_restore_left_with_other_cas_than_its_peers_gets_both() {
     for (own, peers, stage) in [
-        ((Trust::New, Certificate::OldCa), (Trust::Old, Certificate::OldCa), CaStage::AcceptBoth),
-        ((Trust::Old, Certificate::OldCa), (Trust::New, Certificate::Current), CaStage::Replace),
+        (
+            (Trust::New, CertificateState::OldCa),
+            (Trust::Old, CertificateState::OldCa),
+            CaStage::AcceptBoth,
+        ),
+        (
+            (Trust::Old, CertificateState::OldCa),
+            (Trust::New, CertificateState::Current),
+            CaStage::Replace,
+        ),
     ] {
         let mut world = world_of(3, World::run);
         for (number, tls) in (1..).zip([peers, peers, own]) {

@@ -216,7 +216,7 @@ fn the_old_ca_stays_while_a_member_is_off() {
         let mut world = world_of(members, World::run);
         for number in 1..=members {
             (world.tls(number).trust, world.tls(number).certificate) =
-                (Trust::Old, Certificate::OldCa);
+                (Trust::Old, CertificateState::OldCa);
         }
         world.power_off(3);
         world.assess().plan()

@@ -11,13 +11,14 @@ use ratatui::buffer::Buffer;
 
 use self::failure::FailurePanel;
 use crate::{
-    event::{Intent, RunState, Step, words::number},
+    event::{RunState, Step, words::number},
     screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
         OpenedFrom, Overlay, Page, PageId, ReplaySource,
         edits::EditKind,
+        health::shows_failure,
         input::{key_hints::KeyHint, keymap::Command},
-        live::{self, Exercise, Health, Status, exercise},
+        live::{self, Exercise, Status, exercise},
         operations::COMPACT,
         verification::{VerificationLevel, verification_level},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
@@ -39,44 +40,9 @@ pub struct Cluster {
     pub failure: FailurePanel,
 }
 
-/// Whether to show the run's failure instead of the cluster's health. Health takes over once all
-/// members have recovered, or if a check failed because members are down.
-fn shows_failure(cx: &Context) -> bool {
-    let is_check = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
-    !(cx.succeeded() || live::recovered(cx) || is_check && live::if_unhealthy(cx).is_some())
-}
-
 /// Whether a shell opened now is for repairing a member, and not for a step of the run.
 pub(crate) fn needs_repair_shell(cx: &Context) -> bool {
     live::if_unhealthy(cx).is_some() && (!shows_failure(cx) || cx.live.exercise.is_some())
-}
-
-/// The header's health label, such as `DEGRADED`; `None` if the health is unknown.
-#[must_use]
-pub fn health_label(cx: &Context) -> Option<&'static str> {
-    if let Some(status) = live::status(cx) {
-        return Some(match status.health() {
-            Health::Healthy => "HEALTHY",
-            Health::Degraded => "DEGRADED",
-            Health::NoWrites if status.has_alarm() || status.has_expired() => "NO WRITES",
-            Health::NoWrites | Health::Unknown => "NO QUORUM",
-        });
-    }
-    let healthy = if verification_level(&cx.run) == VerificationLevel::Unverified {
-        "NEEDS ATTENTION"
-    } else {
-        "HEALTHY"
-    };
-    cx.succeeded().then_some(healthy)
-}
-
-/// When the cluster's health was last checked, as `17:04:10`.
-#[must_use]
-pub fn checked_at(cx: &Context) -> Option<String> {
-    if shows_failure(cx) && cx.live.shell.is_none() {
-        return None;
-    }
-    live::status(cx).and_then(|_| live::last_poll_time(cx)).or_else(|| cx.verdict_time())
 }
 
 impl Cluster {

@@ -60,7 +60,7 @@ impl Review {
     #[must_use]
     pub fn is_short(&self, cx: &Context) -> bool {
         let is_new = !cx.run.was_running && cx.run.changes.is_empty() && cx.run.findings.is_empty();
-        let is_setup = cx.run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
+        let is_setup = cx.run.has_intent(Intent::Up);
         cx.practice() && is_new && is_setup && !self.expanded
     }
 
@@ -83,7 +83,7 @@ impl Review {
     /// asks once more. A reset is never preselected.
     fn select_default(&mut self, cx: &mut Context) {
         let actions = self.actions(cx);
-        let is_reset = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Reset);
+        let is_reset = cx.run.has_intent(Intent::Reset);
         let preferred = match (cx.practice(), cx.run.was_running) {
             (true, false) => ReviewAction::Guided,
             (false, _) if is_reset => ReviewAction::Cancel,

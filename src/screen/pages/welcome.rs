@@ -166,14 +166,12 @@ impl Welcome {
             return Vec::new();
         }
         let checks = &self.checks;
-        let missing = |check: &&Check| check.label == "packages" && check.verdict == Verdict::Look;
-        let missing = checks.iter().find(missing).map(|packages| {
-            packages.message.split_once(": ").map_or(packages.message.as_str(), |(_, names)| names)
-        });
-        if missing.is_none() && checks.iter().any(|check| check.label == practice::MACHINES_LABEL) {
+        let missing: Vec<_> = checks.iter().flat_map(|check| &check.to_install).copied().collect();
+        if missing.is_empty() && checks.iter().any(|check| check.label == practice::MACHINES_LABEL)
+        {
             return start_practice(cx);
         }
-        let install = Dialog::install(missing.unwrap_or_default().to_owned());
+        let install = Dialog::install(missing.join(", "));
         cx.dialogs.push_back(install);
         Vec::new()
     }

@@ -5,7 +5,7 @@ use crate::{
     cluster::ClusterName,
     event::{Intent, words::number},
     screen::{
-        Model, RunMode, faults, live,
+        Model, RunMode, live, problems,
         verification::{VerificationLevel, verification_level},
     },
     units,
@@ -67,12 +67,12 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
         Intent::Up if model.run.went => "Setup",
         _ => "Check",
     };
-    let message = model.pages.cluster.failure.fault(model).map(|fault| fault.message);
-    let message = message.unwrap_or_else(|| faults::headline(model).to_owned());
+    let message = model.pages.cluster.failure.problem(model).map(|problem| problem.message);
+    let message = message.unwrap_or_else(|| problems::headline(model).to_owned());
     let subcommand = if intent == Intent::Reset { "reset" } else { "up" };
     vec![
         format!("{run_kind} of {name} ended after {duration}. {message}"),
-        format!("  Changed       {}", faults::describe_changes(model)),
+        format!("  Changed       {}", problems::describe_changes(model)),
         format!("  To continue   quorate {subcommand} {}", model.cluster_arg()),
     ]
 }

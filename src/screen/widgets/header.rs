@@ -14,8 +14,8 @@ use crate::{
         Model, Overlay, PageId, RunMode, StepStatus,
         answers::{etcd, nodes},
         edits::member_count,
+        health,
         navigation::wizard,
-        pages::cluster,
         verification::{VerificationLevel, verification_level},
     },
     units,
@@ -102,7 +102,7 @@ fn run_summary(model: &Model, theme: &Theme) -> Line<'static> {
     if !started {
         return Line::from(vec![mode, " · no changes yet".into()]);
     }
-    let health = is_about_cluster(model).then(|| cluster::health_label(model)).flatten();
+    let health = is_about_cluster(model).then(|| health::health_label(model)).flatten();
     if let Some(replay) = &model.replay {
         if !replay.following {
             let position = format!(" · {}", replay::position_label(replay));
@@ -134,7 +134,7 @@ fn state_label(model: &Model) -> String {
         .to_owned();
     }
     // After a check of an existing cluster, its health is what matters.
-    let is_check = run.started.as_ref().is_some_and(|s| s.intent == Intent::Check);
+    let is_check = run.has_intent(Intent::Check);
     let up = run.nodes.iter().filter(|node| node.up()).count();
     if is_check && run.ended.is_some() && up > 0 && up < run.nodes.len() {
         return if up < run.quorum() { "no writes" } else { "degraded" }.to_owned();
@@ -152,7 +152,7 @@ fn state_label(model: &Model) -> String {
 
 /// The time of the last health check, which replaces the breadcrumbs on the cluster's pages.
 fn checked_at(model: &Model) -> Option<String> {
-    cluster::checked_at(model).filter(|_| is_about_cluster(model))
+    health::checked_at(model).filter(|_| is_about_cluster(model))
 }
 
 fn is_about_cluster(model: &Model) -> bool {

@@ -17,18 +17,18 @@ pub const TIMEOUT: Duration = Duration::from_secs(2 * HEALTH_TIMEOUT_SECS + 120)
 /// How long etcd may take to stop before it is killed.
 const STOP_TIMEOUT_SECS: u64 = 20;
 /// Shorter, because an etcd that has lost its address waits for responses that never arrive.
-const STRANDED_STOP_TIMEOUT_SECS: u64 = 3;
+const SHORT_STOP_TIMEOUT_SECS: u64 = 3;
 
 /// Defines `await_exit`, which waits for `$MainPID` to exit after systemd was told to stop it.
 ///
 /// Kills the process after a timeout, because systemd would wait 90 s.
 pub(crate) fn await_exit(facts: &Facts) -> ScriptBuilder {
-    kill_after(if facts.is_stranded() { STRANDED_STOP_TIMEOUT_SECS } else { STOP_TIMEOUT_SECS })
+    kill_after(if facts.is_stranded() { SHORT_STOP_TIMEOUT_SECS } else { STOP_TIMEOUT_SECS })
 }
 
 /// Like [`await_exit`], while all members stop. A leader would spend seconds looking for a successor.
 pub(crate) fn await_exit_without_peers() -> ScriptBuilder {
-    kill_after(STRANDED_STOP_TIMEOUT_SECS)
+    kill_after(SHORT_STOP_TIMEOUT_SECS)
 }
 
 fn kill_after(seconds: u64) -> ScriptBuilder {

@@ -68,9 +68,14 @@ pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
     screen.wait_for("Replace all data?");
     screen.press("practice\r");
     screen.wait_longer("HEALTHY", 12);
-    screen.press("q");
-    assert_eq!(screen.wait_for_exit().0, 0);
     backup.assert_restored(&cluster);
+
+    // A repair from that screen must not restore again.
+    lab.run_on(N3, "systemctl stop etcd\n");
+    screen.wait_longer("▸ Repair: start etcd on icc-etcd-3", 3);
+    screen.press("\r");
+    screen.wait_longer("Bring back icc-etcd-3", 6);
+    assert!(!screen.text().contains("Restore the snapshot"), "{}", screen.text());
 }
 
 pub(crate) fn a_restore_that_is_killed_at_ten_moments_finishes_when_run_again(lab: &Lab) {

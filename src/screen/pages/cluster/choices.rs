@@ -232,7 +232,7 @@ fn is_for_kubernetes(cx: &Context) -> bool {
 pub(super) fn can_drill(cx: &Context) -> bool {
     let is_up = cx.succeeded() && live::if_unhealthy(cx).is_none();
     // A check of live machines promises to change nothing.
-    let is_check = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
+    let is_check = cx.run.has_intent(Intent::Check);
     let is_allowed = cx.capabilities.drill && (cx.practice() || !is_check);
     is_allowed && !cx.engine_exited && is_up && cx.run.nodes.len() > 2
 }

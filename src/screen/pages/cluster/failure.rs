@@ -1,4 +1,4 @@
-//! The Cluster page after a failed run: faults, causes, changes made, and recovery actions.
+//! The Cluster page after a failed run: problems, causes, changes made, and recovery actions.
 
 pub(super) mod view;
 
@@ -9,7 +9,6 @@ use crate::{
     screen::{
         Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, PageId,
         ReplaySource, RunCommand,
-        faults::{Fault, faults},
         input::{
             key_hints::{KeyHint, bookmark},
             keymap::Command,
@@ -17,6 +16,7 @@ use crate::{
         live,
         operations::COMPACT,
         pages::cluster::choices::can_compact,
+        problems::{Problem, problems},
     },
     steps::{Operation, Request},
     view::Repair,
@@ -26,7 +26,7 @@ use crate::{
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FailurePanel {
     /// Index into the list of problems.
-    pub fault: usize,
+    pub problem: usize,
     /// Index into [`FailurePanel::actions`].
     pub choice: usize,
 }
@@ -65,14 +65,14 @@ pub enum FailureAction {
 impl FailurePanel {
     /// The problem shown, if there is one.
     #[must_use]
-    pub fn fault(&self, cx: &Context) -> Option<Fault> {
-        faults(cx).into_iter().nth(self.fault)
+    pub fn problem(&self, cx: &Context) -> Option<Problem> {
+        problems(cx).into_iter().nth(self.problem)
     }
 
     /// Fixes for the failed node that copy a file or packages from another node.
     #[must_use]
     pub fn remedies<'a>(&self, cx: &'a Context) -> &'a [Remedy] {
-        let node = self.fault(cx).and_then(|f| f.node);
+        let node = self.problem(cx).and_then(|f| f.node);
         node.and_then(|node| cx.run.node(&node)).map_or(&[], |node| &node.remedies)
     }
 
@@ -81,7 +81,7 @@ impl FailurePanel {
     pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
         let mut actions = Vec::new();
         // A repair is a run of `up`, so after one that was refused or failed, it would end the same.
-        let is_up_run = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
+        let is_up_run = cx.run.has_intent(Intent::Up);
         let has_failed = is_up_run && cx.run.ended == Some(Ended::Incomplete);
         let refused = cx.run.ended == Some(Ended::Refused);
         let (fixes, rerun) = (cx.run.fixes(), cx.capabilities.rerun);
@@ -113,7 +113,7 @@ impl FailurePanel {
         if !cx.engine_exited && !cx.run.over {
             actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
         }
-        if self.fault(cx).and_then(|f| f.node).is_some() && cx.capabilities.shell {
+        if self.problem(cx).and_then(|f| f.node).is_some() && cx.capabilities.shell {
             actions.push(FailureAction::Shell);
         }
         if cx.capabilities.archive && cx.practice() {
@@ -130,7 +130,7 @@ impl FailurePanel {
 
     /// Selects the failed node, so that `l` shows its log.
     pub(crate) fn select_node(&mut self, cx: &mut Context) {
-        let name = self.fault(cx).and_then(|f| f.node);
+        let name = self.problem(cx).and_then(|f| f.node);
         let index = name.and_then(|name| cx.run.nodes.iter().position(|n| n.plan.name == name));
         cx.node = index.unwrap_or(cx.node);
     }
@@ -166,7 +166,7 @@ impl FailurePanel {
 
     /// Copies packages at once, because nothing else changes. A file is shown before it is written.
     fn remedy(&mut self, cx: &mut Context, index: usize) -> Vec<Effect> {
-        let node = self.fault(cx).and_then(|f| f.node);
+        let node = self.problem(cx).and_then(|f| f.node);
         let Some((node, remedy)) = node.zip(self.remedies(cx).get(index).cloned()) else {
             return Vec::new();
         };
@@ -233,7 +233,7 @@ impl FailurePanel {
         };
         let mut key_hints =
             vec![KeyHint::new(&[Command::Enter], label), KeyHint::arrows_up_down("choose")];
-        if faults(cx).len() > 1 {
+        if problems(cx).len() > 1 {
             key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "next problem"));
         }
         key_hints.push(KeyHint::new(&[Command::Log], "log"));
@@ -259,9 +259,9 @@ impl FailurePanel {
             Command::Down => {
                 self.choice = (self.choice + 1).min(last(self.actions(cx).len()));
             }
-            Command::Left => self.fault = self.fault.saturating_sub(1),
+            Command::Left => self.problem = self.problem.saturating_sub(1),
             Command::Right => {
-                self.fault = (self.fault + 1).min(last(faults(cx).len()));
+                self.problem = (self.problem + 1).min(last(problems(cx).len()));
             }
             Command::Enter => return self.run_selected(cx),
             Command::Shell => return vec![Effect::Open(Destination::Shell)],

@@ -129,7 +129,7 @@ fn draw_headline(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     {
         return draw_health(status, theme, writer);
     }
-    let is_new = run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
+    let is_new = run.has_intent(Intent::Up);
     let total = member_count(cx);
     let (symbol, text) = match verification_level(run) {
         VerificationLevel::Unverified => (

@@ -147,7 +147,7 @@ fn numbered_changes(changes: &[String]) -> Vec<String> {
 
 /// A one-line summary of each step's changes.
 fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
-    let is_reset = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Reset);
+    let is_reset = cx.run.has_intent(Intent::Reset);
     if is_reset {
         let text = "stops etcd; renames its data, settings and certificates";
         return vec![("Reset", text.to_owned())];

@@ -7,11 +7,10 @@ use super::{FailureAction, FailurePanel, move_aside_nodes};
 use crate::{
     event::Step,
     screen::{
-        Context,
-        faults::{Fault, describe_changes, faults, headline},
-        live,
+        Context, live,
         operations::{self, COMPACT},
         pages::cluster::view,
+        problems::{Problem, describe_changes, headline, problems},
         widgets::{buttons::choice, row_writer::RowWriter, text, theme::Theme},
     },
     steps::Operation,
@@ -23,10 +22,10 @@ const MAX_EVIDENCE_LINES: usize = 4;
 const MAX_DIFFERENCE_LINES: usize = 2;
 
 pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let fault = page.fault(cx);
+    let problem = page.problem(cx);
     writer.blank();
-    let message = fault.as_ref().map_or(headline(cx), |f| f.message.as_str());
-    let symbol = if fault.is_some() { theme.error() } else { theme.warning() };
+    let message = problem.as_ref().map_or(headline(cx), |f| f.message.as_str());
+    let symbol = if problem.is_some() { theme.error() } else { theme.warning() };
     if let Some(status) = live::if_unhealthy(cx) {
         // The impact on the cluster comes first.
         view::draw_health(status, theme, &mut writer);
@@ -38,28 +37,28 @@ pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer:
     writer.blank();
     // Leave room for the choices and the last line.
     let available = writer.rows_left().saturating_sub(page.actions(cx).len() + 1);
-    for line in describe_fault(fault.as_ref(), cx, writer.width(), available) {
+    for line in describe_problem(problem.as_ref(), cx, writer.width(), available) {
         writer.line(line);
     }
     for (index, action) in page.actions(cx).into_iter().enumerate() {
         choice(&mut writer, theme, index == page.choice, describe_action(page, action, cx), 34);
     }
-    let count = faults(cx).len();
-    let id = fault.map(|f| f.id).unwrap_or_default();
+    let count = problems(cx).len();
+    let id = problem.map(|f| f.id).unwrap_or_default();
     writer.skip_to_last(1);
     let footer = match count {
         0 | 1 if id.is_empty() => String::new(),
         0 | 1 => format!("quorate explain {id}"),
-        total => format!("problem {} of {total} (←→)", page.fault + 1),
+        total => format!("problem {} of {total} (←→)", page.problem + 1),
     };
     let bundle = if cx.capabilities.save { "   b: save a support bundle" } else { "" };
     writer.line(format!("   {footer:<40}l: log{bundle}"));
 }
 
-/// Lays out the fault in at most `available` lines. If space is short, drops the evidence first,
+/// Lays out the problem in at most `available` lines. If space is short, drops the evidence first,
 /// then the remedy, then the blank line. The log has the full text.
-fn describe_fault(
-    fault: Option<&Fault>,
+fn describe_problem(
+    problem: Option<&Problem>,
     cx: &Context,
     width: usize,
     available: usize,
@@ -69,9 +68,9 @@ fn describe_fault(
         "" => Vec::new(),
         _ => text::wrap(text, cells, &format!("   {label:<10}"), &" ".repeat(13)),
     };
-    let field = |get: fn(&Fault) -> &str| fault.map(get).unwrap_or_default();
+    let field = |get: fn(&Problem) -> &str| problem.map(get).unwrap_or_default();
     let cause = labeled("Cause", field(|f| &f.cause));
-    let ruled_out = fault.map(|f| f.ruled_out.join(" · ")).unwrap_or_default();
+    let ruled_out = problem.map(|f| f.ruled_out.join(" · ")).unwrap_or_default();
     let ruled_out = labeled("Ruled out", &ruled_out);
     let mut remedy = labeled("Remedy", field(|f| &f.remedy));
     let changed = labeled("Changed", &describe_changes(cx));
@@ -86,7 +85,7 @@ fn describe_fault(
         remedy.clear();
     }
     let max_rows = available.saturating_sub(others + remedy.len() + 1);
-    let evidence = fault.map(|f| evidence_lines(f, cells, max_rows)).unwrap_or_default();
+    let evidence = problem.map(|f| evidence_lines(f, cells, max_rows)).unwrap_or_default();
     let mut lines: Vec<String> = [cause, evidence, ruled_out, remedy, changed, safe_to_leave]
         .into_iter()
         .flatten()
@@ -100,7 +99,7 @@ fn describe_fault(
 
 /// Wraps the evidence into at most `max_rows`, leaving out the entries that do not fit. How the
 /// node differs from the others is the best clue, so that gets its rows first.
-fn evidence_lines(fault: &Fault, cells: usize, max_rows: usize) -> Vec<String> {
+fn evidence_lines(problem: &Problem, cells: usize, max_rows: usize) -> Vec<String> {
     let cells = cells.saturating_sub(13);
     let mut rows_left = max_rows;
     let mut take = |entries: &[String], limit: usize| {
@@ -119,9 +118,9 @@ fn evidence_lines(fault: &Fault, cells: usize, max_rows: usize) -> Vec<String> {
         }
         rows
     };
-    let differences = take(&fault.differences, MAX_DIFFERENCE_LINES);
-    let limit = MAX_EVIDENCE_LINES - fault.differences.len().min(MAX_DIFFERENCE_LINES);
-    let rows = take(&fault.evidence, limit).into_iter().chain(differences);
+    let differences = take(&problem.differences, MAX_DIFFERENCE_LINES);
+    let limit = MAX_EVIDENCE_LINES - problem.differences.len().min(MAX_DIFFERENCE_LINES);
+    let rows = take(&problem.evidence, limit).into_iter().chain(differences);
     let labels = std::iter::once("Evidence").chain(std::iter::repeat(""));
     labels.zip(rows).map(|(label, row)| format!("   {label:<10}{row}")).collect()
 }
@@ -175,18 +174,18 @@ fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> 
 pub(crate) fn ticket_text(page: &FailurePanel, cx: &Context) -> Vec<String> {
     let mut lines = Vec::new();
     let time = cx.clock(cx.run.ms).unwrap_or_default();
-    if let Some(fault) = page.fault(cx) {
-        lines.push(format!("{time}  {}", fault.message));
-        lines.push(fault.cause);
-        lines.extend(fault.evidence.iter().take(4).map(|line| format!("  {line}")));
-        lines.extend(fault.differences.iter().cloned());
+    if let Some(problem) = page.problem(cx) {
+        lines.push(format!("{time}  {}", problem.message));
+        lines.push(problem.cause);
+        lines.extend(problem.evidence.iter().take(4).map(|line| format!("  {line}")));
+        lines.extend(problem.differences.iter().cloned());
         lines.push(String::new());
-        if !fault.remedy.is_empty() {
-            lines.push(format!("Remedy: {}", fault.remedy));
+        if !problem.remedy.is_empty() {
+            lines.push(format!("Remedy: {}", problem.remedy));
             lines.push(String::new());
         }
-        if !fault.id.is_empty() {
-            lines.push(format!("More about it: quorate explain {}", fault.id));
+        if !problem.id.is_empty() {
+            lines.push(format!("More about it: quorate explain {}", problem.id));
         }
     }
     lines.push(format!("Changed: {}", describe_changes(cx)));

@@ -1,4 +1,4 @@
-//! Summarizes a failed run: its faults, and the changes made before it stopped.
+//! Summarizes a failed run: its problems, and the changes made before it stopped.
 
 use crate::{
     cluster::MemberName,
@@ -9,10 +9,10 @@ use crate::{
 
 /// A reason why the run stopped, ready for display.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Fault {
+pub struct Problem {
     /// The ID in the catalog of findings; empty if it has none.
     pub id: String,
-    /// `None` if the fault affects the whole cluster.
+    /// `None` if the problem affects the whole cluster.
     pub node: Option<MemberName>,
     /// A one-sentence summary.
     pub message: String,
@@ -26,7 +26,7 @@ pub struct Fault {
     pub remedy: String,
 }
 
-impl From<&Finding> for Fault {
+impl From<&Finding> for Problem {
     fn from(finding: &Finding) -> Self {
         Self {
             id: finding.id.clone(),
@@ -42,14 +42,14 @@ impl From<&Finding> for Fault {
 
 /// Everything that stopped the run, findings first.
 #[must_use]
-pub fn faults(cx: &Context) -> Vec<Fault> {
+pub fn problems(cx: &Context) -> Vec<Problem> {
     let run = &cx.run;
     let blockers =
         run.findings.iter().filter(|f| f.severity == Severity::Stop && f.id != "unfinished");
-    let mut faults: Vec<Fault> = blockers.map(Fault::from).collect();
+    let mut problems: Vec<Problem> = blockers.map(Problem::from).collect();
     for node in &run.nodes {
         let name = &node.plan.name;
-        if faults.iter().any(|f| f.node.as_ref() == Some(name)) {
+        if problems.iter().any(|f| f.node.as_ref() == Some(name)) {
             continue;
         }
         let failed = node.tasks.iter().find_map(|t| match &t.outcome {
@@ -60,30 +60,30 @@ pub fn faults(cx: &Context) -> Vec<Fault> {
             _ => None,
         });
         if let Some((title, error, tail)) = failed {
-            faults.push(Fault {
+            problems.push(Problem {
                 node: Some(name.clone()),
                 message: format!("{name} failed at \"{title}\"."),
                 cause: error.clone(),
                 evidence: tail.clone(),
-                ..Fault::default()
+                ..Problem::default()
             });
         } else if let Link::Lost(reason) = &node.link {
-            faults.push(Fault {
+            problems.push(Problem {
                 node: Some(name.clone()),
                 message: format!("{name} can no longer be reached."),
                 cause: reason.clone(),
-                ..Fault::default()
+                ..Problem::default()
             });
         }
     }
     // A certificate on this computer has nothing to do with its node.
-    for fault in faults.iter_mut().filter(|fault| !has_tag(&fault.id, Tag::Local)) {
-        if let Some(node) = fault.node.as_ref().and_then(|node| run.node(node)) {
-            fault.differences.clone_from(&node.unlike);
-            fault.ruled_out.clone_from(&node.ruled_out);
+    for problem in problems.iter_mut().filter(|problem| !has_tag(&problem.id, Tag::Local)) {
+        if let Some(node) = problem.node.as_ref().and_then(|node| run.node(node)) {
+            problem.differences.clone_from(&node.unlike);
+            problem.ruled_out.clone_from(&node.ruled_out);
         }
     }
-    faults
+    problems
 }
 
 /// Summarizes the run's changes so far, for the "Changed" row.
@@ -125,7 +125,7 @@ pub fn describe_changes(cx: &Context) -> String {
     }
 }
 
-/// The headline if there is no particular fault.
+/// The headline if there is no particular problem.
 #[must_use]
 pub fn headline(cx: &Context) -> &'static str {
     match cx.run.ended {

@@ -1,0 +1,45 @@
+//! The cluster's health, as the header and the Cluster page show it.
+
+use super::{
+    Context,
+    live::{self, Health},
+};
+use crate::{
+    event::Intent,
+    screen::verification::{VerificationLevel, verification_level},
+};
+
+/// Whether to show the run's failure instead of the cluster's health. Health takes over once all
+/// members have recovered, or if a check failed because members are down.
+pub(crate) fn shows_failure(cx: &Context) -> bool {
+    let is_check = cx.run.has_intent(Intent::Check);
+    !(cx.succeeded() || live::recovered(cx) || is_check && live::if_unhealthy(cx).is_some())
+}
+
+/// The header's health label, such as `DEGRADED`; `None` if the health is unknown.
+#[must_use]
+pub fn health_label(cx: &Context) -> Option<&'static str> {
+    if let Some(status) = live::status(cx) {
+        return Some(match status.health() {
+            Health::Healthy => "HEALTHY",
+            Health::Degraded => "DEGRADED",
+            Health::NoWrites if status.has_alarm() || status.has_expired() => "NO WRITES",
+            Health::NoWrites | Health::Unknown => "NO QUORUM",
+        });
+    }
+    let healthy = if verification_level(&cx.run) == VerificationLevel::Unverified {
+        "NEEDS ATTENTION"
+    } else {
+        "HEALTHY"
+    };
+    cx.succeeded().then_some(healthy)
+}
+
+/// When the cluster's health was last checked, as `17:04:10`.
+#[must_use]
+pub fn checked_at(cx: &Context) -> Option<String> {
+    if shows_failure(cx) && cx.live.shell.is_none() {
+        return None;
+    }
+    live::status(cx).and_then(|_| live::last_poll_time(cx)).or_else(|| cx.verdict_time())
+}
