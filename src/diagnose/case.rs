@@ -124,11 +124,12 @@ impl<'a> Case<'a> {
         };
         let refused = nodes_with(&["foreign-etcd"]);
         let foreign = nodes_with(&["foreign-etcd", "other-cluster"]);
+        let misaddressed = nodes_with(&network::WRONG_ADDRESS);
         let explains_election = has_cause || !foreign.is_empty();
         let lacks_quorum = !nodes_with(&["no-read"]).is_empty();
         found.retain(|finding| match finding.id() {
             "no-answer" => finding.node.as_ref().is_none_or(|node| self.failure(node).is_none()),
-            "no-read" => !has_cause,
+            "no-read" => !has_cause && !misaddressed.contains(&finding.node),
             "no-leader" => !explains_election && !lacks_quorum,
             "other-cluster" => !refused.contains(&finding.node),
             "other-members" => !foreign.contains(&finding.node),

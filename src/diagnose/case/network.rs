@@ -8,6 +8,9 @@ use crate::{
     findings::{Diagnosis, found},
 };
 
+/// What the survey reports for an address that is missing, or belongs to another member.
+pub(super) const WRONG_ADDRESS: [&str; 2] = ["address-not-there", "address-taken"];
+
 impl<'a> Case<'a> {
     /// Replaces the findings about broken `paths` with their causes, where those were seen.
     pub(super) fn explain_network(self, mut paths: Vec<Diagnosis>) -> Vec<Diagnosis> {
@@ -60,10 +63,9 @@ impl<'a> Case<'a> {
         causes.into_iter().chain(paths).collect()
     }
 
-    /// Whether the survey has reported an address that is missing, or belongs to another member.
     fn has_wrong_address(self, member: &Member) -> bool {
         let mut own = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(&member.name));
-        own.any(|f| matches!(f.id.as_str(), "address-not-there" | "address-taken"))
+        own.any(|f| WRONG_ADDRESS.contains(&f.id.as_str()))
     }
 
     /// The connections that fail although their target listens.

@@ -99,9 +99,7 @@ impl Scene {
         self.state.apply(&Record::new(2, RunEvent::Seen { what: Observation::Path(path) }));
     }
 
-    /// The only finding, as one text.
-    #[track_caller]
-    fn finding(&self) -> String {
+    fn explain(&self) -> Vec<Diagnosis> {
         let case = Case {
             cluster: &self.cluster,
             state: &self.state,
@@ -111,7 +109,13 @@ impl Scene {
             plan: Some(&self.plan),
             deferred: &self.deferred,
         };
-        let found = case.explain(verify::findings(&self.state));
+        case.explain(verify::findings(&self.state))
+    }
+
+    /// The only finding, as one text.
+    #[track_caller]
+    fn finding(&self) -> String {
+        let found = self.explain();
         let [finding] = found.as_slice() else { panic!("{found:#?}") };
         let Finding { says, cause, evidence, remedy, .. } = finding.finding();
         format!("{says}\n{cause}\n{}\n{remedy}", evidence.join("\n"))
@@ -316,4 +320,18 @@ fn a_failed_task_quotes_its_error_and_names_what_blocks_its_path() {
         let finding = scene.finding();
         assert!(finding.starts_with(says) && finding.contains(error), "{finding}");
     }
+}
+
+#[test]
+fn a_wrong_address_explains_why_its_member_cannot_read() {
+    let mut scene = Scene::new("", true);
+    let third = &scene.state.nodes[2];
+    let name = third.plan.name.clone();
+    let seen = MemberSeen { reads: false, ..third.member.clone().unwrap() };
+    scene.state.apply(&Record::new(2, RunEvent::Seen { what: Observation::Member(seen) }));
+    assert!(scene.finding().contains("did not answer a consistent read"));
+
+    let taken = found("address-taken", Some(&name), &[("others", &"icc-etcd-1")]);
+    scene.state.apply(&Record::new(3, taken));
+    assert_eq!(scene.explain(), []);
 }
