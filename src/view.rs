@@ -49,6 +49,8 @@ pub struct RunView {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Repair {
     Nothing,
+    /// Nothing until the user agrees to replace files or data, which its plan asks for.
+    NeedsConsent,
     /// Some problems need the user.
     Partial,
     Complete,
@@ -181,6 +183,7 @@ impl RunView {
         match causes.iter().filter(|cause| helps(cause)).count() {
             _ if !self.has_intent(Intent::Check) => Repair::Nothing,
             0 if differs && !self.diagnoses().iter().any(Diagnosis::is_blocker) => Repair::Complete,
+            0 if self.fixes().iter().any(Fix::is_consent) => Repair::NeedsConsent,
             0 => Repair::Nothing,
             count if count == causes.len() => Repair::Complete,
             _ => Repair::Partial,

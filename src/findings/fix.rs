@@ -46,6 +46,12 @@ impl FixKind {
 }
 
 impl Fix {
+    /// Whether it is a run of `up` with the user's consent to replace files or data.
+    #[must_use]
+    pub fn is_consent(&self) -> bool {
+        matches!(self, Self::TakeOver { .. } | Self::MoveAside { .. })
+    }
+
     /// The command line. `FILE` and `NODE` stand for what is not known.
     #[must_use]
     pub fn command(&self, cluster: Option<&str>) -> String {

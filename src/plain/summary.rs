@@ -97,7 +97,7 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
         Repair::Complete => {
             format!("{headline} To repair: {}", Fix::Up.command(Some(name.as_str())))
         }
-        Repair::Partial | Repair::Nothing => headline,
+        Repair::Partial | Repair::NeedsConsent | Repair::Nothing => headline,
     }
 }
 

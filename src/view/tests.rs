@@ -85,8 +85,10 @@ fn up_is_offered_only_for_problems_that_it_fixes() {
     let down = found("no-answer/failed", Some(&node), &[("reason", &"timed out")]);
     let repairable = down.clone().with_remedy_of("no-answer/repairable");
     let consequence = found("no-read", Some(&node), &[]);
+    let takeover = found("takeover", None, &[("nodes", &node), ("name", &"lab")]);
     for (problems, expected) in [
         (vec![], Repair::Complete),
+        (vec![takeover], Repair::NeedsConsent),
         (vec![down.clone()], Repair::Nothing),
         (vec![consequence.clone()], Repair::Nothing),
         (vec![repairable.clone(), consequence], Repair::Complete),

@@ -88,8 +88,8 @@ impl FailurePanel {
         let can_renew = rerun
             && cx.capabilities.renew
             && (cx.certificates_expired() || fixes.contains(&Fix::Renew));
-        let can_repair =
-            cx.run.repair() != Repair::Nothing || live::may_repair(cx) && !refused && !has_failed;
+        let can_repair = matches!(cx.run.repair(), Repair::Partial | Repair::Complete)
+            || live::may_repair(cx) && !refused && !has_failed;
         let can_move_aside = rerun && fixes.iter().any(|fix| matches!(fix, Fix::MoveAside { .. }));
         let offers = [
             (can_compact(cx) || rerun && fixes.contains(&Fix::Compact), FailureAction::Compact),
