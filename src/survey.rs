@@ -25,7 +25,7 @@ use crate::{
 /// Defines the shell function `connect HOST PORT`.
 pub(crate) const CONNECT: &str = include_str!("survey/connect.sh");
 
-/// Builds the survey script for `member`. Its output parses into [`super::Facts`].
+/// Builds the survey script for `member`. Its output parses into [`Facts`].
 #[must_use]
 pub fn script(cluster: &Cluster, member: &Member) -> Script {
     let peers: Vec<_> = cluster

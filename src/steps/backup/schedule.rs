@@ -20,7 +20,7 @@ fn status_file() -> String {
     format!("{STATE_DIR}/backup")
 }
 
-/// Prints the line that [`super::status::TimerState`] parses.
+/// Prints the line that [`crate::survey::records::TimerState`] parses.
 #[must_use]
 pub fn read_state() -> Script {
     Script::new(format!("cat {} 2>/dev/null || :\n", status_file()))
