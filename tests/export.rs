@@ -23,6 +23,8 @@ use quorate::{
 use ratatui::buffer::Buffer;
 
 const HEALTHY: &str = "tests/screens/healthy.ndjson";
+/// A check and the repair of a wiped member, with diagnoses, changes and polls as typed details.
+const DETAILS: &str = "tests/logs/v1-details.ndjson";
 const NO_PACKAGES: &str = "tests/screens/no-packages.ndjson";
 
 fn root() -> &'static Path {
@@ -157,19 +159,24 @@ fn a_broken_pipe_is_not_an_error() {
 #[test]
 fn redacted_names_appear_nowhere() {
     let mut names = ["icc-etcd", "198.18."].map(str::to_owned).to_vec();
-    for log in [HEALTHY, "assets/demo/run.ndjson"] {
+    for log in [HEALTHY, DETAILS, "assets/demo/run.ndjson"] {
         if let quorate::event::RunEvent::RunStarted(started) = &events(log)[0].event {
             names.push(started.cluster_id.to_string());
             names.extend(started.members.iter().map(|m| m.id.to_string()));
         }
     }
-    assert_eq!(names.len(), 14);
+    assert_eq!(names.len(), 20);
+    // The ID that etcd gave the repaired member.
+    assert!(read(Path::new(DETAILS)).contains("Member 64bdc4e473b4de2d added"));
+    names.push("64bdc4e473b4de2d".to_owned());
     for (log, name, more) in [
         (HEALTHY, "a.md", &[][..]),
         (HEALTHY, "a.html", &[]),
         (HEALTHY, "a.svg", &["--animate"]),
         (NO_PACKAGES, "a.md", &[]),
         (NO_PACKAGES, "a.html", &[]),
+        (DETAILS, "a.md", &[]),
+        (DETAILS, "a.html", &[]),
         ("demo", "a.md", &[]),
         ("demo", "a.svg", &["--animate"]),
     ] {
@@ -178,7 +185,7 @@ fn redacted_names_appear_nowhere() {
         let found: Vec<_> = names.iter().filter(|old| text.contains(old.as_str())).collect();
         assert!(found.is_empty(), "{log} {name}: {found:?}");
     }
-    for log in [HEALTHY, "demo"] {
+    for log in [HEALTHY, DETAILS, "demo"] {
         let (_dir, cast) = exported(log, "a.cast", &["--anonymous"]);
         for screen in players::screens(&read(&cast)) {
             let text = screen.join("\n").to_lowercase();

@@ -1,8 +1,8 @@
 //! Anonymizes a run, so that it shows what was done but not where or by whom.
 //!
 //! Names, addresses, users, the cluster name and the token are replaced consistently, including in
-//! scripts and node output. IDs are recomputed from the replacements. Times, versions, program
-//! paths and checksums are kept.
+//! scripts and node output. Planned IDs are recomputed from the replacements, and others are
+//! numbered. Times, versions, program paths and checksums are kept.
 
 mod replacer;
 
@@ -31,6 +31,7 @@ const GENERIC_NAMES: [&str; 10] = [
     "node",
 ];
 const PLACEHOLDER_TOKEN: &str = "token";
+const PLACEHOLDER_ID: u64 = 0xa000_0000_0000_0000;
 
 /// A log cannot be anonymized. Messages follow "failed to leave out the names: ".
 #[derive(Debug, thiserror::Error)]
@@ -51,6 +52,7 @@ pub fn anonymize(events: &[Record]) -> Result<Vec<Record>, AnonymizeError> {
     let started = super::start_event(events).ok_or(AnonymizeError::NoRun)?;
     let mut replacer = Replacer::default();
     collect_names(&mut replacer, started, events);
+    collect_other_ids(&mut replacer, events);
     // Domains are recognized by the host names before them, so names must be collected first.
     let values = events.iter().map(serde_json::to_value).collect::<Result<Vec<_>, _>>()?;
     for value in &values {
@@ -119,6 +121,31 @@ fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record
                 }
             }
             _ => {}
+        }
+    }
+}
+
+/// Numbers the IDs that the first plan did not have, such as that of a member that joined later.
+fn collect_other_ids(replacer: &mut Replacer, events: &[Record]) {
+    let mut ids = Vec::new();
+    for record in events {
+        match &record.event {
+            RunEvent::RunStarted(started) => {
+                ids.push(started.cluster_id.to_string());
+                ids.extend(started.members.iter().map(|member| member.id.to_string()));
+            }
+            RunEvent::Seen { what: Observation::Member(seen) } => {
+                ids.extend([seen.cluster.to_string(), seen.id.to_string()]);
+                ids.extend(seen.knows.iter().map(|member| member.id.to_string()));
+            }
+            _ => {}
+        }
+    }
+    let mut placeholder = PLACEHOLDER_ID;
+    for id in ids {
+        if replacer.replacement_for(&id).is_none() {
+            placeholder += 1;
+            replacer.add_name(&id, &format!("{placeholder:x}"));
         }
     }
 }

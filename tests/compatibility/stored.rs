@@ -16,6 +16,7 @@ use quorate::{
         table,
     },
     pki::{Pairs, issue_for},
+    record::Record,
     screen::{
         Context, Model, Msg, PageId, answers::draft::Draft, pages::welcome::MenuItem, update, view,
     },
@@ -149,9 +150,15 @@ pub(crate) fn folded(log: &Path) -> RunState {
     let mut state = RunState::default();
     for line in text(log).lines() {
         let stamped: Stamped = serde_json::from_str(line).unwrap();
-        assert_ne!(stamped.event, RunEvent::Unknown, "{line}");
-        let (new, old) = (serde_json::to_value(&stamped).unwrap(), serde_json::from_str(line));
-        assert!(says_all(&new, &old.unwrap()), "{line}\nis read as\n{new}");
+        let old: Value = serde_json::from_str(line).unwrap();
+        // The public type has no `detail`, and a detail need not have a public event.
+        let new = if old.get("detail").is_some() {
+            serde_json::to_value(serde_json::from_str::<Record>(line).unwrap()).unwrap()
+        } else {
+            assert_ne!(stamped.event, RunEvent::Unknown, "{line}");
+            serde_json::to_value(&stamped).unwrap()
+        };
+        assert!(says_all(&new, &old), "{line}\nis read as\n{new}");
         state.apply(stamped.ms, &stamped.event);
     }
     state

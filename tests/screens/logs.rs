@@ -40,7 +40,7 @@ fn logs_of_every_version_stay_playable_to_their_end() {
         insta::assert_snapshot!(format!("log-{name}"), render_end(&path));
         names.push(name);
     }
-    for kind in ["healthy", "failure", "by-hand", "drill", "cut-off", "later-version"] {
+    for kind in ["healthy", "failure", "by-hand", "drill", "cut-off", "details", "later-version"] {
         assert!(names.iter().any(|name| name.contains(kind)), "no log {kind}: {names:?}");
     }
 }
