@@ -4,7 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{cluster::MemberName, event::TaskId};
+use crate::event::TaskId;
+pub use crate::event::changes::{Voter, VoterStatus};
 
 /// One numbered step of the plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,24 +63,6 @@ pub enum Cost {
     /// One member restarts, while the others serve.
     Restart,
     WritePause,
-}
-
-/// A member that counts toward the quorum.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Voter {
-    pub name: MemberName,
-    pub status: VoterStatus,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum VoterStatus {
-    Serving,
-    /// etcd runs, but answers no consistent read.
-    Waiting,
-    Starting,
-    Restarting,
-    Down,
 }
 
 impl PlannedChange {

@@ -1,12 +1,9 @@
 //! The progress of the changes to an existing cluster, and who votes meanwhile.
 
 use crate::{
-    cluster::{MemberName, quorum},
-    event::{
-        RunEvent, Step, StepOutcome, TaskId,
-        changes::{REPLACE_DATA_TASK, START_TASK},
-    },
-    record::change::{PlannedChange, Voter, VoterStatus},
+    cluster::MemberName,
+    event::{RunEvent, Step, StepOutcome, TaskId, changes::voting},
+    record::change::{PlannedChange, Voter},
 };
 
 /// Empty for a new cluster.
@@ -97,25 +94,19 @@ impl Changes {
     /// Whether a voter counts as up. Beside members that serve, one that only waits is cut off.
     #[must_use]
     pub fn is_up(&self, voter: &Voter) -> bool {
-        voter.status == VoterStatus::Serving
-            || voter.status == VoterStatus::Waiting && self.serving() == 0
+        voting::is_up(&self.voters, voter)
     }
 
     /// Whether enough voters serve for the cluster to decide.
     #[must_use]
     pub fn has_quorum(&self) -> bool {
-        self.serving() >= quorum(self.voters.len())
+        voting::has_quorum(&self.voters)
     }
 
     /// The count as `4 of 5 up, 3 needed`.
     #[must_use]
     pub fn describe_count(&self) -> String {
-        let up = self.voters.iter().filter(|voter| self.is_up(voter)).count();
-        format!("{up} of {} up, {} needed", self.voters.len(), quorum(self.voters.len()))
-    }
-
-    fn serving(&self) -> usize {
-        self.voters.iter().filter(|voter| voter.status == VoterStatus::Serving).count()
+        voting::describe_count(&self.voters)
     }
 
     pub(super) fn apply(&mut self, event: &RunEvent) {
@@ -124,7 +115,7 @@ impl Changes {
             RunEvent::Went => self.phase = Phase::Changing,
             RunEvent::TaskStarted { node, task } => self.start_task(node, task),
             RunEvent::StepEnded { node, step: Step::Start, outcome: StepOutcome::Done, .. } => {
-                self.finish_start(node);
+                voting::finish_start(&mut self.voters, node);
             }
             RunEvent::StepStarted { step: Step::Verify, .. } => {
                 self.phase = Phase::Verifying;
@@ -168,30 +159,6 @@ impl Changes {
 
     fn start_task(&mut self, node: &MemberName, task: &TaskId) {
         self.busy_node = Some(node.clone());
-        let starts = task.step == Step::Start && task.name == START_TASK;
-        let stops = task.step == Step::Configure && task.name == REPLACE_DATA_TASK;
-        let voter = self.voters.iter_mut().find(|voter| voter.name == *node);
-        if let Some(voter) = voter.filter(|_| starts || stops) {
-            voter.status = match voter.status {
-                _ if stops => VoterStatus::Down,
-                VoterStatus::Down | VoterStatus::Starting => VoterStatus::Starting,
-                _ => VoterStatus::Restarting,
-            };
-        }
-    }
-
-    /// The step ends only once the member has found a quorum, which ends the wait of all others.
-    fn finish_start(&mut self, node: &MemberName) {
-        let is_starting =
-            |voter: &Voter| matches!(voter.status, VoterStatus::Starting | VoterStatus::Restarting);
-        if !self.voters.iter().any(|voter| voter.name == *node && is_starting(voter)) {
-            return;
-        }
-        let was_down = self.serving() == 0;
-        for voter in &mut self.voters {
-            if voter.name == *node || was_down && voter.status == VoterStatus::Waiting {
-                voter.status = VoterStatus::Serving;
-            }
-        }
+        voting::start_task(&mut self.voters, node, task);
     }
 }
