@@ -21,6 +21,17 @@ const RIGHT: &str = "\x1b[C";
 const ACTIVE: &str = "systemctl is-active etcd || :\n";
 const TIMER: &str = "systemctl is-active quorate-drill.timer || :\n";
 
+/// Asserts that the drill has lost no write, and quits from the healthy cluster's page.
+fn leave_without_loss(session: &mut Session) {
+    session.wait_longer("None was lost", STEP_TIMEOUT_FACTOR);
+    session.wait_for("Esc back");
+    session.press("\x1b");
+    session.wait_for("Your cluster is up.");
+    session.press("q");
+    let (code, screen) = session.wait_for_exit();
+    assert_eq!(code, 0, "{screen}");
+}
+
 /// Opens the result page of a running cluster, with its logs in `state`.
 fn open_cluster(lab: &Lab, state: &Path) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
@@ -87,13 +98,7 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
     session.wait_longer("back, caught up", STEP_TIMEOUT_FACTOR);
     session.choose(RIGHT, "Enter end the drill");
     session.press("\r");
-    session.wait_longer("None was lost", STEP_TIMEOUT_FACTOR);
-    session.wait_for("Esc back");
-    session.press("\x1b");
-    session.wait_for("Your cluster is up.");
-    session.press("q");
-    let (code, screen) = session.wait_for_exit();
-    assert_eq!(code, 0, "{screen}");
+    leave_without_loss(&mut session);
 
     let happened = drill_events(state.path());
     let stop = happened.iter().find_map(|(ms, what)| match what {
@@ -173,12 +178,7 @@ pub(crate) fn a_third_stop_needs_confirmation_and_then_writes_fail(lab: &Lab) {
     // All members are back, with or without a prompt.
     session.wait_longer("Enter end the drill", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_longer("None was lost", STEP_TIMEOUT_FACTOR);
-    session.wait_for("Esc back");
-    session.press("\x1b");
-    session.wait_for("Your cluster is up.");
-    session.press("q");
-    assert_eq!(session.wait_for_exit().0, 0);
+    leave_without_loss(&mut session);
 
     let happened = drill_events(state.path());
     let told = |ask: fn(&Drilled) -> bool| {
