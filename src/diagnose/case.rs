@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, MemberName},
-    event::{Severity, Step, TaskOutcome, state::NodeState, words::list},
+    event::{Step, TaskOutcome, state::NodeState, words::list},
     findings::{Diagnosis, found},
     plan::{ChangeKind, Plan},
     steps::{
@@ -72,7 +72,7 @@ pub fn failed_task(node: &NodeState) -> Option<(&str, &str, &[String])> {
 
 fn has_problem(findings: &[Diagnosis], node: &NodeState) -> bool {
     let name = Some(&node.plan.name);
-    findings.iter().any(|f| f.severity == Severity::Stop && f.node.as_ref() == name)
+    findings.iter().any(|f| f.is_blocker() && f.node.as_ref() == name)
 }
 
 fn failed_to_start(node: &NodeState) -> bool {

@@ -52,7 +52,7 @@ impl Fix {
         matches!(self, Self::TakeOver { .. } | Self::MoveAside { .. })
     }
 
-    /// The command line. `FILE` and `NODE` stand for what is not known.
+    /// The command line. `FILE` and `NODE` are placeholders for unknown arguments.
     #[must_use]
     pub fn command(&self, cluster: Option<&str>) -> String {
         let cluster = cluster.map(|name| format!(" {name}")).unwrap_or_default();

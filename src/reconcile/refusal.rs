@@ -9,7 +9,7 @@ use crate::{
     plan::{NodeIndex, Reason},
 };
 
-/// Stands for a value that only the surveys have. [`super::reason`] reports those reasons itself.
+/// A placeholder for values from the surveys. [`super::reason`] reports those reasons itself.
 const UNKNOWN: &str = "…";
 
 /// Diagnoses `reason` from what it contains.

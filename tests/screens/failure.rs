@@ -237,13 +237,13 @@ fn there_is_no_time_to_lose_while_members_are_down() {
 /// Stops a second run on a cluster that is already set up.
 #[test]
 fn what_was_there_already_is_not_told_as_changed_by_this_run() {
-    let stands = super::HEALTHY
+    let log = super::HEALTHY
         .replace("\"there\":[]", "\"there\":[\"etcd runs\"]")
         .replace("\"changed\"", "\"unchanged\"");
     let after =
-        stands.lines().find(|line| line.contains("step_ended") && line.contains("\"install\""));
+        log.lines().find(|line| line.contains("step_ended") && line.contains("\"install\""));
     let record: Record = serde_json::from_str(after.expect("a step")).expect("an event");
-    let model = super::model_at(&stands, record.ms);
+    let model = super::model_at(&log, record.ms);
     assert!(model.run.went && model.run.nodes.iter().all(|n| n.is_past(Step::Certificates)));
     assert_eq!(problems::describe_changes(&model), "nothing so far.");
     // The same moment of a run that does it all for the first time.
