@@ -48,6 +48,7 @@ mod wizard;
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step},
+    export::svg,
     record::Record,
     screen::{
         Appearance, Context, Effect, Model, Msg, Overlay, RunCommand, RunMode, update, view,
@@ -97,8 +98,19 @@ fn draw(model: &Model, width: u16, height: u16) -> Terminal<TestBackend> {
     screen
 }
 
+/// Saves the screen as SVG at three sizes, if `QUORATE_PICTURES` names a folder for them.
+fn save_pictures(name: &str, model: &Model) {
+    let Some(dir) = std::env::var_os("QUORATE_PICTURES") else { return };
+    for (width, height) in [(80, 24), (120, 40), (200, 50)] {
+        let svg = svg::still(draw(model, width, height).backend().buffer(), name);
+        let file = std::path::Path::new(&dir).join(format!("{name}-{width}x{height}.svg"));
+        std::fs::write(file, svg).expect("a writable folder");
+    }
+}
+
 /// Takes snapshots at 80×24, at 120×40, and at 80×24 in ASCII without color.
 fn snapshot(name: &str, mut model: Model) {
+    save_pictures(name, &model);
     for (size, width, height, look) in [
         ("80x24", 80, 24, Appearance::default()),
         ("120x40", 120, 40, Appearance::default()),
@@ -206,7 +218,7 @@ fn ui_text(model: &Model) -> String {
 
 /// A screen's text on one line, to find a sentence that is wrapped.
 fn words(screen: &str) -> String {
-    screen.replace('"', " ").split_whitespace().collect::<Vec<_>>().join(" ")
+    screen.replace(['"', '│'], " ").split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[test]

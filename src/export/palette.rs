@@ -7,6 +7,8 @@ use ratatui::style::Color;
 
 pub(crate) const BACKGROUND: &str = "#171a20";
 pub(crate) const FOREGROUND: &str = "#d7dce4";
+/// The foreground with the dim attribute.
+pub(crate) const DIM: &str = "#7c8594";
 pub(crate) const ANSI_COLORS: [&str; 16] = [
     "#2a2f38", "#ec7a73", "#7fc77a", "#d9b650", "#7aa8e6", "#c48fdb", "#5fbfc6", "#d7dce4",
     "#8a93a1", "#f29a94", "#a4dd9f", "#ecd07f", "#a3c6f2", "#d9b3ea", "#8fd9de", "#ffffff",
@@ -67,7 +69,7 @@ mod tests {
 
     #[test]
     fn every_color_contrasts_with_the_background() {
-        for color in ANSI_COLORS.iter().skip(1).chain([&FOREGROUND]) {
+        for color in ANSI_COLORS.iter().skip(1).chain([&FOREGROUND, &DIM]) {
             let contrast = (luminance(color) + 0.05) / (luminance(BACKGROUND) + 0.05);
             assert!(contrast >= 4.5, "{color}: {contrast}");
         }

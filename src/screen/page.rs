@@ -63,6 +63,11 @@ pub(crate) trait Page {
         None
     }
 
+    /// Whether the page lays out the whole window itself, without sidebar and bottom pane.
+    fn fills_window(&self, _: &Context) -> bool {
+        false
+    }
+
     /// The pane below the page in a tall window; `None` gives the page the full height.
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
         Some(log::draw)

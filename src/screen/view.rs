@@ -8,8 +8,10 @@ use super::{
     Model, Overlay, pages,
     widgets::{
         ascii, dialog, diffs, header, help, hints,
-        layout::{self, Parts},
-        log, member_table, replay,
+        layout::{self, Extras, Parts},
+        log, member_table,
+        panel::Panel,
+        replay,
         row_writer::RowWriter,
         script, sidebar,
         theme::Theme,
@@ -31,48 +33,61 @@ pub fn view(model: &Model, frame: &mut Frame<'_>) {
 }
 
 fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
-    let bottom_pane = model.current_page().bottom_pane(model).filter(|_| model.overlay.is_none());
-    let parts = Parts::new(area, bottom_pane.is_some());
+    let page = model.current_page();
+    let has_extras = !page.fills_window(model);
+    let bottom_pane = page.bottom_pane(model).filter(|_| has_extras && model.overlay.is_none());
+    let timeline = model.replay.as_ref().filter(|replay| !replay.following);
+    let is_why = model.overlay == Some(Overlay::Why);
+    let extras = Extras {
+        sidebar: model.replay.is_some() || has_extras || is_why,
+        bottom_pane: bottom_pane.is_some(),
+        timeline: timeline.is_some(),
+    };
+    let parts = Parts::new(area, extras);
     let buf = frame.buffer_mut();
     header::draw(model, theme, &parts, buf);
-    match model.overlay {
-        Some(Overlay::Help) => help::draw(model, theme, RowWriter::new(parts.body, buf)),
-        Some(Overlay::Why) if parts.sidebar.is_none() => {
-            sidebar::draw(model, theme, RowWriter::new(parts.body, buf), true);
-        }
-        Some(Overlay::Log) => log::draw(model, theme, RowWriter::new(parts.body, buf)),
-        Some(Overlay::Diffs) => diffs::draw(model, theme, RowWriter::new(parts.body, buf)),
-        Some(Overlay::Checks) => pages::by_hand::view::draw_checks(
-            &model.pages.by_hand,
-            model,
-            theme,
-            RowWriter::new(parts.body, buf),
-        ),
-        Some(Overlay::Script) => script::draw(model, theme, RowWriter::new(parts.body, buf)),
-        Some(Overlay::Kubernetes) => {
-            pages::cluster::view::draw_kubernetes_help(
-                &model.pages.cluster,
-                model,
-                RowWriter::new(parts.body, buf),
-            );
-        }
-        Some(Overlay::Table) => member_table::draw(model, theme, RowWriter::new(parts.body, buf)),
-        Some(Overlay::Why) | None => model.current_page().draw(model, theme, &parts, buf),
+    match model.overlay.filter(|_| !is_why || parts.sidebar.is_none()) {
+        Some(overlay) => draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf)),
+        None => page.draw(model, theme, &parts, buf),
     }
     if let Some(area) = parts.sidebar {
-        match model.replay.as_ref().filter(|_| model.overlay != Some(Overlay::Why)) {
-            Some(replay) => replay::draw_chapters(replay, theme, RowWriter::new(area, buf)),
-            None => sidebar::draw(model, theme, RowWriter::new(area, buf), false),
+        match model.replay.as_ref().filter(|_| !is_why) {
+            Some(replay) => {
+                replay::draw_chapters(replay, theme, Panel::new("Chapters").draw(theme, area, buf));
+            }
+            None => sidebar::draw(model, theme, RowWriter::new(area, buf)),
         }
     }
     if let Some((draw, area)) = bottom_pane.zip(parts.bottom_pane) {
         draw(model, theme, RowWriter::new(area, buf));
     }
+    if let Some((replay, area)) = timeline.zip(parts.timeline) {
+        replay::draw_progress_bar(replay, theme, area, buf);
+    }
     hints::draw(model, theme, &parts, buf);
     if let Some(dialog) = model.dialogs.front() {
-        let cursor = dialog::draw(model, dialog, theme, parts.body, buf);
-        if let Some(position) = cursor {
+        let (_, below_header) = layout::split_top(area, 1);
+        let (behind, _) = layout::split_bottom(below_header, 2);
+        theme.fade(behind, buf);
+        if let Some(position) = dialog::draw(model, dialog, theme, behind, buf) {
             frame.set_cursor_position(position);
         }
+    }
+}
+
+fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWriter<'_>) {
+    match overlay {
+        Overlay::Help => help::draw(model, theme, writer),
+        Overlay::Why => sidebar::draw(model, theme, writer),
+        Overlay::Log => log::draw(model, theme, writer),
+        Overlay::Diffs => diffs::draw(model, theme, writer),
+        Overlay::Checks => {
+            pages::by_hand::view::draw_checks(&model.pages.by_hand, model, theme, writer);
+        }
+        Overlay::Script => script::draw(model, theme, writer),
+        Overlay::Kubernetes => {
+            pages::cluster::view::draw_kubernetes_help(&model.pages.cluster, model, writer);
+        }
+        Overlay::Table => member_table::draw(model, theme, writer),
     }
 }

@@ -105,7 +105,7 @@ fn enter_saves_or_rehearses_and_shows_progress() {
         Msg::Progress(JobProgress::Transfer { bytes: 53_000_000, total: 212_000_000 }),
     );
     let screen = draw(&model, 80, 24).backend().to_string();
-    assert!(screen.contains("Rehearsing  █████░░░░░░░░░░░░░░░  53 MB of 212 MB"), "{screen}");
+    assert!(screen.contains("Rehearsing  ━━━━━───────────────  53 MB of 212 MB"), "{screen}");
     report(&mut model, BackupReport::Finished(Err("No space.".to_owned())));
     assert!(draw(&model, 80, 24).backend().to_string().contains("✗ No space."));
     key(&mut model, KeyCode::Up);

@@ -148,7 +148,7 @@ fn a_member_that_was_deleted_from_the_file_is_counted_and_can_be_removed() {
     model.capabilities.edit = true;
     model.run.state.nodes.pop();
     let screen = ui_text(&model);
-    for text in ["5 members · quorum 3", "two of its five members", "▸ Remove icc-etcd-5"] {
+    for text in ["· 5 members ·", "two of its five members", "▸ Remove icc-etcd-5"] {
         assert!(screen.contains(text), "{text}\n{screen}");
     }
     enter(&mut model);

@@ -109,11 +109,12 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         life.written.iter().for_each(|s| run.apply(s));
         let mut again = Model::default();
         update(&mut again, Msg::Resized(window.0, window.1));
-        let again = rows(&open(again, State::default(), run, false), window);
+        // A replay needs one more row, for its timeline.
+        let again = rows(&open(again, State::default(), run, false), (window.0, window.1 + 1));
         for (row, cells) in lived.iter().enumerate().take(most) {
             assert!(filmed.get(row) == Some(cells), "film, {ms} ms, row {row}: {page:?}");
             // A replay has its own header, sidebar and footer.
-            let body = (1..usize::from(window.1) - 3).contains(&row) && window.0 < 108;
+            let body = (1..usize::from(window.1) - 2).contains(&row) && window.0 < 108;
             assert!(!body || again.get(row) == Some(cells), "replay, {ms} ms, row {row}: {page:?}");
         }
         pages.push(page);

@@ -19,6 +19,7 @@ const HALF_STROKE: u32 = 5;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Row {
     rects: Vec<Rect>,
+    corners: String,
     text: String,
 }
 
@@ -42,7 +43,7 @@ struct TextStyle {
 
 impl Row {
     pub(super) fn is_empty(&self) -> bool {
-        self.rects.is_empty() && self.text.is_empty()
+        self.rects.is_empty() && self.corners.is_empty() && self.text.is_empty()
     }
 
     pub(super) fn from_cells(cells: &[Cell]) -> Self {
@@ -139,6 +140,15 @@ impl Row {
             self.push_rect(Rect { left, right, top, bottom, fill, opacity });
             return true;
         }
+        if let Some((x, y)) = corner_ends(symbol) {
+            let [x, y, center_x, center_y] = [left + x, y, center_x, center_y].map(format_tenths);
+            let _ = write!(
+                self.corners,
+                "<path d=\"M{x} {center_y}Q{center_x} {center_y} {center_x} {y}\" fill=\"none\" \
+                 stroke=\"{fill}\"/>"
+            );
+            return true;
+        }
         let Some([to_left, to_right, up, down]) = arms(symbol) else { return false };
         if to_left || to_right {
             let left = if to_left { left } else { center_x - HALF_STROKE };
@@ -177,6 +187,7 @@ impl fmt::Display for Rect {
 impl fmt::Display for Row {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.rects.iter().try_for_each(|rect| rect.fmt(f))?;
+        f.write_str(&self.corners)?;
         if !self.text.is_empty() {
             write!(f, "<text y=\"{}\">{}</text>", format_tenths(BASELINE), self.text)?;
         }
@@ -193,6 +204,21 @@ fn block_shape(symbol: &str) -> Option<(&'static str, u32, u32)> {
         "▓" => (" opacity=\".75\"", 0, CELL_HEIGHT),
         "━" => ("", CELL_HEIGHT / 2 - 15, CELL_HEIGHT / 2 + 15),
         "╌" => (" opacity=\".6\"", CELL_HEIGHT / 2 - 5, CELL_HEIGHT / 2 + 5),
+        _ => {
+            let eighths =
+                (1..).zip(["▁", "▂", "▃", "▄", "▅", "▆", "▇"]).find(|(_, s)| *s == symbol)?.0;
+            ("", CELL_HEIGHT - CELL_HEIGHT * eighths / 8, CELL_HEIGHT)
+        }
+    })
+}
+
+/// Returns the cell edges at which a rounded corner ends: the x of one end, and the y of the other.
+fn corner_ends(symbol: &str) -> Option<(u32, u32)> {
+    Some(match symbol {
+        "╭" => (CELL_WIDTH, CELL_HEIGHT),
+        "╮" => (0, CELL_HEIGHT),
+        "╰" => (CELL_WIDTH, 0),
+        "╯" => (0, 0),
         _ => return None,
     })
 }
@@ -219,6 +245,9 @@ fn arms(symbol: &str) -> Option<[bool; 4]> {
 /// Returns the cell's text style, and its background color if it has one.
 fn cell_style(cell: &Cell) -> (TextStyle, Option<String>) {
     let (mut fill, mut background) = (palette::hex(cell.fg), palette::hex(cell.bg));
+    if cell.modifier.contains(Modifier::DIM) && fill.is_none() {
+        fill = Some(palette::DIM.to_owned());
+    }
     if cell.modifier.contains(Modifier::REVERSED) {
         let text = fill.unwrap_or_else(|| palette::FOREGROUND.to_owned());
         fill = Some(background.unwrap_or_else(|| palette::BACKGROUND.to_owned()));

@@ -9,7 +9,7 @@ pub(crate) mod view;
 use std::fmt;
 
 pub use self::keys::{encode_key, encode_paste};
-use ratatui::buffer::Buffer;
+use ratatui::{buffer::Buffer, layout::Rect};
 
 use super::PageId;
 use crate::{
@@ -23,7 +23,13 @@ use crate::{
         BottomPane, Context, Destination, Dialog, Effect, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
         live::{Exercise, RepairShell, exercise, repair_shell},
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{
+            layout::{Extras, Parts, split_top},
+            panel::Panel,
+            row_writer::RowWriter,
+            sidebar,
+            theme::Theme,
+        },
     },
     training::checklist::shell_input,
 };
@@ -90,9 +96,10 @@ pub fn lesson_rows(rows: u16) -> u16 {
 /// emulators cannot handle less.
 #[must_use]
 pub fn shell_size(columns: u16, rows: u16) -> (u16, u16) {
-    let sidebar_width = if columns >= 108 { (columns - 81).min(60) + 1 } else { 0 };
-    let lesson = lesson_rows(rows);
-    (rows.saturating_sub(5 + lesson).max(2), (columns - sidebar_width).saturating_sub(3).max(2))
+    let extras = Extras { sidebar: true, ..Extras::default() };
+    let body = Parts::new(Rect::new(0, 0, columns, rows), extras).body;
+    let shell = Panel::inner(split_top(body, lesson_rows(rows)).1);
+    (shell.height.max(2), shell.width.max(2))
 }
 
 impl ByHand {

@@ -176,7 +176,6 @@ impl Page for Import {
                 questions::message(theme.warning(), note, &mut writer);
             }
         }
-        writer.overflow_hint("   … a larger window shows the rest");
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

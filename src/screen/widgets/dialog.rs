@@ -2,12 +2,12 @@
 
 use ratatui::{
     buffer::Buffer,
-    layout::{Position, Rect},
+    layout::{Margin, Position, Rect},
     text::{Line, Span},
-    widgets::{Block, Clear, Widget},
+    widgets::{Clear, Widget},
 };
 
-use super::{field, header::cells, row_writer::RowWriter, text, theme::Theme};
+use super::{field, header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     cluster::MemberName,
     event::Remedy,
@@ -15,8 +15,7 @@ use crate::{
     ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt},
 };
 
-/// The largest size, in columns and rows.
-const MAX_SIZE: (u16, u16) = (60, 14);
+const MAX_WIDTH: u16 = 60;
 /// Limits the preview of a remedy's file.
 const MAX_FILE_LINES: usize = 3;
 
@@ -29,26 +28,23 @@ pub(crate) fn draw(
     buf: &mut Buffer,
 ) -> Option<Position> {
     let (title, paragraphs) = dialog_text(model, dialog);
-    let width = MAX_SIZE.0.min(body.width);
+    let width = MAX_WIDTH.min(body.width);
     let available = usize::from(width.saturating_sub(4));
     let lines: Vec<_> = paragraphs.iter().flat_map(|w| text::wrap(w, available, "", "")).collect();
     let answers = if dialog.takes_text() { 1 } else { dialog.choices().len() };
-    let height = cells(lines.len() + answers + 3).min(MAX_SIZE.1).min(body.height);
+    let height = cells(lines.len() + answers + 3).min(body.height);
     let area = Rect {
         x: body.x + (body.width - width) / 2,
         y: body.y + (body.height - height) / 2,
         width,
         height,
     };
-    Clear.render(area, buf);
-    let block = Block::bordered().title(Span::styled(format!(" {title} "), theme.strong));
-    let inner = block.inner(area);
-    block.render(area, buf);
-    let mut writer = RowWriter::new(inner, buf);
-    for line in lines {
-        writer.line(format!(" {line}"));
-    }
-    writer.skip_to_last(cells(answers));
+    Clear.render(area.outer(Margin::new(1, 0)).intersection(body), buf);
+    let inner = Panel::inner(area);
+    let mut writer = Panel::new(title).active(true).draw(theme, area, buf);
+    let (text_area, buf) = writer.take(writer.rows_left().saturating_sub(answers));
+    let mut text_writer = RowWriter::new(text_area, buf);
+    lines.into_iter().for_each(|line| text_writer.line(line));
     if let Dialog::Prompt(pending) = dialog
         && dialog.takes_text()
     {
@@ -71,10 +67,10 @@ pub(crate) fn draw(
 
 /// Writes the line being typed; returns the cursor's position.
 fn draw_input(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>) -> Position {
-    let available = usize::from(inner.width).saturating_sub(4);
+    let available = usize::from(inner.width).saturating_sub(2);
     let [before, under, after] = field::split_at_cursor(line, cursor, available);
-    let column = cells(3 + text::width(&before));
-    writer.line(format!(" > {before}{under}{after}"));
+    let column = cells(2 + text::width(&before));
+    writer.line(format!("> {before}{under}{after}"));
     Position::new(inner.x.saturating_add(column), inner.bottom().saturating_sub(1))
 }
 
@@ -193,10 +189,7 @@ fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>
         vec![format!("{path} ({owner}), the same on all other nodes. From {from}:")];
     let content: Vec<_> = lines.iter().filter(|line| !line.trim().is_empty()).collect();
     paragraphs.extend(
-        content
-            .iter()
-            .take(MAX_FILE_LINES)
-            .map(|line| text::fit(line, usize::from(MAX_SIZE.0) - 5)),
+        content.iter().take(MAX_FILE_LINES).map(|line| text::fit(line, usize::from(MAX_WIDTH) - 5)),
     );
     if content.len() > MAX_FILE_LINES {
         paragraphs.push(format!("… and {} more lines", content.len() - MAX_FILE_LINES));

@@ -1,162 +1,142 @@
-//! Draws the title row, the breadcrumbs, and the borders between panes.
+//! Draws the first two rows: the cluster's name, a badge with its state, and the steps.
 
 use ratatui::{
     buffer::Buffer,
-    style::{Modifier, Style},
+    style::Style,
     text::{Line, Span},
 };
 
-use super::{layout::Parts, replay, row_writer::RowWriter, sidebar, text, theme::Theme};
+use super::{layout::Parts, replay, row_writer::RowWriter, text, theme::Theme};
 use crate::{
-    cluster::quorum,
     event::{Intent, words::count},
     screen::{
-        Model, Overlay, PageId, RunMode, StepStatus,
+        Model, PageId, RunMode, StepStatus,
         answers::{etcd, nodes},
         edits::member_count,
         health,
         navigation::wizard,
-        verification::{VerificationLevel, verification_level},
     },
     units,
 };
 
+const NO_CHANGES: &str = "no changes yet";
+
 pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-    let right = run_summary(model, theme);
-    let right_width = right.width();
+    let right = state(model, theme);
     // The last column stays blank, as in the last two rows.
-    let column = usize::from(parts.header.width).saturating_sub(right_width + 1);
+    let column = usize::from(parts.header.width).saturating_sub(right.width() + 1);
     let mut writer = RowWriter::new(parts.header, buf);
-    writer.put(0, text::fit(&cluster_label(model), column.saturating_sub(1)));
+    writer.put(1, title(model, theme, column.saturating_sub(2)));
     writer.put(cells(column), right);
-
-    let width = usize::from(parts.body.width);
-    let mut writer = RowWriter::new(parts.breadcrumbs, buf);
-    writer.put(0, "─".repeat(usize::from(parts.breadcrumbs.width)));
-    match checked_at(model) {
-        Some(time) => {
-            let checked = format!(" checked {time} ");
-            writer.put(cells(width.saturating_sub(checked.len() + 2)), checked);
-        }
-        None => writer.put(0, breadcrumbs(model, theme, width)),
-    }
-    RowWriter::new(parts.rule, buf).put(0, "─".repeat(usize::from(parts.rule.width)));
-    if let Some(area) = parts.sidebar {
-        let column = area.x - 1;
-        let reaches_bottom = parts.bottom_pane.is_none();
-        let title = text::fit(&sidebar_title(model), usize::from(area.width).saturating_sub(4));
-        let title = Line::from(vec!["┬─ ".into(), Span::styled(title, theme.strong), " ".into()]);
-        RowWriter::new(parts.breadcrumbs, buf).put(column, title);
-        for y in area.top()..area.bottom() {
-            buf.set_string(column, y, "│", Style::new());
-        }
-        if reaches_bottom {
-            RowWriter::new(parts.rule, buf).put(column, "┴");
-        }
-    }
-    if let Some(replay) = model.replay.as_ref().filter(|replay| !replay.following) {
-        replay::draw_progress_bar(replay, theme, parts.rule, buf);
+    if !is_about_cluster(model) || health::checked_at(model).is_none() {
+        let width = usize::from(parts.breadcrumbs.width).saturating_sub(1);
+        RowWriter::new(parts.breadcrumbs, buf).put(1, breadcrumbs(model, theme, width));
     }
 }
 
-fn sidebar_title(model: &Model) -> String {
-    let chapters = model.replay.is_some() && model.overlay != Some(Overlay::Why);
-    if chapters { "Chapters".to_owned() } else { sidebar::title(model) }
+/// The cluster's name, size and kind. The size is left out first if they do not fit.
+fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
+    let mut line = Line::from(vec![Span::styled("quorate", theme.accent), "  ".into()]);
+    let Some((name, total)) = cluster(model) else {
+        line.push_span(theme.muted(env!("CARGO_PKG_VERSION")));
+        return line;
+    };
+    let mode = match &model.mode {
+        _ if model.replay.as_ref().is_some_and(|replay| replay.following) => {
+            Span::styled("READ-ONLY", theme.strong)
+        }
+        RunMode::Live => Span::styled("LIVE", theme.warn),
+        RunMode::Practice => theme.muted("practice"),
+        RunMode::Replay(day) => theme.muted(format!("REPLAY of {day}")),
+    };
+    let available = width.saturating_sub(line.width() + mode.width() + 3);
+    let size = format!(" · {}", count(total, "member"));
+    let has_room = text::width(&name) + text::width(&size) <= available;
+    line.push_span(text::fit_end(&name, available));
+    line.extend(has_room.then(|| theme.muted(size)));
+    line.extend((available > 0).then(|| theme.muted(" · ")));
+    line.push_span(mode);
+    line
 }
 
-fn cluster_label(model: &Model) -> String {
+/// The name and size of the cluster that is open, or that the wizard describes.
+fn cluster(model: &Model) -> Option<(String, usize)> {
     let Some(started) = &model.run.started else {
-        if wizard::is_open(model) {
-            let (name, total) = (etcd::name(model), nodes::rows(&model.nodes.form));
-            return format!(
-                " quorate  {name} · {} · quorum {}",
-                count(total, "member"),
-                quorum(total)
-            );
-        }
-        return format!(" quorate  {}", env!("CARGO_PKG_VERSION"));
+        let draft = || (etcd::name(model).to_string(), nodes::rows(&model.nodes.form));
+        return wizard::is_open(model).then(draft);
     };
     // While members join or leave, the cluster differs from its file.
     let total = match model.run.changes.voters().len() {
         0 => member_count(model),
         voters => voters,
     };
-    let quorum = quorum(total);
-    format!(" quorate  {} · {} · quorum {quorum}", started.cluster, count(total, "member"))
+    Some((started.cluster.to_string(), total))
 }
 
-/// The right side of the title row: run mode, state and elapsed time.
-fn run_summary(model: &Model, theme: &Theme) -> Line<'static> {
+/// The right side of the title row: the badge, and a note such as the elapsed time.
+fn state(model: &Model, theme: &Theme) -> Line<'static> {
     if model.page == PageId::Unreadable {
         return Line::default();
     }
-    let started = model.run.started.is_some() || model.page == PageId::Run;
-    if !started && matches!(model.page, PageId::Welcome | PageId::Building | PageId::Import) {
-        return Line::raw("no changes yet");
+    if model.run.started.is_none() {
+        return theme.muted(NO_CHANGES).into();
     }
-    let mut mode = match &model.mode {
-        RunMode::Live => Span::styled("LIVE", theme.strong.add_modifier(Modifier::REVERSED)),
-        RunMode::Practice => Span::styled("PRACTICE", theme.strong),
-        RunMode::Replay(day) => Span::raw(format!("REPLAY of {day}")),
+    let (label, activity) = badge(model);
+    let checked = health::checked_at(model).filter(|_| is_about_cluster(model));
+    let elapsed = units::elapsed(model.run_ms());
+    let note = match (model.replay.as_ref().filter(|replay| !replay.following), checked) {
+        (Some(replay), _) => replay::position_label(replay),
+        (None, Some(time)) => format!("checked {time}"),
+        (None, None) if activity.is_empty() => elapsed,
+        (None, None) => format!("{activity} · {elapsed}"),
     };
-    if !started {
-        return Line::from(vec![mode, " · no changes yet".into()]);
-    }
-    let health = is_about_cluster(model).then(|| health::health_label(model)).flatten();
-    if let Some(replay) = &model.replay {
-        if !replay.following {
-            let position = format!(" · {}", replay::position_label(replay));
-            return Line::from(vec![mode, position.into()]);
-        }
-        mode = Span::styled("READ-ONLY", theme.strong);
-    }
-    if let Some(state) = health {
-        return Line::from(vec![mode, format!(" · {state}").into()]);
-    }
-    let elapsed = text::align_right(&units::elapsed(model.run_ms()), 5);
-    Line::from(vec![mode, Span::raw(format!(" · {} · {elapsed}", state_label(model)))])
+    Line::from(vec![theme.badge(label, role(label, theme)), theme.muted(format!(" {note}"))])
 }
 
-fn state_label(model: &Model) -> String {
+fn role(label: &str, theme: &Theme) -> Style {
+    match label {
+        "HEALTHY" => theme.good,
+        "DEGRADED" | "NEEDS ATTENTION" | "STOPPED" => theme.warn,
+        "NO QUORUM" | "NO WRITES" => theme.bad,
+        "UNKNOWN" => theme.plain,
+        _ => theme.busy,
+    }
+}
+
+/// The cluster's state and what the run is doing. A new cluster has only the run's state.
+fn badge(model: &Model) -> (&'static str, String) {
     let run = &model.run;
-    let drill = run.drill.as_ref().filter(|drill| !drill.ended);
-    match drill.map(|drill| drill.stopped().count()) {
-        None => {}
-        Some(0) => return "drill".to_owned(),
-        Some(count) => return format!("{count} stopped by you"),
+    if let Some(drill) = run.drill.as_ref().filter(|drill| !drill.ended) {
+        return match drill.stopped().count() {
+            0 => ("HEALTHY", "drill".to_owned()),
+            count if run.nodes.len().saturating_sub(count) < run.quorum() => {
+                ("NO QUORUM", format!("{count} stopped by you"))
+            }
+            count => ("DEGRADED", format!("{count} stopped by you")),
+        };
     }
-    if model.succeeded() {
-        return if verification_level(run) == VerificationLevel::Unverified {
-            "needs attention"
-        } else {
-            "healthy"
-        }
-        .to_owned();
+    if let Some(label) = health::health_label(model) {
+        return (label, String::new());
     }
-    // After a check of an existing cluster, its health is what matters.
-    let is_check = run.has_intent(Intent::Check);
     let up = run.nodes.iter().filter(|node| node.up()).count();
-    if is_check && run.ended.is_some() && up > 0 && up < run.nodes.len() {
-        return if up < run.quorum() { "no writes" } else { "degraded" }.to_owned();
+    if run.has_intent(Intent::Check) && run.ended.is_some() && up > 0 && up < run.nodes.len() {
+        return (if up < run.quorum() { "NO WRITES" } else { "DEGRADED" }, String::new());
     }
-    let label = match (run.went, model.running()) {
-        (_, true) if model.page == PageId::ByHand => "by hand",
-        (false, true) if run.nodes.iter().any(|n| !n.by_hand.is_empty()) => "running",
-        (false, _) => "no changes yet",
-        (true, true) if model.run_until.is_some() => "paused",
-        (true, true) => "running",
-        (true, false) => "stopped safely",
+    let (label, activity) = match (run.went, model.running()) {
+        (_, true) if model.page == PageId::ByHand => ("BY HAND", ""),
+        (false, true) if run.nodes.iter().any(|n| !n.by_hand.is_empty()) => ("RUNNING", ""),
+        (false, true) if run.ready => ("READY", NO_CHANGES),
+        (false, true) => ("CHECKING", NO_CHANGES),
+        (false, false) => ("STOPPED", NO_CHANGES),
+        (true, true) if model.run_until.is_some() => ("PAUSED", ""),
+        (true, true) => ("RUNNING", ""),
+        (true, false) => ("STOPPED", "safely"),
     };
-    label.to_owned()
-}
-
-/// The time of the last health check, which replaces the breadcrumbs on the cluster's pages.
-fn checked_at(model: &Model) -> Option<String> {
-    health::checked_at(model).filter(|_| is_about_cluster(model))
+    (label, activity.to_owned())
 }
 
 fn is_about_cluster(model: &Model) -> bool {
-    matches!(model.page, PageId::Cluster | PageId::Changes | PageId::Backups)
+    matches!(model.page, PageId::Cluster | PageId::Changes | PageId::Backups | PageId::Edit)
         || model.live.shell.is_some()
 }
 
@@ -164,7 +144,7 @@ fn is_about_cluster(model: &Model) -> bool {
 fn breadcrumbs(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
     let steps = model.breadcrumbs();
     let full = breadcrumb_line(&steps, theme, |_| true);
-    if full.width() < width {
+    if full.width() <= width {
         return full;
     }
     breadcrumb_line(&steps, theme, |status| {
@@ -178,17 +158,15 @@ fn breadcrumb_line(
     shows_name: impl Fn(StepStatus) -> bool,
 ) -> Line<'static> {
     let mut line = Line::default();
-    for (status, name) in steps {
-        line.push_span("─ ");
+    for (index, (status, name)) in steps.iter().enumerate() {
+        line.extend((index > 0).then(|| theme.muted(" ─ ")));
         line.push_span(theme.status(*status));
-        line.push_span(" ");
-        if shows_name(*status) {
-            line.push_span(Span::styled(
-                *name,
-                if *status == StepStatus::Current { theme.strong } else { Style::new() },
-            ));
-            line.push_span(" ");
-        }
+        let style = match status {
+            StepStatus::Current => theme.accent,
+            StepStatus::Failed => theme.bad,
+            StepStatus::Done | StepStatus::Pending => theme.dim,
+        };
+        line.extend(shows_name(*status).then(|| Span::styled(format!(" {name}"), style)));
     }
     line
 }

@@ -10,8 +10,9 @@ use crate::screen::{KeyHint, Model, input::keymap::Command, key_hints, status_li
 
 pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
     let width = usize::from(parts.status_line.width);
-    RowWriter::new(parts.status_line, buf)
-        .put(1, text::fit(&status_line(model), width.saturating_sub(2)));
+    let style = if model.notice.is_some() { theme.warn } else { theme.plain };
+    let status = text::fit(&status_line(model), width.saturating_sub(2));
+    RowWriter::new(parts.status_line, buf).put(1, Span::styled(status, style));
     let key_hints: Vec<_> =
         key_hints(model).into_iter().filter(|entry| !entry.label.is_empty()).collect();
     let trailing = [Command::Back, Command::Help, Command::Quit];
@@ -43,8 +44,8 @@ fn hint_line<'o>(key_hints: impl Iterator<Item = &'o KeyHint>, theme: &Theme) ->
         if !line.spans.is_empty() {
             line.push_span("   ");
         }
-        line.push_span(Span::styled(hint.keys(), theme.strong));
-        line.push_span(format!(" {}", hint.label));
+        line.push_span(Span::styled(hint.keys(), theme.accent));
+        line.push_span(theme.muted(format!(" {}", hint.label)));
     }
     line
 }

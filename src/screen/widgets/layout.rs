@@ -1,5 +1,5 @@
-//! The layout of the screen, designed for 80×24. A larger window adds a sidebar and a bottom pane,
-//! and moves nothing.
+//! The layout of the screen. A page is complete at 80×24; a larger window adds a sidebar and a
+//! bottom pane.
 
 use ratatui::layout::Rect;
 
@@ -8,68 +8,84 @@ const MIN_SIZE: (u16, u16) = (60, 16);
 /// The minimum width of the page beside the sidebar, in columns.
 const MIN_PAGE_WIDTH: u16 = 80;
 /// The minimum width of a window with a sidebar, in columns.
-const MIN_WIDTH_FOR_SIDEBAR: u16 = 108;
+const MIN_WIDTH_FOR_SIDEBAR: u16 = 112;
 /// The maximum width of the sidebar, in columns.
-const MAX_SIDEBAR_WIDTH: u16 = 60;
+const MAX_SIDEBAR_WIDTH: u16 = 76;
 /// The minimum height of a window with a bottom pane, in rows.
 const MIN_HEIGHT_FOR_BOTTOM_PANE: u16 = 32;
 /// The height of a page at 80×24, in rows.
-const BODY_ROWS: u16 = 19;
+const BODY_ROWS: u16 = 20;
+
+/// The parts that a page shares the window with, if there is room.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Extras {
+    pub(crate) sidebar: bool,
+    pub(crate) bottom_pane: bool,
+    pub(crate) timeline: bool,
+}
 
 /// The areas that the window is divided into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Parts {
     /// Row 1: the cluster's name, the run mode and the state.
     pub(crate) header: Rect,
-    /// Row 2: the steps, and the sidebar's title.
+    /// Row 2: the steps.
     pub(crate) breadcrumbs: Rect,
     pub(crate) body: Rect,
-
+    /// To the right of the body and the bottom pane.
     pub(crate) sidebar: Option<Rect>,
-    /// The bottom pane: a log, diff or table.
+    /// Below the body: a log, diff or table.
     pub(crate) bottom_pane: Option<Rect>,
-    /// The line above the last two rows.
-    pub(crate) rule: Rect,
-
+    /// A replay's progress bar, above the last two rows.
+    pub(crate) timeline: Option<Rect>,
     pub(crate) status_line: Rect,
     /// The last row: the key hints.
     pub(crate) hints: Rect,
 }
 
 impl Parts {
-    pub(crate) fn new(area: Rect, has_bottom_pane: bool) -> Self {
+    pub(crate) fn new(area: Rect, extras: Extras) -> Self {
+        let (top, rest) = split_top(area, 2);
+        let (rest, bottom) = split_bottom(rest, 2);
+        let (rest, timeline) = split_bottom(rest, extras.timeline.into());
         let side_width = match area.width {
-            MIN_WIDTH_FOR_SIDEBAR.. => (area.width - MIN_PAGE_WIDTH - 1).min(MAX_SIDEBAR_WIDTH),
+            MIN_WIDTH_FOR_SIDEBAR.. if extras.sidebar => {
+                (area.width - MIN_PAGE_WIDTH).min(area.width * 2 / 5).min(MAX_SIDEBAR_WIDTH)
+            }
             _ => 0,
         };
-        let main = if side_width > 0 { area.width - side_width - 1 } else { area.width };
-        let row = |y: u16, width: u16| Rect { x: area.x, y: area.y + y, width, height: 1 };
-        let inner = area.height.saturating_sub(5);
-        let has_room = area.height >= MIN_HEIGHT_FOR_BOTTOM_PANE;
-        let bottom_height = if has_bottom_pane && has_room { inner - BODY_ROWS } else { 0 };
-        let body_height = inner - bottom_height;
-        let last = area.height.saturating_sub(3);
-        Self {
-            header: row(0, main),
-            breadcrumbs: row(1, area.width),
-            body: Rect { x: area.x, y: area.y + 2, width: main, height: body_height },
-            sidebar: (side_width > 0).then(|| Rect {
-                x: area.x + main + 1,
-                y: area.y + 2,
-                width: side_width,
-                height: body_height,
-            }),
-            bottom_pane: (bottom_height > 0).then(|| Rect {
-                x: area.x,
-                y: area.y + 2 + body_height,
-                width: area.width,
-                height: bottom_height,
-            }),
-            rule: row(last, area.width),
-            status_line: row(last + 1, main),
-            hints: row(last + 2, main),
-        }
+        let (page, sidebar) = split_right(rest, side_width);
+        let has_pane = extras.bottom_pane && area.height >= MIN_HEIGHT_FOR_BOTTOM_PANE;
+        let spare = if has_pane { page.height - BODY_ROWS } else { 0 };
+        let (body, bottom_pane) = split_bottom(page, spare - spare / 6);
+        let (header, breadcrumbs) = split_top(top, 1);
+        let (status_line, hints) = split_top(bottom, 1);
+        let [sidebar, bottom_pane, timeline] =
+            [sidebar, bottom_pane, timeline].map(|area| (!area.is_empty()).then_some(area));
+        Self { header, breadcrumbs, body, sidebar, bottom_pane, timeline, status_line, hints }
     }
+}
+
+/// The first `rows` of an area, and the rest.
+pub(crate) fn split_top(area: Rect, rows: u16) -> (Rect, Rect) {
+    let height = rows.min(area.height);
+    (Rect { height, ..area }, Rect { y: area.y + height, height: area.height - height, ..area })
+}
+
+/// The rest of an area, and its last `rows`.
+pub(crate) fn split_bottom(area: Rect, rows: u16) -> (Rect, Rect) {
+    split_top(area, area.height.saturating_sub(rows))
+}
+
+/// The first `columns` of an area, and the rest.
+pub(crate) fn split_left(area: Rect, columns: u16) -> (Rect, Rect) {
+    let width = columns.min(area.width);
+    (Rect { width, ..area }, Rect { x: area.x + width, width: area.width - width, ..area })
+}
+
+/// The rest of an area, and its last `columns`.
+pub(crate) fn split_right(area: Rect, columns: u16) -> (Rect, Rect) {
+    split_left(area, area.width.saturating_sub(columns))
 }
 
 pub(crate) fn too_small(area: Rect) -> bool {
@@ -85,24 +101,23 @@ pub(crate) fn too_small_message(area: Rect) -> String {
 mod tests {
     use super::*;
 
+    const BOTH: Extras = Extras { sidebar: true, bottom_pane: true, timeline: false };
+
     #[test]
-    fn nothing_moves_when_the_window_grows() {
-        let small = Parts::new(Rect::new(0, 0, 80, 24), true);
-        let large = Parts::new(Rect::new(0, 0, 120, 40), true);
-        assert_eq!(small.body, large.body);
-        assert_eq!(small.header, large.header);
-        assert_eq!(large.sidebar, Some(Rect::new(81, 2, 39, 19)));
-        assert_eq!(large.bottom_pane, Some(Rect::new(0, 21, 120, 16)));
-        assert_eq!((large.rule.y, large.status_line.y, large.hints.y), (37, 38, 39));
-        assert_eq!((small.rule.y, small.status_line.y, small.hints.y), (21, 22, 23));
+    fn a_larger_window_adds_parts_around_the_page() {
+        let small = Parts::new(Rect::new(0, 0, 80, 24), BOTH);
+        assert_eq!((small.body, small.sidebar), (Rect::new(0, 2, 80, 20), None));
+        let large = Parts::new(Rect::new(0, 0, 120, 40), BOTH);
+        assert_eq!(large.body, Rect::new(0, 2, 80, 22));
+        assert_eq!(large.sidebar, Some(Rect::new(80, 2, 40, 36)));
+        assert_eq!(large.bottom_pane, Some(Rect::new(0, 24, 80, 14)));
+        assert_eq!((large.header.width, large.hints), (120, Rect::new(0, 39, 120, 1)));
     }
 
     #[test]
-    fn the_sidebar_grows_to_its_maximum_and_then_the_page_grows() {
-        let parts = |width| Parts::new(Rect::new(0, 0, width, 24), true);
-        assert_eq!((parts(107).body.width, parts(107).sidebar), (107, None));
-        assert_eq!(parts(108).sidebar.map(|s| s.width), Some(27));
-        assert_eq!(parts(200).sidebar.map(|s| s.width), Some(60));
-        assert_eq!(parts(200).body.width, 139);
+    fn the_page_keeps_80_columns_beside_the_sidebar() {
+        for width in 80..300 {
+            assert!(Parts::new(Rect::new(0, 0, width, 24), BOTH).body.width >= 80, "{width}");
+        }
     }
 }

@@ -19,7 +19,7 @@ pub(crate) fn write(
         if index > 0 {
             line(writer, Line::default(), skip);
         }
-        for rendered in lines(block, writer.width().saturating_sub(indent + 1)) {
+        for rendered in lines(block, writer.width().saturating_sub(indent)) {
             let mut indented = Line::from(" ".repeat(indent));
             indented.extend(rendered.spans);
             line(writer, indented, skip);

@@ -1,4 +1,4 @@
-//! Writes an area of the screen line by line, clipping at its edges.
+//! Writes an area of the screen line by line. Whatever does not fit is marked with `…`.
 
 use std::ops::Range;
 
@@ -9,7 +9,10 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{header::cells, text};
+use super::{header::cells, layout::split_top, text};
+
+/// Replaces the last row of an area that is too small, unless its owner has a better hint.
+pub const OVERFLOW_NOTICE: &str = "… a larger window shows the rest";
 
 pub(crate) struct RowWriter<'a> {
     area: Rect,
@@ -40,6 +43,14 @@ impl<'a> RowWriter<'a> {
         first..rows.min(first + available)
     }
 
+    /// Reserves the next `rows` rows, for a widget to draw into.
+    pub(crate) fn take(&mut self, rows: usize) -> (Rect, &mut Buffer) {
+        let (_, rest) = split_top(self.area, self.row);
+        let (area, _) = split_top(rest, cells(rows));
+        self.row += area.height;
+        (area, self.buf)
+    }
+
     /// Leaves a row blank.
     pub(crate) fn blank(&mut self) {
         self.row = self.row.saturating_add(1);
@@ -53,7 +64,9 @@ impl<'a> RowWriter<'a> {
     /// Writes a line, cut at the edge of the area.
     pub(crate) fn line<'l>(&mut self, line: impl Into<Line<'l>>) {
         let line = line.into();
-        self.overflowed |= self.rows_left() == 0 && line.width() > 0;
+        if line.width() > 0 {
+            self.check_overflow();
+        }
         self.put(0, line);
         self.blank();
     }
@@ -67,7 +80,9 @@ impl<'a> RowWriter<'a> {
         let line = line.into();
         let (mut x, end) = (x, x + self.area.width - column);
         for span in &line {
-            let (style, available) = (line.style.patch(span.style), usize::from(end - x));
+            // Text replaces the style of the cells that it covers, such as those of a frame.
+            let style = Style::reset().patch(line.style).patch(span.style);
+            let available = usize::from(end - x);
             if !span.content.bytes().all(|b| matches!(b, b' '..=b'~')) {
                 (x, _) = self.buf.set_stringn(x, y, &span.content, available, style);
                 continue;
@@ -78,6 +93,10 @@ impl<'a> RowWriter<'a> {
                 self.buf[(x, y)].set_char(c).set_style(style);
             }
             x += cells(span.content.len().min(available));
+        }
+        let available = usize::from(self.area.width - column);
+        if x + 1 >= end && text::width(line.to_string().trim_end()) > available {
+            self.buf[(end - 1, y)].set_char('…');
         }
     }
 
@@ -90,7 +109,7 @@ impl<'a> RowWriter<'a> {
     pub(crate) fn wrapped(&mut self, first: &str, rest: &str, text: &str, style: Style) {
         for (index, line) in text::wrap(text, self.width(), first, rest).into_iter().enumerate() {
             let lead = if index == 0 { first } else { rest };
-            self.overflowed |= self.rows_left() == 0;
+            self.check_overflow();
             let text = line.get(lead.len()..).unwrap_or_default().to_owned();
             // Do not write a blank indent, which would erase a symbol drawn there.
             if !lead.trim_end().is_empty() {
@@ -101,11 +120,26 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    /// Replaces the last row with `text` if the content overflowed.
-    pub(crate) fn overflow_hint(&mut self, text: &str) {
+    /// Writes `symbol`, and wrapped text beside it.
+    pub(crate) fn message(&mut self, symbol: Span<'static>, text: &str) {
+        self.put(0, symbol);
+        self.wrapped("  ", "  ", text, Style::new());
+    }
+
+    /// Replaces the last row with `hint` if the content overflowed.
+    pub(crate) fn overflow_hint(&mut self, hint: Span<'_>) {
         if self.overflowed {
+            let (row, text) = (self.row, text::pad_to_width(&hint.content, self.width()));
             self.row = self.area.height.saturating_sub(1);
-            self.line(text::pad_to_width(text, self.width()));
+            self.put(0, Span::styled(text, hint.style));
+            self.row = row;
+        }
+    }
+
+    fn check_overflow(&mut self) {
+        if self.rows_left() == 0 && !self.overflowed {
+            self.overflowed = true;
+            self.overflow_hint(OVERFLOW_NOTICE.into());
         }
     }
 

@@ -1,12 +1,9 @@
 //! The sidebar: why a step is done, or what to do next. If there is no room for it, `w` shows it
 //! over the page.
 
-use ratatui::{
-    style::Style,
-    text::{Line, Span},
-};
+use ratatui::text::{Line, Span};
 
-use super::{prose, row_writer::RowWriter, text, theme::Theme};
+use super::{panel::Panel, prose, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     cluster::quorum,
     event::Step,
@@ -14,23 +11,19 @@ use crate::{
     training::lesson::{Lesson, lesson as lesson_of},
 };
 
-pub(crate) fn title(model: &Model) -> String {
+fn title(model: &Model) -> String {
     match model.lesson().filter(|_| model.overlay == Some(Overlay::Why)) {
         Some(step) => step.title().to_owned(),
         None => model.current_page().sidebar_title(model),
     }
 }
 
-/// Writes the sidebar; `titled` adds its title, if the header does not show it.
-pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>, titled: bool) {
+pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let is_overlay = model.overlay == Some(Overlay::Why);
-    if titled {
-        writer.line(Span::styled(format!(" {}", title(model)), theme.strong));
-        writer.blank();
-    }
+    let mut writer = Panel::new(title(model)).active(is_overlay).fill(theme, &mut writer, 0);
     let skip = if is_overlay { model.scroll_offset } else { 0 };
     model.current_page().draw_sidebar(model, theme, &mut writer, skip);
-    writer.overflow_hint(if is_overlay { " … PgDn: more" } else { " … w: more" });
+    writer.overflow_hint(theme.muted(if is_overlay { "… PgDn: more" } else { "… w: more" }));
 }
 
 /// Writes paragraphs, skipping the first `skip`.
@@ -43,11 +36,11 @@ fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
     if line.is_empty() {
         writer.blank();
     } else if line.starts_with("  ") {
-        for line in text::wrap_code(line, writer.width().saturating_sub(1)) {
-            writer.line(Line::raw(format!(" {line}")));
+        for line in text::wrap_code(line, writer.width()) {
+            writer.line(line);
         }
     } else {
-        writer.wrapped(" ", " ", line, Style::new());
+        writer.paragraph(line);
     }
 }
 
@@ -73,7 +66,7 @@ pub(crate) fn sections(
     all: bool,
     mut skip: usize,
 ) {
-    let heading = |text: &'static str| Line::from(Span::styled(format!(" {text}"), theme.strong));
+    let heading = |text: &'static str| Line::from(Span::styled(text, theme.strong));
     let parts = [
         ("Why", &lesson.purpose, all),
         ("The lab", &lesson.lab, all),
@@ -88,7 +81,7 @@ pub(crate) fn sections(
             if !title.is_empty() {
                 prose::line(writer, heading(title), &mut skip);
             }
-            prose::write(writer, blocks, 1, &mut skip);
+            prose::write(writer, blocks, 0, &mut skip);
             prose::line(writer, Line::default(), &mut skip);
         }
     }

@@ -1,38 +1,94 @@
 //! Styles by role. Pages name roles; only this file names colors.
 
 use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
     style::{Color, Modifier, Style},
-    text::Span,
+    text::{Line, Span},
 };
 
 use crate::{pki::Verdict, screen::StepStatus};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Theme {
-    /// Titles, and the current step.
+    /// Ordinary text.
+    pub(crate) plain: Style,
+    /// Frames, labels, IDs and old output.
+    pub(crate) dim: Style,
+    /// Titles and headlines.
     pub(crate) strong: Style,
-    /// The focused item.
+    /// Keys, the current step, and the focused row.
+    pub(crate) accent: Style,
+    /// The button or menu entry that Enter presses.
     pub(crate) selected: Style,
-    pub(crate) good: Style,
     /// Work in progress.
     pub(crate) busy: Style,
+    pub(crate) good: Style,
     pub(crate) warn: Style,
     pub(crate) bad: Style,
+    pub(crate) leader: Style,
 }
 
 impl Theme {
     /// Uses the terminal's own 16 colors on its own background: readable on light, dark and
-    /// solarized themes, and over SSH. Without color, bold and reverse remain.
+    /// solarized themes, and over SSH. Without color, dim, bold and reverse remain.
     pub(crate) fn new(color: bool) -> Self {
         let fg = |c| if color { Style::new().fg(c) } else { Style::new() };
         Self {
+            plain: Style::new(),
+            dim: Style::new().add_modifier(Modifier::DIM),
             strong: Style::new().add_modifier(Modifier::BOLD),
-            selected: Style::new().add_modifier(Modifier::REVERSED),
-            good: fg(Color::Green),
+            accent: fg(Color::Cyan).add_modifier(Modifier::BOLD),
+            selected: fg(Color::Cyan).add_modifier(Modifier::REVERSED | Modifier::BOLD),
             busy: fg(Color::Cyan),
+            good: fg(Color::Green),
             warn: fg(Color::Yellow),
             bad: fg(Color::Red).add_modifier(Modifier::BOLD),
+            leader: fg(Color::Magenta).add_modifier(Modifier::BOLD),
         }
+    }
+
+    /// A word on a block of the role's color, such as `HEALTHY`.
+    pub(crate) fn badge(&self, text: &str, role: Style) -> Span<'static> {
+        let style = role.patch(self.strong).add_modifier(Modifier::REVERSED);
+        Span::styled(format!(" {text} "), style)
+    }
+
+    /// A sentence in the role's color, then one in bold: what happened, and what it means.
+    pub(crate) fn headline(
+        &self,
+        symbol: Span<'static>,
+        event: &str,
+        meaning: &str,
+    ) -> Line<'static> {
+        let style = symbol.style.patch(self.strong);
+        let mut line = Line::from(vec![symbol, Span::styled(format!(" {event}"), style)]);
+        line.extend(
+            (!meaning.is_empty()).then(|| Span::styled(format!(" {meaning}"), self.strong)),
+        );
+        line
+    }
+
+    /// Pushes an area into the background, behind a dialog.
+    pub(crate) fn fade(&self, area: Rect, buf: &mut Buffer) {
+        buf.set_style(area, Style::reset().patch(self.dim));
+    }
+
+    pub(crate) fn muted(&self, text: impl Into<String>) -> Span<'static> {
+        Span::styled(text.into(), self.dim)
+    }
+
+    /// A thin bar of `cells`, filled in the role's color.
+    pub(crate) fn bar(
+        &self,
+        done: u64,
+        total: u64,
+        cells: usize,
+        role: Style,
+    ) -> [Span<'static>; 2] {
+        let filled = done.min(total).saturating_mul(cells as u64).checked_div(total);
+        let filled = filled.and_then(|cells| usize::try_from(cells).ok()).unwrap_or(0);
+        [Span::styled("━".repeat(filled), role), self.muted("─".repeat(cells - filled))]
     }
 
     pub(crate) fn ok(&self) -> Span<'static> {
@@ -52,10 +108,7 @@ impl Theme {
     }
 
     pub(crate) fn progress_bar(&self, done: u64, total: u64) -> [Span<'static>; 2] {
-        const CELLS: usize = 20;
-        let filled = (done.min(total) * CELLS as u64).checked_div(total);
-        let filled = filled.and_then(|cells| usize::try_from(cells).ok()).unwrap_or(0);
-        [Span::styled("█".repeat(filled), self.busy), "░".repeat(CELLS - filled).into()]
+        self.bar(done, total, 20, self.busy)
     }
 
     pub(crate) fn verdict(&self, verdict: Verdict) -> Span<'static> {
@@ -70,8 +123,8 @@ impl Theme {
     pub(crate) fn status(&self, status: StepStatus) -> Span<'static> {
         match status {
             StepStatus::Done => self.ok(),
-            StepStatus::Current => Span::styled("▸", self.selected),
-            StepStatus::Pending => Span::raw("·"),
+            StepStatus::Current => Span::styled("▸", self.accent),
+            StepStatus::Pending => self.muted("·"),
             StepStatus::Failed => self.error(),
         }
     }
@@ -79,9 +132,9 @@ impl Theme {
     /// The pointer in front of a row, and the style of the row's name.
     pub(crate) fn pointer(&self, selected: bool) -> (Span<'static>, Style) {
         if selected {
-            (Span::raw(" ▸ "), self.selected)
+            (Span::styled("▸ ", self.accent), self.accent)
         } else {
-            (Span::raw("   "), Style::new())
+            (Span::raw("  "), self.plain)
         }
     }
 }

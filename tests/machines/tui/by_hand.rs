@@ -56,7 +56,7 @@ pub(super) fn finish_run(mut session: Session) {
     session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
-    assert!(session.text().contains("PRACTICE · HEALTHY"), "{}", session.text());
+    assert!(session.text().contains(" HEALTHY  checked"), "{}", session.text());
     session.press("q");
     let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0, "{screen}");

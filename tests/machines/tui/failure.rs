@@ -216,7 +216,7 @@ pub(crate) fn a_failed_setup_is_undone_and_its_support_bundle_has_no_key(lab: &L
     session.wait_for("That is not practice.");
     session.press("\x7f\x7fce\r");
     // After the undo, the review opens again.
-    session.wait_longer("PRACTICE · no changes yet", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("READY  no changes yet", STEP_TIMEOUT_FACTOR);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("q");
     let (code, screen) = session.wait_for_exit();

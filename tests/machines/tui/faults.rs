@@ -111,7 +111,7 @@ fn break_with(session: &mut Session, fault: InjectedFault) {
     session.choose(DOWN, &format!("▸ {}", fault.title()));
     session.press("\r");
     let health = if fault.needs_backup() { "NO QUORUM" } else { "DEGRADED" };
-    session.wait_longer(&format!("PRACTICE · {health}"), STEP_TIMEOUT_FACTOR);
+    session.wait_longer(&format!(" {health}  checked"), STEP_TIMEOUT_FACTOR);
 }
 
 fn restore_backup(session: &mut Session) {
@@ -144,7 +144,7 @@ fn repair_by_hand(session: &mut Session, fault: InjectedFault) {
     session.wait_longer(":~#", STEP_TIMEOUT_FACTOR);
     for check in fault.checks() {
         session.wait_longer(&format!("✗ {}", check.goal), STEP_TIMEOUT_FACTOR);
-        assert!(session.text().contains("PRACTICE · DEGRADED"), "{}", session.text());
+        assert!(session.text().contains(" DEGRADED  checked"), "{}", session.text());
         session.press(&format!("{F3}\r"));
         session.wait_longer(&format!("✓ {}", check.goal), STEP_TIMEOUT_FACTOR);
     }
@@ -191,7 +191,7 @@ pub(super) fn every_fault_is_repaired_and_reported(lab: &Lab, state: &Path) {
             InjectedFault::AllDataLost => restore_backup(&mut session),
         }
         session.wait_longer(&format!("The fault: {}.", fault.title()), STEP_TIMEOUT_FACTOR);
-        assert!(session.text().contains("PRACTICE · HEALTHY"), "{}", session.text());
+        assert!(session.text().contains(" HEALTHY  checked"), "{}", session.text());
     }
     session.choose(RIGHT, "Enter report");
     session.press("\r");

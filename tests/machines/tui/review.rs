@@ -87,7 +87,7 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     session.press(&format!("{DOWN}{DOWN}\r-mine\r"));
     session.wait_until("a token of one's own", 1, shows_custom_token);
     continue_to(&mut session, "▸ Run all steps");
-    assert!(session.text().contains("LIVE · no changes yet"), "{}", session.text());
+    assert!(session.text().contains("READY  no changes yet"), "{}", session.text());
 
     // Running needs a confirmation, which is not preselected.
     for cancel_key in ["\r", "\x1b"] {

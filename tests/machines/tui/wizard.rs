@@ -24,7 +24,7 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     session.wait_longer("Enter continue", BUILDING);
     session.press("\r");
     session.wait_longer("Enter guided", 3);
-    assert!(session.text().contains("PRACTICE · no changes yet"), "{}", session.text());
+    assert!(session.text().contains("READY  no changes yet"), "{}", session.text());
     session.press("\r");
     session.wait_for("▸ Next: Certificates");
     session.press("\r");
@@ -38,7 +38,7 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     session.wait_for("▸ Run it on all five");
     session.press("\r");
     session.wait_longer("Your cluster is up.", 3);
-    assert!(session.text().contains("PRACTICE · HEALTHY"), "{}", session.text());
+    assert!(session.text().contains(" HEALTHY  checked"), "{}", session.text());
 
     // From here, the members cannot be reached any more: their answers to this computer are dropped.
     let here = lab.subnet().replace(".0", ".1");

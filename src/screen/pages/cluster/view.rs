@@ -323,7 +323,7 @@ pub(crate) fn draw_kubernetes_help(page: &Cluster, cx: &Context, mut writer: Row
     for line in lines.skip(cx.scroll_offset) {
         writer.line(format!("   {line}"));
     }
-    writer.overflow_hint("   … PgDn: more");
+    writer.overflow_hint("   … PgDn: more".into());
 }
 
 /// Sidebar text with suggested commands, for a node and for Kubernetes.

@@ -51,5 +51,4 @@ fn draw_diff(before: &str, after: &str, theme: &Theme, writer: &mut RowWriter<'_
             writer.line(Span::styled(line, style));
         }
     }
-    writer.overflow_hint("   …");
 }
