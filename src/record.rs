@@ -12,7 +12,9 @@ use self::{
     change::{PlannedChange, Voter},
     exercise::ExerciseEvent,
 };
-use crate::{event::RunEvent, findings::Diagnosis, status::Status, steps::OperationKind};
+use crate::{
+    cluster::MemberId, event::RunEvent, findings::Diagnosis, status::Status, steps::OperationKind,
+};
 
 /// One line of a run log.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -51,6 +53,12 @@ pub enum Detail {
         /// The current change comes first.
         remaining: Vec<PlannedChange>,
         voters: Vec<Voter>,
+    },
+    /// With a node's survey, if its member has answered.
+    Leadership {
+        id: MemberId,
+        /// The leader according to this member.
+        leader: Option<MemberId>,
     },
     /// A poll after the verdict, if its result differs from the previous one.
     StatusPolled(Status),

@@ -2,13 +2,16 @@
 //! it, so they cannot disagree. Pure.
 
 pub mod changes;
+pub mod cluster;
 mod legacy;
+mod sightings;
 #[cfg(test)]
 mod tests;
 
 use std::{collections::BTreeMap, ops::Deref};
 
-use self::changes::Changes;
+pub use self::sightings::FRESH_MS;
+use self::{changes::Changes, cluster::ClusterState, sightings::Sightings};
 use crate::{
     cluster::MemberName,
     event::{
@@ -38,6 +41,7 @@ pub struct RunView {
     pub was_unhealthy: bool,
     /// Each with its time in milliseconds.
     pub exercise_events: Vec<(u64, ExerciseEvent)>,
+    sightings: Sightings,
     /// The source of each finding in `state`.
     diagnoses: Vec<(Finding, Diagnosis)>,
     mistakes: BTreeMap<MemberName, Vec<Diagnosis>>,
@@ -75,6 +79,7 @@ impl RunView {
         let legacy = self.legacy.as_mut().filter(|_| record.detail.is_none());
         let decoded =
             legacy.and_then(|legacy| legacy.decode(&self.state, &mut self.changes, event));
+        self.sightings.apply(ms, &self.state, event);
         self.apply_event(event);
         if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
             self.apply_detail(ms, event, detail);
@@ -112,9 +117,16 @@ impl RunView {
             (Detail::Mistakes { diagnoses }, RunEvent::Watched { node, .. }) => {
                 self.mistakes.insert(node.clone(), diagnoses.clone());
             }
-            (Detail::Diagnosis(_) | Detail::Mistakes { .. }, _) => {}
+            (
+                Detail::Leadership { id, leader },
+                RunEvent::Seen { what: Observation::Node(seen) },
+            ) => {
+                self.sightings.set_leader(&seen.node, *id, *leader);
+            }
+            (Detail::Diagnosis(_) | Detail::Mistakes { .. } | Detail::Leadership { .. }, _) => {}
             (Detail::Changes { remaining, voters }, _) => {
                 self.changes.update(ms, remaining, voters);
+                self.sightings.set_voters(ms, &self.state, voters);
             }
             (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
             (Detail::Exercise(event), _) => self.exercise_events.push((ms, event.clone())),
@@ -124,7 +136,15 @@ impl RunView {
     /// Takes in a poll. Only those that differ from the previous one also arrive as records.
     pub fn set_status(&mut self, ms: u64, status: Status) {
         self.was_unhealthy |= matches!(status.health(), Health::Degraded | Health::NoWrites);
+        self.sightings.set_status(ms, &status);
         self.status = Some((ms, status));
+    }
+
+    /// The cluster's state at `now_ms`. Pass `None` for a recording: a log has only the changes, so
+    /// its last observations do not expire.
+    #[must_use]
+    pub fn cluster(&self, now_ms: Option<u64>) -> ClusterState {
+        self.sightings.state_at(&self.state, now_ms)
     }
 
     #[must_use]

@@ -305,8 +305,10 @@ impl Worker {
         if let Some(files) = self.config.vault.files_for(&self.member.name) {
             let (cluster, member) = (&self.config.cluster, &self.member);
             let node = NodeContext::new(cluster, member, files, &surveyed);
-            let observation = Observation::Node(steps::preflight::summarize(&node));
-            self.emit(RunEvent::Seen { what: observation });
+            let what = Observation::Node(steps::preflight::summarize(&node));
+            let running = surveyed.facts.running.as_ref();
+            let detail = running.map(|own| Detail::Leadership { id: own.id, leader: own.leader });
+            self.emit(Entry { event: RunEvent::Seen { what }, detail: detail.map(Box::new) });
         }
         if let Some((count, ms)) =
             surveyed.facts.flushes.filter(|(count, _)| *count >= MIN_FLUSH_SAMPLES)

@@ -14,7 +14,7 @@ use self::replacer::Replacer;
 use crate::{
     cluster::{Address, Identity, MemberName, Token},
     event::{RunEvent, RunStarted, observation::Observation},
-    record::Record,
+    record::{Detail, Record},
 };
 
 /// Names too common to identify a machine.
@@ -139,6 +139,9 @@ fn collect_other_ids(replacer: &mut Replacer, events: &[Record]) {
                 ids.extend(seen.knows.iter().map(|member| member.id.to_string()));
             }
             _ => {}
+        }
+        if let Some(Detail::Leadership { id, leader }) = record.detail.as_deref() {
+            ids.extend(leader.iter().chain([id]).map(ToString::to_string));
         }
     }
     let mut placeholder = PLACEHOLDER_ID;

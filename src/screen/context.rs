@@ -22,7 +22,7 @@ use crate::{
     event::{Ended, Intent, Step, state::NodeState},
     ssh::host_keys::EntryLocation,
     steps::Request,
-    view::RunView,
+    view::{RunView, cluster::ClusterState},
 };
 
 /// The kind of machines that a run targets.
@@ -273,6 +273,20 @@ impl Context {
         let elapsed =
             started_at.map_or(Duration::ZERO, |started_at| self.now.saturating_sub(started_at));
         self.run.ms.max(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
+    }
+
+    /// Milliseconds since the run began, by the clock, even after the verdict.
+    #[must_use]
+    pub fn clock_ms(&self) -> u64 {
+        let elapsed = self.run_started_at.map(|started_at| self.now.saturating_sub(started_at));
+        self.run.ms.max(u64::try_from(elapsed.unwrap_or_default().as_millis()).unwrap_or(u64::MAX))
+    }
+
+    /// The state of the cluster now, for the header, the picture and the member table.
+    #[must_use]
+    pub fn cluster(&self) -> ClusterState {
+        let is_recorded = self.replay.is_some() || matches!(self.mode, RunMode::Replay(_));
+        self.run.cluster((!is_recorded).then(|| self.clock_ms()))
     }
 
     #[must_use]

@@ -1,13 +1,7 @@
 //! The cluster's health, as the header and the Cluster page show it.
 
-use super::{
-    Context,
-    live::{self, Health},
-};
-use crate::{
-    event::Intent,
-    screen::verification::{VerificationLevel, verification_level},
-};
+use super::{Context, live};
+use crate::{event::Intent, view::cluster::ClusterHealth};
 
 /// Whether to show the run's failure instead of the cluster's health. Health takes over once all
 /// members have recovered, or if a check failed because members are down.
@@ -16,23 +10,14 @@ pub(crate) fn shows_failure(cx: &Context) -> bool {
     !(cx.succeeded() || live::recovered(cx) || is_check && live::if_unhealthy(cx).is_some())
 }
 
-/// The header's health label, such as `DEGRADED`; `None` if the health is unknown.
+/// The header's health label, such as `DEGRADED`; `None` while the run's own state says more.
 #[must_use]
 pub fn health_label(cx: &Context) -> Option<&'static str> {
-    if let Some(status) = live::status(cx) {
-        return Some(match status.health() {
-            Health::Healthy => "HEALTHY",
-            Health::Degraded => "DEGRADED",
-            Health::NoWrites if status.has_alarm() || status.has_expired() => "NO WRITES",
-            Health::NoWrites | Health::Unknown => "NO QUORUM",
-        });
+    match cx.cluster().health {
+        ClusterHealth::NotStarted | ClusterHealth::Forming => None,
+        ClusterHealth::Unknown if !cx.succeeded() && cx.run.status.is_none() => None,
+        health => Some(health.label()),
     }
-    let healthy = if verification_level(&cx.run) == VerificationLevel::Unverified {
-        "NEEDS ATTENTION"
-    } else {
-        "HEALTHY"
-    };
-    cx.succeeded().then_some(healthy)
 }
 
 /// When the cluster's health was last checked, as `17:04:10`.

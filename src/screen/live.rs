@@ -1,4 +1,4 @@
-//! The cluster's live status. While the Cluster page is open, the members are polled every few
+//! The cluster's live status. While one of its pages is open, the members are polled every few
 //! seconds with read-only client requests.
 
 pub mod exercise;
@@ -44,7 +44,8 @@ impl State {
 /// Whether the current page shows the status.
 fn is_visible(cx: &Context) -> bool {
     let has_source = cx.capabilities.refresh || cx.live.is_recorded;
-    let is_open = cx.page == PageId::Cluster || cx.live.shell.is_some();
+    let pages = [PageId::Cluster, PageId::Changes, PageId::Backups, PageId::Edit];
+    let is_open = pages.contains(&cx.page) || cx.live.shell.is_some();
     has_source && is_open && cx.run.ended.is_some() && cluster_exists(cx)
 }
 
@@ -91,8 +92,7 @@ pub(crate) fn on_status(cx: &mut Context, status: Status) -> Vec<Effect> {
         None => health != Health::Healthy || !cx.succeeded(),
     };
     let record = is_news.then(|| Effect::Send(RunCommand::Record(vec![status.clone().into()])));
-    let elapsed = cx.now.saturating_sub(cx.run_started_at.unwrap_or_default());
-    cx.run.set_status(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX), status);
+    cx.run.set_status(cx.clock_ms(), status);
     cx.live.poll_pending = false;
     let exercise =
         (health != Health::Unknown).then(|| exercise::on_poll(cx, health == Health::Healthy));

@@ -16,6 +16,7 @@ pub(crate) mod log;
 pub mod member_table;
 pub(crate) mod menu;
 pub(crate) mod panel;
+pub(crate) mod picture;
 pub(crate) mod prose;
 pub(crate) mod questions;
 pub(crate) mod quorum;

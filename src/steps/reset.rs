@@ -20,6 +20,7 @@ use crate::{
 };
 
 const STEP: Step = Step::Reset;
+pub const STOP_TASK: &str = "stopped";
 
 /// Returns the tasks in reverse setup order. The settings are removed before the data. Otherwise,
 /// an interrupted reset would look like a member that has lost its data.
@@ -46,7 +47,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 
 fn stop_etcd() -> Task {
     let probe = include_str!("reset/probe_stopped.sh");
-    Task::new(STEP, "stopped", "Stop etcd", Script::new(probe), {
+    Task::new(STEP, STOP_TASK, "Stop etcd", Script::new(probe), {
         Script::new("systemctl stop etcd\n").with_timeout(Duration::from_secs(100))
     })
 }

@@ -134,14 +134,14 @@ fn result_with(down: &[usize]) -> Model {
 #[test]
 fn where_no_member_can_be_reached_from_here_nothing_is_claimed() {
     let mut model = result();
-    let before = draw(&model, 80, 24).backend().to_string();
     after(&mut model, 3);
     let mut status = status(&model, &[]);
     for member in &mut status.members {
         member.response = Err(RequestError::TimedOut.into());
     }
     update(&mut model, Msg::Done(JobResult::Refreshed(Box::new(status))));
-    assert_eq!(draw(&model, 80, 24).backend().to_string(), before);
+    let screen = draw(&model, 80, 24).backend().to_string();
+    assert!(screen.contains(" UNKNOWN ") && !screen.contains("Repair"), "{screen}");
 }
 
 #[test]

@@ -40,11 +40,11 @@ fn screens(log: &'static str, ms: u64) -> [String; 3] {
 #[test]
 fn each_change_shows_its_number_its_node_and_the_voters_that_are_up() {
     for (node, task, step, count) in [
-        ("icc-etcd-1", "members.remove", "▸ 1 Remove icc-etcd-3's old entry", "● ● ○ 2 of 3 up"),
-        ("icc-etcd-3", "start.started", "▸ 2 Add icc-etcd-3 as a learner", "● ● 2 of 2 up"),
-        ("icc-etcd-1", "members.promote", "▸ 3 Promote icc-etcd-3", "● ● 2 of 2 up"),
+        ("icc-etcd-1", "members.remove", "▸ 1 Remove icc-etcd-3's old entry", "● ● ✗ 2 of 3 up"),
+        ("icc-etcd-3", "start.started", "▸ 2 Add icc-etcd-3 as a learner", "● ● ◌ 2 of 2 up"),
+        ("icc-etcd-1", "members.promote", "▸ 3 Promote icc-etcd-3", "● ● ◇ 2 of 2 up"),
         ("icc-etcd-1", "configure.rehearse", "▸ 4 Restart icc-etcd-1", "● ● ● 3 of 3 up"),
-        ("icc-etcd-2", "start.started", "▸ 5 Restart icc-etcd-2 restarting", "● ○ ● 2 of 3 up"),
+        ("icc-etcd-2", "start.started", "▸ 5 Restart icc-etcd-2 restarting", "● ◌ ● 2 of 3 up"),
     ] {
         for screen in screens(REPAIR, start_of(REPAIR, node, task)) {
             for text in [step, count, &format!("─ {node} · "), "▸ Changes", "· 6 Verify"] {
@@ -78,7 +78,7 @@ fn a_serving_cluster_is_never_shown_without_its_quorum() {
 fn nothing_is_claimed_before_the_plan_is_ready() {
     let unplanned = REPAIR.lines().take_while(|line| !line.contains("\"kind\":\"quorum\""));
     let screen = ui_text(&model_at(&unplanned.collect::<Vec<_>>().join("\n"), u64::MAX));
-    for text in ["▸ Preflight", "not checked yet", "Checking every machine."] {
+    for text in ["▸ Preflight", "state unknown", "Checking every machine."] {
         assert!(screen.contains(text), "{text}\n{screen}");
     }
 }

@@ -64,7 +64,9 @@ impl Cluster {
             _ => selected,
         };
         self.choice = after.iter().position(|action| Some(*action) == target).unwrap_or_default();
-        live::select_down_member(cx);
+        if cx.page == PageId::Cluster && cx.overlay.is_none() && !self.in_table {
+            live::select_down_member(cx);
+        }
         effects
     }
 

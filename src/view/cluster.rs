@@ -1,0 +1,140 @@
+//! The state of the cluster at one moment. The header's badge, the picture and the member table all
+//! show this one value.
+
+use crate::{
+    cluster::{MemberId, quorum},
+    event::observation::KnownMember,
+};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ClusterState {
+    /// In the order of the cluster file, followed by those that only etcd lists.
+    pub members: Vec<Member>,
+    /// The connections that were measured as broken, as indices into `members`: from, to.
+    pub broken_paths: Vec<(usize, usize)>,
+    pub health: ClusterHealth,
+    /// The leader's Raft term.
+    pub term: Option<u64>,
+    /// When a member was last seen, in milliseconds since the run began.
+    pub seen_ms: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Member {
+    pub name: String,
+    pub state: MemberState,
+    /// Whether the member counts toward the quorum.
+    pub is_voter: bool,
+    pub role: Option<Role>,
+    pub id: Option<MemberId>,
+    /// The member's entry in the latest member list, if etcd has reported one.
+    pub entry: Option<KnownMember>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum MemberState {
+    /// Never seen, or not lately.
+    #[default]
+    Unknown,
+    /// etcd is not set up on the node, or has not been started yet.
+    NotStarted,
+    Starting,
+    /// etcd answers, but has no quorum.
+    Waiting,
+    Up,
+    /// etcd answers, and has no vote yet.
+    Learner,
+    /// etcd is not running.
+    Down,
+    /// etcd may be running, but gives no usable answer.
+    NoAnswer,
+    /// The node is in the cluster file, but not in the cluster.
+    Outside,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    Leader,
+    /// The member has named the current leader as its own.
+    Follower,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ClusterHealth {
+    #[default]
+    Unknown,
+    NotStarted,
+    /// The members of a new cluster are starting.
+    Forming,
+    Healthy,
+    /// Clients can write, but not all members are up.
+    Degraded,
+    NoQuorum,
+    /// An alarm or expired certificates block clients.
+    NoWrites,
+}
+
+impl MemberState {
+    #[must_use]
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Unknown => "unknown",
+            Self::NotStarted => "unstarted",
+            Self::Starting => "starting",
+            Self::Waiting => "no quorum",
+            Self::Up => "started",
+            Self::Learner => "learner",
+            Self::Down => "down",
+            Self::NoAnswer => "no answer",
+            Self::Outside => "not a member",
+        }
+    }
+}
+
+impl ClusterHealth {
+    /// The text of the header's badge.
+    #[must_use]
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Unknown => "UNKNOWN",
+            Self::NotStarted => "NOT STARTED",
+            Self::Forming => "STARTING",
+            Self::Healthy => "HEALTHY",
+            Self::Degraded => "DEGRADED",
+            Self::NoQuorum => "NO QUORUM",
+            Self::NoWrites => "NO WRITES",
+        }
+    }
+}
+
+impl ClusterState {
+    pub fn voters(&self) -> impl Iterator<Item = &Member> {
+        self.members.iter().filter(|member| member.is_voter)
+    }
+
+    /// The number of voters in `state`.
+    #[must_use]
+    pub fn count(&self, state: MemberState) -> usize {
+        self.voters().filter(|member| member.state == state).count()
+    }
+
+    /// The number of voters that are up. Beside members that serve, one that only waits is cut off.
+    #[must_use]
+    pub fn up(&self) -> usize {
+        let serving = self.count(MemberState::Up);
+        let are_gathering = serving == 0 || self.health == ClusterHealth::Forming;
+        serving + if are_gathering { self.count(MemberState::Waiting) } else { 0 }
+    }
+
+    /// The number of voters that make a quorum.
+    #[must_use]
+    pub fn needed(&self) -> usize {
+        quorum(self.voters().count())
+    }
+
+    /// The index of the leader in `members`.
+    #[must_use]
+    pub fn leader(&self) -> Option<usize> {
+        self.members.iter().position(|member| member.role == Some(Role::Leader))
+    }
+}
