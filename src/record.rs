@@ -41,6 +41,13 @@ pub enum Detail {
     /// With [`RunEvent::RunStarted`]. A run without it is from before details existed.
     Operation {
         kind: OperationKind,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        installs_release: bool,
+    },
+    /// With [`RunEvent::Progress`], while a file is sent to the node.
+    Upload {
+        sent: u64,
+        bytes: u64,
     },
     /// With [`RunEvent::Found`].
     Diagnosis(Diagnosis),

@@ -1,6 +1,7 @@
 //! The one view of a run and its cluster. The screen, plain output, exports and the report all read
 //! it, so they cannot disagree. Pure.
 
+pub mod activity;
 pub mod changes;
 pub mod cluster;
 mod legacy;
@@ -11,7 +12,7 @@ mod tests;
 use std::{collections::BTreeMap, ops::Deref};
 
 pub use self::sightings::FRESH_MS;
-use self::{changes::Changes, cluster::ClusterState, sightings::Sightings};
+use self::{activity::Activities, changes::Changes, cluster::ClusterState, sightings::Sightings};
 use crate::{
     cluster::MemberName,
     event::{
@@ -31,6 +32,9 @@ pub struct RunView {
     /// `None` if an older log does not reveal it.
     pub operation: Option<OperationKind>,
     pub changes: Changes,
+    pub activities: Activities,
+    /// etcd comes from an upstream release, not from the distribution's package.
+    pub installs_release: bool,
     /// etcd was already running before this run, so its steps cannot be undone.
     pub was_running: bool,
     /// The slowest disk's average flush time in microseconds, and its node.
@@ -88,7 +92,12 @@ impl RunView {
 
     fn apply_event(&mut self, event: &RunEvent) {
         self.changes.apply(event);
+        self.activities.apply(event);
         match event {
+            // Older logs reveal the method only by its tasks.
+            RunEvent::Planned { step: Step::Install, tasks, .. } => {
+                self.installs_release |= tasks.iter().any(|task| task.id.name == "unpack");
+            }
             RunEvent::Ready => {
                 let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
                 self.was_running = surveys.any(NodeSeen::runs);
@@ -109,7 +118,12 @@ impl RunView {
 
     fn apply_detail(&mut self, ms: u64, event: &RunEvent, detail: &Detail) {
         match (detail, event) {
-            (Detail::Operation { kind }, _) => self.operation = Some(*kind),
+            (Detail::Operation { kind, installs_release }, _) => {
+                (self.operation, self.installs_release) = (Some(*kind), *installs_release);
+            }
+            (Detail::Upload { sent, bytes }, RunEvent::Progress { node, .. }) => {
+                self.activities.set_upload(node, Some((*sent, *bytes)));
+            }
             (Detail::Diagnosis(diagnosis), RunEvent::Found { finding }) => {
                 self.diagnoses.retain(|(known, _)| known != finding);
                 self.diagnoses.push((finding.clone(), diagnosis.clone()));
@@ -123,7 +137,13 @@ impl RunView {
             ) => {
                 self.sightings.set_leader(&seen.node, *id, *leader);
             }
-            (Detail::Diagnosis(_) | Detail::Mistakes { .. } | Detail::Leadership { .. }, _) => {}
+            (
+                Detail::Diagnosis(_)
+                | Detail::Mistakes { .. }
+                | Detail::Leadership { .. }
+                | Detail::Upload { .. },
+                _,
+            ) => {}
             (Detail::Changes { remaining, voters }, _) => {
                 self.changes.update(ms, remaining, voters);
                 self.sightings.set_voters(ms, &self.state, voters);

@@ -383,6 +383,44 @@ fn no_page_knows_another() {
 
 /// A path in backticks that begins at a folder of the repository.
 #[test]
+fn no_page_chooses_its_own_colors_or_borders() {
+    let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src/screen/pages")];
+    let forbidden = [
+        "Color",
+        "Modifier",
+        "Stylize",
+        ".fg(",
+        ".bg(",
+        "widgets::Block",
+        "Borders",
+        "bordered",
+        ".rule(",
+        "─",
+        "━",
+        "╭",
+        "╮",
+        "╰",
+        "╯",
+        "┌",
+        "┐",
+        "└",
+        "┘",
+    ];
+    let mut files = 0;
+    while let Some(path) = paths.pop() {
+        if let Ok(entries) = fs::read_dir(&path) {
+            paths.extend(entries.map(|entry| entry.expect("a file").path()));
+            continue;
+        }
+        let source = fs::read_to_string(&path).expect("a source file");
+        let found = forbidden.iter().find(|name| source.contains(**name));
+        assert_eq!(found, None, "{}: use a role of Theme, or a Panel", path.display());
+        files += 1;
+    }
+    assert!(files > 20, "{files}");
+}
+
+#[test]
 fn every_file_that_is_named_is_there() {
     let mut seen = 0;
     for document in documents() {

@@ -341,7 +341,7 @@ fn a_repair_has_its_members_step_in_the_transcript_and_the_report() {
     }
     let (_, report) = quorate(&["report", log]);
     assert!(report.contains("| Preflight | Members |"), "{report}");
-    assert!(!report.contains("its data is gone"), "it is no longer a problem: {report}");
+    assert!(!report.contains("data is gone"), "it is no longer a problem: {report}");
     assert!(report.contains("old entry; Add icc-etcd-3 as a learner"), "{report}");
 }
 

@@ -26,6 +26,8 @@ mod exercises;
 mod failure;
 #[path = "screens/import.rs"]
 mod import;
+#[path = "screens/legibility.rs"]
+mod legibility;
 #[path = "screens/life.rs"]
 mod life;
 #[path = "screens/live.rs"]
@@ -166,7 +168,7 @@ fn step_by_step() {
 #[test]
 fn guided_mode_marks_the_step_shown_and_asks_for_its_commands() {
     let done = ui_text(&play(HEALTHY, TO_CERTIFICATES, 1110));
-    assert!(done.contains("▸ Certificates ─ · Install") && done.contains("Step 2 of 6"), "{done}");
+    assert!(done.contains("▸ Certificates ─ Install") && done.contains("Step 2 of 6"), "{done}");
     assert!(ui_text(&model_at(HEALTHY, 500)).contains("in six steps"));
     let mut model = play(HEALTHY, &[(800, &[KeyCode::Enter])], 500);
     let effects = update(&mut model, Msg::Key(KeyCode::Char('x').into()));

@@ -121,7 +121,7 @@ mod tests {
                 "etcd was killed 2 h ago",
                 true,
             ),
-            (&format!("{failed}\ndata none"), "its data is gone", false),
+            (&format!("{failed}\ndata none"), "etcd's data is gone", false),
             (&format!("{failed}\nended 12"), "etcd failed just now", false),
             (
                 &format!("{failed}\n{setting}"),

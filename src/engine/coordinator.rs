@@ -129,7 +129,9 @@ impl Coordinator {
         let started =
             self.config.start_event(&format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE));
         let kind = self.config.request.operation.kind();
-        self.emit(Entry::new(RunEvent::RunStarted(started), Detail::Operation { kind }));
+        let installs_release = self.config.vault.spec().etcd.version.is_some();
+        let operation = Detail::Operation { kind, installs_release };
+        self.emit(Entry::new(RunEvent::RunStarted(started), operation));
         if self.start_workers(connector, cancel, inbox).is_err() {
             self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });
             return;

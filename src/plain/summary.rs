@@ -49,7 +49,11 @@ fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
         ),
         // "Healthy" requires a test value that was written and read back.
         (Intent::Up, _) if matches!(state.read_by, Some((_, true))) => {
-            format!("{name} is healthy: {} are up and agree.", all(count, "member"))
+            let state = if count == 1 { "is up" } else { "are up and agree" };
+            format!("{name} is healthy: {} {state}.", all(count, "member"))
+        }
+        (_, Ended::Well) if count == 1 => {
+            format!("{name} is up: the member has the right ID and is the leader.")
         }
         (_, Ended::Well) => format!(
             "{name} is up: {} have the right IDs and agree on one leader.",
@@ -182,7 +186,9 @@ fn write_proofs(state: &RunView, table: &str, out: &mut String) {
     for (n, proof) in proof_lines(state).iter().enumerate() {
         let _ = writeln!(out, "{:9}{proof}", if n == 0 { "checked" } else { "" });
     }
-    if let Some(version) = answered.iter().map(|m| m.version).min() {
+    // Most clusters with an older etcd are not for Kubernetes; `quorate kubernetes` tells the rest.
+    if let Some(version) = answered.iter().map(|m| m.version).min().filter(|v| kubeadm::accepts(*v))
+    {
         let _ = writeln!(out, "{:9}{}", "kubeadm", kubeadm::verdict(version));
     }
     // Skip connections to members that are down, which are reported separately.

@@ -1,23 +1,13 @@
 //! The cluster's health, as the header and the Cluster page show it.
 
 use super::{Context, live};
-use crate::{event::Intent, view::cluster::ClusterHealth};
+use crate::event::Intent;
 
 /// Whether to show the run's failure instead of the cluster's health. Health takes over once all
 /// members have recovered, or if a check failed because members are down.
 pub(crate) fn shows_failure(cx: &Context) -> bool {
     let is_check = cx.run.has_intent(Intent::Check);
     !(cx.succeeded() || live::recovered(cx) || is_check && live::if_unhealthy(cx).is_some())
-}
-
-/// The header's health label, such as `DEGRADED`; `None` while the run's own state says more.
-#[must_use]
-pub fn health_label(cx: &Context) -> Option<&'static str> {
-    match cx.cluster().health {
-        ClusterHealth::NotStarted | ClusterHealth::Forming => None,
-        ClusterHealth::Unknown if !cx.succeeded() && cx.run.status.is_none() => None,
-        health => Some(health.label()),
-    }
 }
 
 /// When the cluster's health was last checked, as `17:04:10`.

@@ -15,7 +15,7 @@ use super::{
         breadcrumbs::{self, StepStatus},
         wizard,
     },
-    widgets::{layout::Parts, log, row_writer::RowWriter, theme::Theme},
+    widgets::{layout::Parts, row_writer::RowWriter, theme::Theme},
 };
 use crate::event::Step;
 
@@ -70,7 +70,7 @@ pub(crate) trait Page {
 
     /// The pane below the page in a tall window; `None` gives the page the full height.
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(log::draw)
+        None
     }
 
     /// The time until the page needs a redraw, if its content depends on the clock.

@@ -55,7 +55,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
             Some(replay) => {
                 replay::draw_chapters(replay, theme, Panel::new("Chapters").draw(theme, area, buf));
             }
-            None => sidebar::draw(model, theme, RowWriter::new(area, buf)),
+            None => sidebar::draw_column(model, theme, area, buf),
         }
     }
     if let Some((draw, area)) = bottom_pane.zip(parts.bottom_pane) {

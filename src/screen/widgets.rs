@@ -1,22 +1,28 @@
 //! The widgets that pages are drawn with.
 
+pub(crate) mod activity;
 pub(crate) mod ascii;
 pub(crate) mod buttons;
 pub(crate) mod change_list;
+pub(crate) mod cluster_panel;
 pub(crate) mod dialog;
 pub(crate) mod diffs;
+pub(crate) mod draft;
 pub mod exit_summary;
 pub(crate) mod field;
-pub(crate) mod grid;
 pub(crate) mod header;
 pub(crate) mod help;
 pub(crate) mod hints;
 pub(crate) mod layout;
+pub(crate) mod lesson;
 pub(crate) mod log;
+pub(crate) mod logo;
 pub mod member_table;
 pub(crate) mod menu;
+pub(crate) mod overview;
 pub(crate) mod panel;
 pub(crate) mod picture;
+pub(crate) mod progress;
 pub(crate) mod prose;
 pub(crate) mod questions;
 pub(crate) mod quorum;
@@ -24,6 +30,7 @@ pub(crate) mod replay;
 pub mod row_writer;
 pub(crate) mod script;
 pub(crate) mod sidebar;
+pub(crate) mod step_panels;
 pub(crate) mod text;
 pub(crate) mod theme;
 pub(crate) mod warnings;

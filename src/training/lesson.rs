@@ -76,6 +76,17 @@ pub fn lesson(step: Step) -> Lesson<'static> {
     })
 }
 
+/// The lesson for `step` in a cluster that runs an upstream release, or else the package.
+#[must_use]
+pub fn lesson_for(step: Step, installs_release: bool) -> Lesson<'static> {
+    match step {
+        Step::Install if installs_release => {
+            parse(include_str!("../../assets/lessons/install-release.md"))
+        }
+        _ => lesson(step),
+    }
+}
+
 /// The lesson on backups and restores, which belong to no step.
 #[must_use]
 pub fn backups() -> Lesson<'static> {

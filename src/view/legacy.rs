@@ -39,7 +39,7 @@ impl Decoder {
     ) -> Option<Detail> {
         match event {
             RunEvent::Found { finding } if finding.id == "restore-loses-writes" => {
-                Some(Detail::Operation { kind: OperationKind::Restore })
+                Some(Detail::Operation { kind: OperationKind::Restore, installs_release: false })
             }
             RunEvent::Seen { what: Observation::Quorum { node, answers, decided } } => {
                 let status = match (answers, decided) {

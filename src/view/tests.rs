@@ -19,7 +19,10 @@ fn check() -> RunView {
     let mut view = RunView::default();
     view.apply(&Record::new(
         0,
-        Entry::new(started, Detail::Operation { kind: OperationKind::Apply }),
+        Entry::new(
+            started,
+            Detail::Operation { kind: OperationKind::Apply, installs_release: false },
+        ),
     ));
     view
 }

@@ -173,7 +173,7 @@ fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
     }
     model.run.state.nodes.pop();
     let screen = super::draw(&model, 80, 40).backend().to_string();
-    assert!(screen.contains("not in the file    icc-etcd-5   stays until"), "{screen}");
+    assert!(screen.contains("not in the file   icc-etcd-5  stays until"), "{screen}");
 }
 
 #[test]

@@ -39,15 +39,16 @@ fn screens(log: &'static str, ms: u64) -> [String; 3] {
 
 #[test]
 fn each_change_shows_its_number_its_node_and_the_voters_that_are_up() {
-    for (node, task, step, count) in [
-        ("icc-etcd-1", "members.remove", "▸ 1 Remove icc-etcd-3's old entry", "● ● ✗ 2 of 3 up"),
-        ("icc-etcd-3", "start.started", "▸ 2 Add icc-etcd-3 as a learner", "● ● ◌ 2 of 2 up"),
-        ("icc-etcd-1", "members.promote", "▸ 3 Promote icc-etcd-3", "● ● ◇ 2 of 2 up"),
-        ("icc-etcd-1", "configure.rehearse", "▸ 4 Restart icc-etcd-1", "● ● ● 3 of 3 up"),
-        ("icc-etcd-2", "start.started", "▸ 5 Restart icc-etcd-2 restarting", "● ◌ ● 2 of 3 up"),
+    for (node, task, step, [count, member]) in [
+        ("icc-etcd-1", "members.remove", "▸ 1 Remove icc-etcd-3's old entry", ["2 of 3 up", "✗ 3"]),
+        ("icc-etcd-3", "start.started", "▸ 2 Add icc-etcd-3 as a learner", ["2 of 2 up", "● 1"]),
+        ("icc-etcd-1", "members.promote", "▸ 3 Promote icc-etcd-3", ["2 of 2 up", "● 1"]),
+        ("icc-etcd-1", "configure.rehearse", "▸ 4 Restart icc-etcd-1", ["3 of 3 up", "● 3"]),
+        ("icc-etcd-2", "start.started", "▸ 5 Restart icc-etcd-2 restarting", ["2 of 3 up", "◌ 2"]),
     ] {
         for screen in screens(REPAIR, start_of(REPAIR, node, task)) {
-            for text in [step, count, &format!("─ {node} · "), "▸ Changes", "· 6 Verify"] {
+            for text in [step, count, member, &format!("╭ {node} · "), "▸ Changes", "· 6 Verify"]
+            {
                 assert!(screen.contains(text), "{text}\n{screen}");
             }
         }
@@ -69,7 +70,7 @@ fn a_serving_cluster_is_never_shown_without_its_quorum() {
         assert!(running.len() > 10);
         for model in running {
             let screen = ui_text(&model);
-            assert!(model.run.changes.has_quorum() && screen.contains("up, 2 needed."), "{screen}");
+            assert!(model.run.changes.has_quorum() && screen.contains("up, 2 needed"), "{screen}");
         }
     }
 }
@@ -116,4 +117,34 @@ fn the_transcript_has_the_plan_and_the_members_step() {
             assert!(text.contains(part), "{part}\n{text}");
         }
     }
+}
+
+#[test]
+fn an_upload_shows_its_bytes() {
+    let upload = r#""doing":"unpacks etcd-server"},"detail":{"is":"upload","sent":12000000,"bytes":25000000}"#;
+    let log = HEALTHY.replace(r#""doing":"unpacks etcd-server"}"#, upload);
+    assert!(
+        ui_text(&model_at(&log, 3000)).contains("12 MB of 25 MB"),
+        "{}",
+        ui_text(&model_at(&log, 3000))
+    );
+}
+
+#[test]
+fn the_install_lesson_follows_the_method() {
+    let release = r#"},"detail":{"is":"operation","kind":"apply","installs_release":true}}"#;
+    let (start, rest) = HEALTHY.split_once("}}\n").expect("a first line");
+    let lesson = |log: &str| super::draw(&model_at(log, 3000), 200, 50).backend().to_string();
+    let (package, release) = (lesson(HEALTHY), lesson(&format!("{start}{release}\n{rest}")));
+    assert!(package.contains("systemctl mask etcd") && !package.contains("sha256sum"), "{package}");
+    assert!(release.contains("sha256sum") && !release.contains("same package"), "{release}");
+}
+
+#[test]
+fn an_operator_reads_nothing_about_the_lab() {
+    let lesson = |log: &str| super::draw(&model_at(log, 3000), 200, 50).backend().to_string();
+    let own =
+        HEALTHY.replace("\"practice\":true", "\"practice\":false").replace("icc-etcd", "prod");
+    assert!(lesson(HEALTHY).contains("The lab"));
+    assert!(!lesson(&own).contains(" lab"), "{}", lesson(&own));
 }

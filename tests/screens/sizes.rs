@@ -48,8 +48,12 @@ fn next(page: PageId) -> Option<PageId> {
     }
 }
 
+pub(super) fn all_pages() -> impl Iterator<Item = PageId> {
+    std::iter::successors(Some(PageId::Welcome), |page| next(*page))
+}
+
 /// Returns the states of a page, the fullest first.
-fn page_states(page: PageId) -> Vec<Model> {
+pub(super) fn page_states(page: PageId) -> Vec<Model> {
     let end = u64::MAX;
     let enter: &[(u64, &[KeyCode])] = &[(800, &[KeyCode::Enter])];
     match page {
@@ -129,9 +133,8 @@ fn by_hand(in_shell: bool) -> Model {
 /// and overlays.
 #[test]
 fn no_size_breaks_a_page() {
-    let pages = std::iter::successors(Some(PageId::Welcome), |page| next(*page));
     thread::scope(|scope| {
-        for page in pages {
+        for page in all_pages() {
             scope.spawn(move || at_all_sizes(page));
         }
     });

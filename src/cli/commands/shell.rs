@@ -30,7 +30,7 @@ use crate::{
     screen::widgets::text,
     training::{
         checklist::checklist_item,
-        lesson::{Block, lesson},
+        lesson::{Block, lesson, lesson_for},
     },
 };
 
@@ -112,7 +112,7 @@ fn format_lesson(
     observed: &ObservedStep,
     paint: Paint,
 ) -> String {
-    let (step, lesson) = (observed.step, lesson(observed.step));
+    let (step, lesson) = (observed.step, lesson_for(observed.step, loaded.etcd.version.is_some()));
     let position =
         Step::BOOTSTRAP.iter().position(|s| *s == step).map_or(0, |position| position + 1);
     let title = format!(

@@ -4,6 +4,7 @@ use super::{Worker, not_connected, progress::ProgressFilter};
 use crate::{
     engine::message::Message,
     event::RunEvent,
+    record::{Detail, Entry},
     script::Task,
     ssh::{HostError, Upload},
 };
@@ -22,8 +23,9 @@ impl Worker {
             if filter.should_emit(percent, &activity) {
                 let (node, task, activity) = (node.clone(), task.id.clone(), activity.clone());
                 let event = RunEvent::Progress { node, task, percent, doing: activity };
+                let entry = Entry::new(event, Detail::Upload { sent, bytes });
                 // The channel closes only during shutdown.
-                let _ = reports.send(Message::Event(event.into()));
+                let _ = reports.send(Message::Event(entry));
             }
         })
     }

@@ -229,6 +229,10 @@ fn arms(symbol: &str) -> Option<[bool; 4]> {
     Some(match symbol {
         "─" => [y, y, n, n],
         "│" => [n, n, y, y],
+        "╴" => [y, n, n, n],
+        "╶" => [n, y, n, n],
+        "╵" => [n, n, y, n],
+        "╷" => [n, n, n, y],
         "┌" => [n, y, n, y],
         "┐" => [y, n, n, y],
         "└" => [n, y, y, n],

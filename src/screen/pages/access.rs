@@ -11,7 +11,7 @@ use tui_input::InputRequest;
 use crate::{
     event::words::number,
     screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
+        BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
             access::{
                 Focus, edit, is_typing_secret, leave, on_key_compared, on_user_edited, paste,
@@ -23,7 +23,7 @@ use crate::{
             form::{Form, LetterKeys},
             keymap::Command,
         },
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
     ssh::prompt::{PresentedHostKey, Prompt},
 };
@@ -142,6 +142,10 @@ impl Page for Access {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        Some(draft::draw)
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

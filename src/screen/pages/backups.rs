@@ -9,7 +9,7 @@ use crate::{
         BottomPane, Context, Destination, Effect, Exit, Job, Page, PageId,
         backups::{self, BackupJob, BackupReport},
         input::{key_hints::KeyHint, keymap::Command},
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{self, layout::Parts, member_table, row_writer::RowWriter, theme::Theme},
     },
     steps::{Operation, backup::status::BackupEntry},
     training::lesson,
@@ -148,10 +148,10 @@ impl Page for Backups {
     }
 
     fn draw_sidebar(&self, _: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::sections(&lesson::backups(), theme, writer, true, skip);
+        widgets::lesson::sections(&lesson::backups(), theme, writer, true, skip);
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        None
+        Some(member_table::draw)
     }
 }

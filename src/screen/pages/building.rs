@@ -9,7 +9,7 @@ use ratatui::buffer::Buffer;
 use crate::screen::{
     BottomPane, Context, Effect, Exit, Page, StepStatus,
     input::{key_hints::KeyHint, keymap::Command},
-    widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    widgets::{layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
 };
 
 /// Progress of the build, and the example members to switch on and off meanwhile.
@@ -147,7 +147,7 @@ impl Page for Building {
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        None
+        Some(overview::draw)
     }
 }
 

@@ -20,14 +20,14 @@ use crate::{
         words::number,
     },
     screen::{
-        BottomPane, Context, Destination, Dialog, Effect, Page, RunCommand,
+        Context, Destination, Dialog, Effect, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
         live::{Exercise, RepairShell, exercise, repair_shell},
         widgets::{
             layout::{Extras, Parts, split_top},
+            lesson,
             panel::Panel,
             row_writer::RowWriter,
-            sidebar,
             theme::Theme,
         },
     },
@@ -467,15 +467,11 @@ impl Page for ByHand {
         if cx.lesson.is_none() {
             view::draw_sidebar(self, cx, theme, writer, &mut skip);
         }
-        sidebar::lesson(cx, self.lesson(cx), theme, writer, false, skip);
+        lesson::draw(cx, self.lesson(cx), theme, writer, false, skip);
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {
         self.step.or_else(|| cx.step()).or(Some(Step::Verify))
-    }
-
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        None
     }
 }
 

@@ -17,7 +17,7 @@ use crate::{
             form::{Form, LetterKeys},
             keymap::Command,
         },
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -150,7 +150,7 @@ impl Page for Certificates {
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(view::other_problems)
+        Some(draft::draw)
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {

@@ -4,18 +4,17 @@ use ratatui::buffer::Buffer;
 
 use crate::{
     screen::{
-        Context, Destination, Effect, Exit, Page, PageId,
+        BottomPane, Context, Destination, Effect, Exit, Page, PageId,
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command},
         operations,
         widgets::{
-            buttons::choice, layout::Parts, questions, row_writer::RowWriter, sidebar, theme::Theme,
+            buttons, layout::Parts, member_table, panel::Panel, row_writer::RowWriter, sidebar,
+            theme::Theme,
         },
     },
     steps::Operation,
 };
-
-const DESCRIPTION_COLUMN: usize = 28;
 
 #[derive(Debug, Default)]
 pub struct Changes {
@@ -93,13 +92,16 @@ impl Page for Changes {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer = RowWriter::new(parts.body, buf);
-        questions::title("Make changes", theme, &mut writer);
-        let entries = entries(cx);
-        let visible = writer.visible(entries.len(), self.choice, 0);
-        for (index, entry) in entries.iter().enumerate().take(visible.end).skip(visible.start) {
-            let texts = entry.title_and_description();
-            choice(&mut writer, theme, index == self.choice, texts, DESCRIPTION_COLUMN);
+        let mut writer = Panel::new("Make changes").active(true).fill(theme, &mut writer, 0);
+        let entries: Vec<_> = entries(cx).iter().map(Entry::title_and_description).collect();
+        if writer.rows_left() > entries.len() {
+            writer.blank();
         }
+        buttons::choices(&mut writer, theme, entries, self.choice);
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        Some(member_table::draw)
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

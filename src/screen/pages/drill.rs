@@ -229,15 +229,25 @@ impl Page for Drill {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(self, cx, theme, parts.body, buf);
+    }
+
+    fn fills_window(&self, _: &Context) -> bool {
+        true
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
         Step::Drill.title().to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, mut skip: usize) {
-        prose::write(writer, &lesson(Step::Drill).background, 1, &mut skip);
+    fn draw_sidebar(
+        &self,
+        _: &Context,
+        theme: &Theme,
+        writer: &mut RowWriter<'_>,
+        mut skip: usize,
+    ) {
+        prose::write(writer, theme, &lesson(Step::Drill).background, &mut skip);
     }
 
     fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {

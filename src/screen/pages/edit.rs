@@ -14,7 +14,7 @@ use crate::{
         BottomPane, Context, Destination, Effect, Exit, Job, Page, PageId,
         edits::{ClusterFile, EditJob, EditKind, EditReport},
         input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{layout::Parts, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
     steps::Request,
 };
@@ -151,6 +151,6 @@ impl Page for Edit {
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        None
+        Some(member_table::draw)
     }
 }

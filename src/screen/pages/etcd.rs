@@ -8,7 +8,7 @@ use tui_input::InputRequest;
 use crate::{
     cluster::Identity,
     screen::{
-        Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
+        BottomPane, Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
             etcd::{
                 BACKUPS, FOLDER, PURPOSE, Purpose, cluster, on_field_edited, purpose,
@@ -20,7 +20,7 @@ use crate::{
             form::{Form, LetterKeys},
             keymap::Command,
         },
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -105,6 +105,10 @@ impl Page for Etcd {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        Some(draft::draw)
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {

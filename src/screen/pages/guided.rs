@@ -13,7 +13,7 @@ use crate::{
         input::{key_hints::KeyHint, keymap::Command},
         navigation::breadcrumbs,
         widgets::{
-            grid::manual_watch, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme,
+            layout::Parts, lesson, row_writer::RowWriter, step_panels::manual_watch, theme::Theme,
         },
     },
 };
@@ -261,7 +261,11 @@ impl Page for Guided {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf), parts.bottom_pane.is_some());
+        view::draw(self, cx, theme, parts.body, buf);
+    }
+
+    fn fills_window(&self, _: &Context) -> bool {
+        true
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
@@ -269,7 +273,7 @@ impl Page for Guided {
     }
 
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::lesson(cx, self.lesson(cx), theme, writer, false, skip);
+        lesson::draw(cx, self.lesson(cx), theme, writer, false, skip);
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {

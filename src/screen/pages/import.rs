@@ -1,6 +1,6 @@
 //! Opens a cluster that is already running: asks for one login, and before any key is copied.
 
-use ratatui::{buffer::Buffer, style::Style};
+use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use crate::screen::{
@@ -8,7 +8,8 @@ use crate::screen::{
     importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
     input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
     widgets::{
-        buttons::choice, layout::Parts, questions, row_writer::RowWriter, sidebar, theme::Theme,
+        buttons::choice, layout::Parts, overview, panel::Panel, questions, row_writer::RowWriter,
+        sidebar, theme::Theme,
     },
 };
 
@@ -69,13 +70,13 @@ impl Import {
             Stage::Asking => {
                 questions::draw(&self.questions, theme, writer);
                 writer.blank();
-                writer.wrapped("   ", "   ", HELP, Style::new());
+                writer.paragraph(HELP);
             }
             Stage::Found { cluster, copy_keys } => {
-                questions::message(theme.ok(), &cluster.headline, writer);
+                writer.message(theme.ok(), &cluster.headline);
                 if let Some(question) = &cluster.key_question {
                     writer.blank();
-                    writer.wrapped("   ", "   ", question, Style::new());
+                    writer.paragraph(question);
                     writer.blank();
                     for (copies, (title, text)) in [false, true].into_iter().zip(KEY_CHOICES) {
                         choice(
@@ -90,9 +91,9 @@ impl Import {
             }
             Stage::Saved(saved) => {
                 let headline = format!("Saved {}. No machine was changed.", cx.path(&saved.file));
-                questions::message(theme.ok(), &headline, writer);
+                writer.message(theme.ok(), &headline);
                 writer.blank();
-                writer.wrapped("   ", "   ", &saved.verdict, Style::new());
+                writer.paragraph(&saved.verdict);
             }
         }
     }
@@ -165,15 +166,17 @@ impl Page for Import {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer = RowWriter::new(parts.body, buf);
-        questions::title("Open an existing cluster", theme, &mut writer);
+        let mut writer =
+            Panel::new("Open an existing cluster").active(true).fill(theme, &mut writer, 0);
+        writer.blank();
         self.draw_stage(cx, theme, &mut writer);
         writer.blank();
         if let Some(error) = &self.error {
-            questions::message(theme.error(), error, &mut writer);
+            writer.message(theme.error(), error);
         }
         if let Stage::Found { cluster, .. } = &self.stage {
             for note in &cluster.notes {
-                questions::message(theme.warning(), note, &mut writer);
+                writer.message(theme.warning(), note);
             }
         }
     }
@@ -204,6 +207,6 @@ impl Page for Import {
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        None
+        Some(overview::draw)
     }
 }

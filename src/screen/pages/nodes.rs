@@ -6,7 +6,7 @@ use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use crate::screen::{
-    Context, Destination, Effect, Exit, KeyHint, Page,
+    BottomPane, Context, Destination, Effect, Exit, KeyHint, Page,
     answers::{
         access,
         nodes::{
@@ -18,7 +18,7 @@ use crate::screen::{
         form::{Field, Form, LetterKeys},
         keymap::Command,
     },
-    widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
 
 /// Has no state of its own: the wizard's answers are in [`Context`].
@@ -138,6 +138,10 @@ impl Page for Nodes {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        Some(draft::draw)
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {

@@ -12,9 +12,7 @@ use crate::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
         Page, RunCommand, RunMode,
         input::{key_hints::KeyHint, keymap::Command},
-        widgets::{
-            diffs, layout::Parts, member_table, row_writer::RowWriter, sidebar, theme::Theme,
-        },
+        widgets::{diffs, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -235,7 +233,7 @@ impl Page for Review {
     }
 
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
-        Some(if cx.run.files.is_empty() { member_table::draw } else { diffs::draw_settings })
+        (!cx.run.files.is_empty()).then_some(diffs::draw_settings)
     }
 }
 

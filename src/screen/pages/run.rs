@@ -1,7 +1,5 @@
 //! The Run page, which shows the progress of all nodes.
 
-pub(crate) mod view;
-
 use ratatui::buffer::Buffer;
 
 use super::PageId;
@@ -13,7 +11,9 @@ use crate::{
             key_hints::{KeyHint, bookmark},
             keymap::Command,
         },
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{
+            layout::Parts, lesson, progress, quorum, row_writer::RowWriter, text, theme::Theme,
+        },
     },
 };
 
@@ -44,10 +44,11 @@ impl Page for Run {
                 let task = node.tasks.iter().find(|task| task.running)?;
                 Some(format!("{}: {}", node.plan.name, task.plan.title))
             });
-            return format!(
-                "{}. q stops safely.",
-                running.as_deref().unwrap_or("Checking the cluster")
-            );
+            let activity = running.as_deref().unwrap_or("Checking the cluster");
+            let full = format!("{activity}. q stops safely.");
+            // The node's panel has the task's title too.
+            let fits = text::width(&full) + 2 <= usize::from(cx.window.0.max(80));
+            return if fits { full } else { "Changing one member. q stops safely.".to_owned() };
         }
         let activity = match step {
             // The plan for this existing cluster is empty.
@@ -60,7 +61,10 @@ impl Page for Run {
             Step::Install => "Installing etcd.",
             Step::Configure => "Writing the settings.",
             Step::Start if cx.run.was_running => "Starting etcd where needed.",
-            Step::Start => "Starting all members together.",
+            Step::Start => match quorum::meaning(&cx.cluster()) {
+                "" => "Starting all members together.",
+                meaning => meaning,
+            },
             Step::Verify => "Checking every member.",
             Step::Drill => "Stopping a member on purpose.",
             Step::Reset => "Undoing the setup. Data is moved aside, never deleted.",
@@ -106,7 +110,16 @@ impl Page for Run {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(cx, theme, RowWriter::new(parts.body, buf), parts.bottom_pane.is_some());
+        let step = shown_step(cx).unwrap_or(Step::Verify);
+        if cx.run.changes.is_empty() {
+            progress::draw_setup(cx, theme, step, None, parts.body, buf);
+        } else {
+            progress::draw_changes(cx, theme, step, parts.body, buf);
+        }
+    }
+
+    fn fills_window(&self, _: &Context) -> bool {
+        true
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
@@ -114,7 +127,7 @@ impl Page for Run {
     }
 
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::lesson(cx, self.lesson(cx), theme, writer, true, skip);
+        lesson::draw(cx, self.lesson(cx), theme, writer, true, skip);
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {

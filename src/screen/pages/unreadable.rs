@@ -3,9 +3,15 @@
 use ratatui::buffer::Buffer;
 
 use crate::screen::{
-    BottomPane, Context, Effect, Exit, Page, StepStatus,
+    Context, Effect, Exit, Page, StepStatus,
     input::{key_hints::KeyHint, keymap::Command},
-    widgets::{layout::Parts, questions, row_writer::RowWriter, sidebar, theme::Theme},
+    widgets::{
+        layout::Parts,
+        panel::{Emphasis, Panel},
+        row_writer::RowWriter,
+        sidebar,
+        theme::Theme,
+    },
 };
 
 #[derive(Debug, Default)]
@@ -29,8 +35,9 @@ impl Page for Unreadable {
 
     fn draw(&self, _: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer = RowWriter::new(parts.body, buf);
-        questions::title("A file has changed, and cannot be used", theme, &mut writer);
-        questions::message(theme.error(), &self.error, &mut writer);
+        let panel = Panel::new("A file has changed, and cannot be used").emphasis(Emphasis::Failed);
+        let mut writer = panel.fill(theme, &mut writer, 0);
+        writer.message(theme.error(), &self.error);
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
@@ -45,9 +52,5 @@ impl Page for Unreadable {
 
     fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
         Vec::new()
-    }
-
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        None
     }
 }

@@ -11,10 +11,11 @@ use crate::{
     pki::Verdict,
     practice::{self, Check},
     screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page, PageId, StepStatus,
+        BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page, PageId,
+        StepStatus,
         answers::draft::Draft,
         input::{key_hints::KeyHint, keymap::Command},
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -255,6 +256,10 @@ impl Page for Welcome {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        Some(overview::draw)
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

@@ -2,17 +2,35 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{row_writer::RowWriter, text, theme::Theme};
+use super::{header::cells, row_writer::RowWriter, text, theme::Theme};
 
-/// Back and Continue, at the same place on each page.
-pub(crate) fn buttons(writer: &mut RowWriter<'_>, theme: &Theme, selected: bool, label: String) {
-    let (pointer, style) = theme.pointer(selected);
+/// The button that leads to the next page, in the last row.
+pub(crate) fn buttons(writer: &mut RowWriter<'_>, theme: &Theme, selected: bool, label: &str) {
     writer.skip_to_last(1);
-    writer.put(46, "Back");
-    writer.put(52, Line::from(vec![pointer, Span::styled(label, style)]));
+    let button = if selected {
+        Span::styled(format!("▸ {label} "), theme.selected)
+    } else {
+        Span::styled(format!("  {label} "), theme.strong)
+    };
+    writer.put(cells(writer.width().saturating_sub(button.width() + 1)), button);
 }
 
-/// Draws a menu row, with the description `column` cells after the start of the title.
+/// A list of titles and their descriptions, scrolled to the selected one.
+pub(crate) fn choices(
+    writer: &mut RowWriter<'_>,
+    theme: &Theme,
+    entries: Vec<(String, String)>,
+    selected: usize,
+) {
+    let column = entries.iter().map(|(title, _)| text::width(title) + 3).max().unwrap_or_default();
+    let visible = writer.visible(entries.len(), selected, 0);
+    for (index, entry) in entries.into_iter().enumerate().take(visible.end).skip(visible.start) {
+        choice(writer, theme, index == selected, entry, column);
+    }
+}
+
+/// Draws a menu row, with the description `column` cells after the start of the title. A
+/// description that does not fit moves closer, or is left out.
 pub(crate) fn choice(
     writer: &mut RowWriter<'_>,
     theme: &Theme,
@@ -21,11 +39,10 @@ pub(crate) fn choice(
     column: usize,
 ) {
     let (pointer, style) = theme.pointer(selected);
-    let pad = " ".repeat(column.saturating_sub(text::width(&title)).max(2));
-    writer.line(Line::from(vec![
-        pointer,
-        Span::styled(title, style),
-        pad.into(),
-        description.into(),
-    ]));
+    let spare = writer.width().saturating_sub(2 + text::width(&title) + text::width(&description));
+    let pad = " ".repeat(column.saturating_sub(text::width(&title)).max(2).min(spare));
+    let mut line = Line::from(vec![pointer, Span::styled(title, style)]);
+    let style = if selected { theme.plain } else { theme.dim };
+    line.extend((spare >= 2).then(|| Span::styled(pad + &description, style)));
+    writer.line(line);
 }

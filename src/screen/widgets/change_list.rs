@@ -1,11 +1,17 @@
 //! The numbered steps of a change to an existing cluster, with their progress.
 
 use ratatui::{
-    style::Style,
+    buffer::Buffer,
+    layout::Rect,
     text::{Line, Span},
 };
 
-use super::{quorum, row_writer::RowWriter, text, theme::Theme};
+use super::{
+    header::cells,
+    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
+    text,
+    theme::Theme,
+};
 use crate::{
     event::Step,
     record::change::VoterStatus,
@@ -14,37 +20,34 @@ use crate::{
     view::changes::{ChangeRow, ChangeStatus},
 };
 
-/// The margin, the symbol and the number before a title, in cells.
-const LEAD_WIDTH: usize = 9;
-/// Longer titles push only their own note to the right.
-const MAX_TITLE_COLUMN: usize = 40;
-/// The heading, the quorum, and a blank line between the parts.
-const OTHER_ROWS: usize = 4;
+/// The symbol and the number before a title, in cells.
+const LEAD_WIDTH: usize = 6;
 
-/// Draws the heading, the steps and the quorum in at most `max_rows`. If the steps do not fit,
-/// shows those around the current one.
-pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_rows: usize) {
+/// The height at which a panel of this width shows all steps.
+pub(crate) fn rows(cx: &Context, theme: &Theme, width: u16) -> u16 {
+    let width = usize::from(width.saturating_sub(FRAME_COLUMNS));
+    let steps = steps(cx);
+    cells(steps.iter().map(|step| step_lines(1, step, width, theme).len()).sum()) + FRAME_ROWS
+}
+
+/// If the steps do not fit, shows those around the current one.
+pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let steps = steps(cx);
     let current = steps.iter().position(|(status, ..)| *status == StepStatus::Current);
-    let position = current.map(|index| format!(": step {} of {}", index + 1, steps.len()));
-    let heading = format!("   Changing the cluster{}", position.unwrap_or_default());
-    writer.line(Span::styled(heading, theme.strong));
-    writer.blank();
-
-    let widths = steps.iter().map(|(_, title, _)| text::width(title));
-    let column = widths.filter(|width| *width <= MAX_TITLE_COLUMN).max().unwrap_or_default();
+    let position = current.map(|index| format!("step {} of {}", index + 1, steps.len()));
+    let title = if cx.run.is_restore() { "Restoring the cluster" } else { "Changing the cluster" };
+    let panel = Panel::new(title).active(true).summary(position.unwrap_or_default());
+    let mut writer = panel.draw(theme, area, buf);
     let (mut lines, mut focus) = (Vec::new(), 0);
     for (index, step) in steps.iter().enumerate() {
         if Some(index) == current {
             focus = lines.len();
         }
-        lines.extend(step_lines(index + 1, step, column, writer.width(), theme));
+        lines.extend(step_lines(index + 1, step, writer.width(), theme));
     }
-    let rows = max_rows.saturating_sub(OTHER_ROWS).max(1);
+    let rows = writer.rows_left();
     let first = focus.saturating_sub(rows / 2).min(lines.len().saturating_sub(rows));
-    lines.into_iter().skip(first).take(rows).for_each(|line| writer.line(line));
-    writer.blank();
-    quorum::draw(cx, theme, writer);
+    writer.lines(lines.into_iter().skip(first).take(rows));
 }
 
 /// A step's status, title and note.
@@ -89,26 +92,28 @@ fn activity(cx: &Context) -> &'static str {
 fn step_lines(
     number: usize,
     (status, title, note): &Row<'_>,
-    column: usize,
     width: usize,
     theme: &Theme,
 ) -> Vec<Line<'static>> {
-    let available = width.saturating_sub(LEAD_WIDTH + 1);
-    let style = if *status == StepStatus::Current { theme.strong } else { Style::new() };
+    let style = match status {
+        StepStatus::Current => theme.accent,
+        StepStatus::Pending => theme.dim,
+        StepStatus::Done | StepStatus::Failed => theme.plain,
+    };
     let line = |(index, title): (usize, String)| {
         let mut line = match index {
             0 => Line::from(vec![
-                "   ".into(),
                 theme.status(*status),
-                format!("{number:>3}  ").into(),
+                Span::styled(format!("{number:>3}  "), style),
             ]),
             _ => Line::from(" ".repeat(LEAD_WIDTH)),
         };
-        let note = format!("{}   {note}", " ".repeat(column.saturating_sub(text::width(&title))));
-        let fits = index == 0 && text::width(&title) + text::width(&note) <= available;
         line.push_span(Span::styled(title, style));
-        line.extend(fits.then(|| Span::raw(note)));
+        let spare = width.saturating_sub(line.width());
+        let fits = index == 0 && text::width(note) + 2 <= spare;
+        line.extend(fits.then(|| theme.muted(text::align_right(note, spare))));
         line
     };
-    text::wrap(title, available, "", "").into_iter().enumerate().map(line).collect()
+    let lines = text::wrap(title, width.saturating_sub(LEAD_WIDTH), "", "");
+    lines.into_iter().enumerate().map(line).collect()
 }

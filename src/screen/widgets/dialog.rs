@@ -44,7 +44,7 @@ pub(crate) fn draw(
     let mut writer = Panel::new(title).active(true).draw(theme, area, buf);
     let (text_area, buf) = writer.take(writer.rows_left().saturating_sub(answers));
     let mut text_writer = RowWriter::new(text_area, buf);
-    lines.into_iter().for_each(|line| text_writer.line(line));
+    text_writer.lines(lines);
     if let Dialog::Prompt(pending) = dialog
         && dialog.takes_text()
     {

@@ -5,26 +5,46 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{prose, row_writer::RowWriter, text, theme::Theme};
+use super::{panel::Panel, prose, row_writer::RowWriter, text, theme::Theme};
 use crate::{event::FileChange, screen::Context, script::layout};
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     let name = &node.plan.name;
-    writer.rule(&format!("{name} · changes to files"), theme.strong);
+    let panel = Panel::new(name.as_str()).subtitle("changes to files").active(true);
+    let mut writer = panel.fill(theme, &mut writer, 0);
     let mut skip = cx.scroll_offset;
-    let available = writer.width().saturating_sub(4);
     for file in cx.run.files.iter().filter(|file| &file.node == name) {
-        let title = Span::styled(format!(" {}  {}", file.path, summarize(file)), theme.strong);
-        prose::line(&mut writer, Line::from(title), &mut skip);
-        for line in &file.diff {
-            let style = line_style(line, theme);
-            for line in text::wrap_code(line, available) {
-                let line = Line::from(vec!["   ".into(), Span::styled(line, style)]);
-                prose::line(&mut writer, line, &mut skip);
-            }
+        let title = Span::styled(file.path.clone(), theme.strong);
+        let title = Line::from(vec![title, theme.muted(format!("  {}", summarize(file)))]);
+        prose::line(&mut writer, title, &mut skip);
+        for line in lines(&file.diff, theme, writer.width()) {
+            prose::line(&mut writer, line, &mut skip);
         }
     }
+    writer.overflow_hint(theme.muted("… PgDn: more"));
+}
+
+/// The added and removed lines, each with the line before and after it. Gaps are counted.
+fn lines(diff: &[String], theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let is_near_change = |index: usize| {
+        let mut near = diff.iter().take(index + 2).skip(index.saturating_sub(1));
+        near.any(|line| line.starts_with(['+', '-']))
+    };
+    let numbered: Vec<_> =
+        diff.iter().enumerate().map(|(i, line)| (is_near_change(i), line)).collect();
+    let mut lines = Vec::new();
+    for run in numbered.chunk_by(|one, other| one.0 == other.0) {
+        if run.len() > 1 && run.iter().all(|(is_near, _)| !is_near) {
+            lines.push(theme.muted(format!("  ({} unchanged lines)", run.len())).into());
+            continue;
+        }
+        for (_, line) in run {
+            let style = line_style(line, theme);
+            lines.extend(text::wrap_code(line, width).into_iter().map(|l| Line::styled(l, style)));
+        }
+    }
+    lines
 }
 
 /// The change to the selected node's etcd settings, once the plan is known.
@@ -33,24 +53,14 @@ pub(crate) fn env_file_change(cx: &Context) -> Option<&FileChange> {
     cx.run.files.iter().find(|file| file.node == *node && file.path == layout::ENV_FILE)
 }
 
-/// The changes to the selected node's etcd settings, in two columns below the page.
+/// The changes to the selected node's etcd settings, below the page.
 pub(crate) fn draw_settings(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let Some(file) = env_file_change(cx) else { return };
-    let name = &file.node;
-    writer.rule(
-        &format!("Change to {} on {name}: {} (↑↓ node)", file.path, summarize(file)),
-        theme.strong,
-    );
-    let half = writer.width() / 2;
-    let rows = file.diff.len().div_ceil(2);
-    for row in 0..rows {
-        let cell = |index: usize| file.diff.get(index).map(String::as_str).unwrap_or_default();
-        let mut line = styled_line(cell(row), half.saturating_sub(3), theme);
-        let pad = half.saturating_sub(line.width());
-        line.push_span(" ".repeat(pad));
-        line.extend(styled_line(cell(row + rows), half.saturating_sub(3), theme).spans);
-        writer.line(line);
-    }
+    let Some(file) = env_file_change(cx) else { return draw(cx, theme, writer) };
+    let panel = Panel::new(format!("Change to {} on {}", file.path, file.node));
+    let mut writer =
+        panel.summary(format!("{} · ↑↓ node", summarize(file))).fill(theme, &mut writer, 0);
+    writer.lines(lines(&file.diff, theme, writer.width()));
+    writer.overflow_hint(theme.muted("… d: more"));
 }
 
 /// Summarizes a diff, as in `17 lines added, none removed`.
@@ -67,14 +77,10 @@ pub(crate) fn summarize(file: &FileChange) -> String {
     }
 }
 
-fn styled_line(line: &str, available: usize, theme: &Theme) -> Line<'static> {
-    Line::from(vec![" ".into(), Span::styled(text::fit(line, available), line_style(line, theme))])
-}
-
 fn line_style(line: &str, theme: &Theme) -> Style {
     match line.chars().next() {
         Some('+') => theme.good,
         Some('-') => theme.bad,
-        _ => Style::new(),
+        _ => theme.dim,
     }
 }

@@ -16,9 +16,8 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
     let selected = form.focus == index;
     if !selected || !form.editing() {
         let style = if selected { theme.selected } else { Style::new() };
-        // Truncate paths from the left, because they tend to share a prefix.
-        let shown =
-            if field.path { text::fit_end(value, available) } else { text::fit(value, available) };
+        // Paths and names tend to share a prefix, so keep the end.
+        let shown = text::fit_end(value, available);
         // Give an empty field one cell, so that its focus highlight is visible.
         let shown = if selected && shown.is_empty() { " ".to_owned() } else { shown };
         let pad = " ".repeat(cells.saturating_sub(text::width(&shown)));

@@ -8,7 +8,7 @@ use ratatui::{
 
 use super::{layout::Parts, replay, row_writer::RowWriter, text, theme::Theme};
 use crate::{
-    event::{Intent, words::count},
+    event::words::count,
     screen::{
         Model, PageId, RunMode, StepStatus,
         answers::{etcd, nodes},
@@ -17,6 +17,7 @@ use crate::{
         navigation::wizard,
     },
     units,
+    view::cluster::ClusterHealth,
 };
 
 const NO_CHANGES: &str = "no changes yet";
@@ -81,58 +82,69 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     if model.run.started.is_none() {
         return theme.muted(NO_CHANGES).into();
     }
-    let (label, activity) = badge(model);
+    let (label, role) = badge(model, theme);
     let checked = health::checked_at(model).filter(|_| is_about_cluster(model));
     let elapsed = units::elapsed(model.run_ms());
     let note = match (model.replay.as_ref().filter(|replay| !replay.following), checked) {
         (Some(replay), _) => replay::position_label(replay),
         (None, Some(time)) => format!("checked {time}"),
-        (None, None) if activity.is_empty() => elapsed,
-        (None, None) => format!("{activity} · {elapsed}"),
+        (None, None) => {
+            activity(model).map_or(elapsed.clone(), |text| format!("{text} · {elapsed}"))
+        }
     };
-    Line::from(vec![theme.badge(label, role(label, theme)), theme.muted(format!(" {note}"))])
+    Line::from(vec![theme.badge(label, role), theme.muted(format!(" {note}"))])
 }
 
-fn role(label: &str, theme: &Theme) -> Style {
-    match label {
-        "HEALTHY" => theme.good,
-        "DEGRADED" | "NEEDS ATTENTION" | "STOPPED" => theme.warn,
-        "NO QUORUM" | "NO WRITES" => theme.bad,
-        "UNKNOWN" => theme.plain,
-        _ => theme.busy,
-    }
+/// The cluster's state. Until its members start, there is only the state of the run.
+fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
+    let health = model.cluster().health;
+    let role = match health {
+        ClusterHealth::NotStarted => return run_badge(model, theme),
+        ClusterHealth::Unknown => theme.plain,
+        ClusterHealth::Forming => theme.busy,
+        ClusterHealth::Healthy => theme.good,
+        ClusterHealth::Degraded => theme.warn,
+        ClusterHealth::NoQuorum | ClusterHealth::NoWrites => theme.bad,
+    };
+    (health.label(), role)
 }
 
-/// The cluster's state and what the run is doing. A new cluster has only the run's state.
-fn badge(model: &Model) -> (&'static str, String) {
+fn run_badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
+    let label = match (has_changed(model), model.running()) {
+        (_, false) if model.succeeded() => return (ClusterHealth::NotStarted.label(), theme.plain),
+        (_, false) => return ("STOPPED", theme.warn),
+        _ if model.page == PageId::ByHand => "BY HAND",
+        (false, true) if model.run.ready => "READY",
+        (false, true) => "CHECKING",
+        (true, true) if model.run_until.is_some() => "PAUSED",
+        (true, true) => "RUNNING",
+    };
+    (label, theme.busy)
+}
+
+/// Whether the run, or the user in its shell, may have changed a node.
+fn has_changed(model: &Model) -> bool {
     let run = &model.run;
-    if let Some(drill) = run.drill.as_ref().filter(|drill| !drill.ended) {
-        return match drill.stopped().count() {
-            0 => ("HEALTHY", "drill".to_owned()),
-            count if run.nodes.len().saturating_sub(count) < run.quorum() => {
-                ("NO QUORUM", format!("{count} stopped by you"))
-            }
-            count => ("DEGRADED", format!("{count} stopped by you")),
-        };
+    run.went || model.page == PageId::ByHand || run.nodes.iter().any(|n| !n.by_hand.is_empty())
+}
+
+/// What the badge leaves out about the run.
+fn activity(model: &Model) -> Option<String> {
+    if let Some(drill) = model.run.drill.as_ref().filter(|drill| !drill.ended) {
+        return Some(match drill.stopped().count() {
+            0 => "drill".to_owned(),
+            count => format!("{count} stopped by you"),
+        });
     }
-    if let Some(label) = health::health_label(model) {
-        return (label, String::new());
-    }
-    let up = run.nodes.iter().filter(|node| node.up()).count();
-    if run.has_intent(Intent::Check) && run.ended.is_some() && up > 0 && up < run.nodes.len() {
-        return (if up < run.quorum() { "NO WRITES" } else { "DEGRADED" }, String::new());
-    }
-    let (label, activity) = match (run.went, model.running()) {
-        (_, true) if model.page == PageId::ByHand => ("BY HAND", ""),
-        (false, true) if run.nodes.iter().any(|n| !n.by_hand.is_empty()) => ("RUNNING", ""),
-        (false, true) if run.ready => ("READY", NO_CHANGES),
-        (false, true) => ("CHECKING", NO_CHANGES),
-        (false, false) => ("STOPPED", NO_CHANGES),
-        (true, true) if model.run_until.is_some() => ("PAUSED", ""),
-        (true, true) => ("RUNNING", ""),
-        (true, false) => ("STOPPED", "safely"),
+    let activity = match (has_changed(model), model.running()) {
+        _ if model.succeeded() => return None,
+        (false, _) => NO_CHANGES,
+        (true, true) if model.cluster().health == ClusterHealth::NotStarted => return None,
+        (true, true) if model.run_until.is_some() => "paused",
+        (true, true) => "running",
+        (true, false) => "stopped safely",
     };
-    (label, activity.to_owned())
+    Some(activity.to_owned())
 }
 
 fn is_about_cluster(model: &Model) -> bool {
@@ -160,13 +172,16 @@ fn breadcrumb_line(
     let mut line = Line::default();
     for (index, (status, name)) in steps.iter().enumerate() {
         line.extend((index > 0).then(|| theme.muted(" ─ ")));
-        line.push_span(theme.status(*status));
+        let is_named = shows_name(*status);
+        let has_symbol = *status != StepStatus::Pending || !is_named;
+        line.extend(has_symbol.then(|| theme.status(*status)));
+        line.extend((has_symbol && is_named).then(|| Span::raw(" ")));
         let style = match status {
             StepStatus::Current => theme.accent,
             StepStatus::Failed => theme.bad,
             StepStatus::Done | StepStatus::Pending => theme.dim,
         };
-        line.extend(shows_name(*status).then(|| Span::styled(format!(" {name}"), style)));
+        line.extend(is_named.then(|| Span::styled(*name, style)));
     }
     line
 }

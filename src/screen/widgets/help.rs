@@ -2,7 +2,7 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{row_writer::RowWriter, text, theme::Theme};
+use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     screen::{
         Model,
@@ -11,37 +11,43 @@ use crate::{
     training::lesson,
 };
 
-const DESCRIPTION_COLUMN: usize = 13;
+const DESCRIPTION_COLUMN: usize = 10;
 
 /// Lists the keys of the page below, which work once the help is closed.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
-    let keys = key_lines(model, theme);
-    let lines =
-        keys.into_iter().chain(glossary_lines(theme, writer.width())).skip(model.scroll_offset);
-    let lines: Vec<_> = lines.collect();
-    // Leave room for the symbols and a blank line.
-    let rows = writer.rows_left().saturating_sub(3);
-    let truncated = lines.len() > rows;
-    for line in lines.into_iter().take(rows.saturating_sub(usize::from(truncated))) {
-        writer.line(line);
+    let mut inner = Panel::new("Keys on this page").active(true).fill(theme, &mut writer, 1);
+    let title = [Line::default(), Span::styled("Glossary", theme.strong).into()];
+    let glossary = title.into_iter().chain(glossary(theme, inner.width()).into_iter().flatten());
+    let lines = key_lines(model, theme).into_iter().chain(glossary);
+    inner.lines(lines.skip(model.scroll_offset));
+    inner.overflow_hint(theme.muted("… PgDn: more keys and a glossary"));
+    let legend = [
+        (theme.ok(), "done"),
+        (theme.error(), "failed"),
+        (theme.warning(), "warning"),
+        (theme.running(), "running"),
+        ("·".into(), "to do"),
+        (Span::styled("●", theme.good), "up"),
+        (Span::styled("★", theme.leader), "leader"),
+        ("○".into(), "not started"),
+    ];
+    let mut line = Line::default();
+    for (symbol, word) in legend {
+        if line.width() + word.len() + 3 < writer.width() {
+            line.extend([" ".into(), symbol, theme.muted(format!(" {word} "))]);
+        }
     }
-    if truncated {
-        writer.line(" … PgDn: more keys and a glossary");
+    writer.line(line);
+}
+
+/// Fills the rest of an area with as many whole entries of the glossary as fit.
+pub(crate) fn draw_glossary(theme: &Theme, writer: &mut RowWriter<'_>) {
+    let mut writer = Panel::new("Glossary").summary("? shows all").fill(theme, writer, 0);
+    for entry in glossary(theme, writer.width()) {
+        if entry.len() <= writer.rows_left() {
+            writer.lines(entry);
+        }
     }
-    writer.skip_to_last(2);
-    writer.line(Line::from(vec![
-        " ".into(),
-        theme.ok(),
-        " done  ".into(),
-        theme.error(),
-        " failed  ".into(),
-        theme.warning(),
-        " warning  ".into(),
-        theme.running(),
-        " running  · to do  ".into(),
-        Span::styled("▸", theme.selected),
-        " selected  ● up  ○ down".into(),
-    ]));
 }
 
 fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
@@ -52,22 +58,22 @@ fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
             "" => key.description,
             label => label,
         };
-        let name = Span::styled(text::pad_to_width(key.name, DESCRIPTION_COLUMN - 3), theme.strong);
-        Some(Line::from(vec!["   ".into(), name, label.to_owned().into()]))
+        let name = Span::styled(text::pad_to_width(key.name, DESCRIPTION_COLUMN), theme.accent);
+        Some(Line::from(vec![name, label.to_owned().into()]))
     });
-    let title = Line::from(Span::styled(" Keys on this page", theme.strong));
-    std::iter::once(title).chain(keys).collect()
+    keys.collect()
 }
 
-fn glossary_lines(theme: &Theme, cells: usize) -> Vec<Line<'static>> {
-    let title = Line::from(Span::styled(" Glossary", theme.strong));
-    let entries = lesson::glossary().iter().flat_map(|(word, definition)| {
-        let lines = text::wrap(definition, cells.saturating_sub(DESCRIPTION_COLUMN + 1), "", "");
-        let names = std::iter::once(*word).chain(std::iter::repeat(""));
-        names.zip(lines).map(|(name, line)| {
-            let name = Span::styled(text::pad_to_width(name, DESCRIPTION_COLUMN - 3), theme.strong);
-            Line::from(vec!["   ".into(), name, line.into()])
-        })
-    });
-    [Line::default(), title].into_iter().chain(entries).collect()
+/// The lines of each entry. In a narrow area, a definition is below its term.
+fn glossary(theme: &Theme, cells: usize) -> Vec<Vec<Line<'static>>> {
+    let entry = |(word, definition): &(&str, &str)| {
+        let term = Span::styled(text::pad_to_width(word, DESCRIPTION_COLUMN), theme.strong);
+        let indent = if cells < 50 { 2 } else { DESCRIPTION_COLUMN };
+        let mut lines = text::wrap(definition, cells.saturating_sub(indent), "", "").into_iter();
+        let beside = if cells < 50 { None } else { lines.next() };
+        let first = Line::from(vec![term, theme.muted(beside.unwrap_or_default())]);
+        let rest = lines.map(|line| theme.muted(" ".repeat(indent) + &line).into());
+        std::iter::once(first).chain(rest).collect()
+    };
+    lesson::glossary().iter().map(entry).collect()
 }

@@ -34,6 +34,7 @@ pub(crate) struct Panel {
     subtitle: String,
     summary: Line<'static>,
     emphasis: Emphasis,
+    is_joined: bool,
 }
 
 impl Panel {
@@ -64,6 +65,11 @@ impl Panel {
         self.emphasis(if is_active { Emphasis::Active } else { Emphasis::Normal })
     }
 
+    /// Shares the upper edge with the panel above, which saves a row.
+    pub(crate) fn joined(self, is_joined: bool) -> Self {
+        Self { is_joined, ..self }
+    }
+
     /// The area inside the frame and its padding.
     pub(crate) fn inner(area: Rect) -> Rect {
         area.inner(Margin::new(FRAME_COLUMNS / 2, FRAME_ROWS / 2))
@@ -71,10 +77,16 @@ impl Panel {
 
     /// Draws the frame, and returns a writer for [`Panel::inner`].
     pub(crate) fn draw<'b>(self, theme: &Theme, area: Rect, buf: &'b mut Buffer) -> RowWriter<'b> {
+        let above = u16::from(self.is_joined && !area.is_empty()).min(area.y);
+        let area = Rect { y: area.y - above, height: area.height + above, ..area };
         let area = area.intersection(buf.area);
         if area.width >= FRAME_COLUMNS && area.height >= FRAME_ROWS {
             let (frame, title) = self.styles(theme);
             draw_frame(area, frame, buf);
+            if self.is_joined {
+                buf[(area.left(), area.top())].set_symbol("├");
+                buf[(area.right() - 1, area.top())].set_symbol("┤");
+            }
             let available = usize::from(area.width - FRAME_COLUMNS);
             let top = Rect { height: 1, ..area };
             RowWriter::new(top, buf).put(1, self.title_line(theme, title, available));
@@ -90,7 +102,7 @@ impl Panel {
         writer: &'w mut RowWriter<'_>,
         rows: usize,
     ) -> RowWriter<'w> {
-        let (area, buf) = writer.take(rows + usize::from(FRAME_ROWS));
+        let (area, buf) = writer.take(rows + usize::from(FRAME_ROWS - u16::from(self.is_joined)));
         self.draw(theme, area, buf)
     }
 
@@ -103,6 +115,18 @@ impl Panel {
     ) -> RowWriter<'w> {
         let (area, buf) = writer.take(writer.rows_left().saturating_sub(below));
         self.draw(theme, area, buf)
+    }
+
+    /// The rows that `write` would need in a panel as wide as `writer`.
+    pub(crate) fn measure(
+        writer: &mut RowWriter<'_>,
+        write: impl FnOnce(&mut RowWriter<'_>),
+    ) -> usize {
+        let (area, buf) = writer.take(0);
+        let width = area.width.saturating_sub(FRAME_COLUMNS);
+        let mut counter = RowWriter::new(Rect { width, ..area }, buf);
+        write(&mut counter);
+        counter.rows_written()
     }
 
     /// The styles of the frame and of the title.

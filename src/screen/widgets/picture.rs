@@ -22,7 +22,6 @@ const BRAILLE_BITS: [[u8; 2]; 4] = [[0x01, 0x08], [0x02, 0x10], [0x04, 0x20], [0
 const LABEL_GAP: u16 = 4;
 
 /// Draws the picture into `area`, or a row of dots if there is no room or no braille.
-#[expect(dead_code, reason = "no page shows the picture yet")]
 pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let (cluster, area) = (cx.cluster(), area.intersection(buf.area));
     let full = cluster.members.iter().map(|member| member.name.clone()).collect();
@@ -86,7 +85,7 @@ pub(crate) fn summary(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
     let style = match cluster.health {
         ClusterHealth::NoQuorum => theme.bad,
         ClusterHealth::Degraded => theme.warn,
-        _ => Style::new(),
+        _ => theme.plain,
     };
     let (count, rest) = match unknown {
         _ if unknown == total => return Line::from(Span::styled("state unknown", theme.dim)),

@@ -1,28 +1,23 @@
 //! Lessons on the screen: paragraphs with emphasis, and code that keeps its line breaks.
 
-use ratatui::{
-    style::{Modifier, Style},
-    text::{Line, Span},
-};
+use ratatui::text::{Line, Span};
 
-use super::{row_writer::RowWriter, text};
+use super::{row_writer::RowWriter, text, theme::Theme};
 use crate::training::lesson::Block;
 
-/// Writes the blocks, indented by `indent` cells, with a blank line between them.
+/// Writes the blocks, with a blank line between them.
 pub(crate) fn write(
     writer: &mut RowWriter<'_>,
+    theme: &Theme,
     blocks: &[Block<'_>],
-    indent: usize,
     skip: &mut usize,
 ) {
     for (index, block) in blocks.iter().enumerate() {
         if index > 0 {
             line(writer, Line::default(), skip);
         }
-        for rendered in lines(block, writer.width().saturating_sub(indent)) {
-            let mut indented = Line::from(" ".repeat(indent));
-            indented.extend(rendered.spans);
-            line(writer, indented, skip);
+        for rendered in lines(block, theme, writer.width()) {
+            line(writer, rendered, skip);
         }
     }
 }
@@ -37,18 +32,18 @@ pub(crate) fn line(writer: &mut RowWriter<'_>, line: Line<'_>, skip: &mut usize)
 }
 
 /// Wraps a block to a width of `cells`.
-pub(crate) fn lines(block: &Block<'_>, cells: usize) -> Vec<Line<'static>> {
+pub(crate) fn lines(block: &Block<'_>, theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     match block {
         Block::Code(code) => {
             let lines = code.lines().flat_map(|line| text::wrap_code(&format!("  {line}"), cells));
-            lines.map(Line::raw).collect()
+            lines.map(|line| Line::styled(line, theme.busy)).collect()
         }
-        Block::Text(text) => wrap_with_emphasis(text, cells),
+        Block::Text(text) => wrap_with_emphasis(text, theme, cells),
     }
 }
 
 /// Wraps text; words in `*`, `**` or backticks become bold.
-fn wrap_with_emphasis(text: &str, cells: usize) -> Vec<Line<'static>> {
+fn wrap_with_emphasis(text: &str, theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     let mut lines = vec![Line::default()];
     let mut bold = false;
     for word in text.replace("**", "*").split_whitespace() {
@@ -56,13 +51,13 @@ fn wrap_with_emphasis(text: &str, cells: usize) -> Vec<Line<'static>> {
         let mut piece = String::new();
         for ch in word.chars() {
             if matches!(ch, '*' | '`') {
-                flush_span(&mut spans, &mut piece, bold);
+                flush_span(&mut spans, &mut piece, bold, theme);
                 bold = !bold;
             } else {
                 piece.push(ch);
             }
         }
-        flush_span(&mut spans, &mut piece, bold);
+        flush_span(&mut spans, &mut piece, bold, theme);
         let width: usize = spans.iter().map(Span::width).sum();
         let Some(last) = lines.last_mut() else { break };
         if last.width() > 0 && last.width() + 1 + width > cells {
@@ -77,9 +72,9 @@ fn wrap_with_emphasis(text: &str, cells: usize) -> Vec<Line<'static>> {
     lines
 }
 
-fn flush_span(spans: &mut Vec<Span<'static>>, piece: &mut String, bold: bool) {
+fn flush_span(spans: &mut Vec<Span<'static>>, piece: &mut String, bold: bool, theme: &Theme) {
     if !piece.is_empty() {
-        let style = if bold { Style::new().add_modifier(Modifier::BOLD) } else { Style::new() };
+        let style = if bold { theme.strong } else { theme.plain };
         spans.push(Span::styled(std::mem::take(piece), style));
     }
 }
@@ -91,13 +86,14 @@ mod tests {
 
     #[test]
     fn emphasis_becomes_bold_without_its_marks() {
-        let lines = lines(&Block::Text("A **unit** is `what\nsystemd` starts"), 12);
+        let lines =
+            lines(&Block::Text("A **unit** is `what\nsystemd` starts"), &Theme::new(true), 12);
         let text: Vec<String> = lines.iter().map(ToString::to_string).collect();
         assert_eq!(text, ["A unit is", "what systemd", "starts"]);
         let bold: Vec<_> = lines
             .iter()
             .flat_map(|l| &l.spans)
-            .filter(|s| s.style.add_modifier.contains(Modifier::BOLD))
+            .filter(|s| s.style == Theme::new(true).strong)
             .map(|s| s.content.as_ref())
             .collect();
         assert_eq!(bold, ["unit", "what", "systemd"]);
@@ -108,7 +104,7 @@ mod tests {
         for step in Step::BOOTSTRAP {
             for block in lesson(step).background {
                 for cells in 0..60 {
-                    assert!(!lines(&block, cells).is_empty());
+                    assert!(!lines(&block, &Theme::new(true), cells).is_empty());
                 }
             }
         }

@@ -1,23 +1,6 @@
-//! The quorum row: a dot for each member, the count, and what it means.
+//! What the count of members that are up means for clients.
 
-use super::{picture, row_writer::RowWriter, text, theme::Theme};
-use crate::{
-    screen::Context,
-    view::cluster::{ClusterHealth, ClusterState, MemberState},
-};
-
-pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let cluster = cx.cluster();
-    let mut line = picture::dots(&cluster, theme);
-    line.spans.insert(0, theme.muted("   quorum   "));
-    line.push_span("  ");
-    line.extend(picture::summary(&cluster, theme));
-    let meaning = meaning(&cluster);
-    if !meaning.is_empty() && line.width() + text::width(meaning) + 2 < writer.width() {
-        line.push_span(format!(". {meaning}"));
-    }
-    writer.line(line);
-}
+use crate::view::cluster::{ClusterHealth, ClusterState, MemberState};
 
 /// What the count means for clients, as a sentence; empty if it speaks for itself.
 pub(crate) fn meaning(cluster: &ClusterState) -> &'static str {

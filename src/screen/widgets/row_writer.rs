@@ -36,6 +36,11 @@ impl<'a> RowWriter<'a> {
         usize::from(self.area.height.saturating_sub(self.row))
     }
 
+    /// The rows used so far, including those that did not fit.
+    pub(crate) fn rows_written(&self) -> usize {
+        usize::from(self.row)
+    }
+
     /// The rows of a list to show, so that the selected one is visible and `below` rows stay free.
     pub(crate) fn visible(&self, rows: usize, selected: usize, below: usize) -> Range<usize> {
         let available = self.rows_left().saturating_sub(below).max(1);
@@ -69,6 +74,12 @@ impl<'a> RowWriter<'a> {
         }
         self.put(0, line);
         self.blank();
+    }
+
+    pub(crate) fn lines<'l>(&mut self, lines: impl IntoIterator<Item = impl Into<Line<'l>>>) {
+        for line in lines {
+            self.line(line);
+        }
     }
 
     /// Writes `line` at `column` without advancing to the next row.
@@ -131,7 +142,7 @@ impl<'a> RowWriter<'a> {
         if self.overflowed {
             let (row, text) = (self.row, text::pad_to_width(&hint.content, self.width()));
             self.row = self.area.height.saturating_sub(1);
-            self.put(0, Span::styled(text, hint.style));
+            self.put(0, hint.content(text));
             self.row = row;
         }
     }

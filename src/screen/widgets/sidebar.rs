@@ -1,21 +1,51 @@
 //! The sidebar: why a step is done, or what to do next. If there is no room for it, `w` shows it
 //! over the page.
 
-use ratatui::text::{Line, Span};
+use ratatui::{buffer::Buffer, layout::Rect};
 
-use super::{panel::Panel, prose, row_writer::RowWriter, text, theme::Theme};
+use super::{
+    cluster_panel,
+    header::cells,
+    help,
+    layout::split_top,
+    panel::{FRAME_ROWS, Panel},
+    row_writer::RowWriter,
+    text,
+    theme::Theme,
+};
 use crate::{
     cluster::quorum,
-    event::Step,
-    screen::{Context, Model, Overlay},
-    training::lesson::{Lesson, lesson as lesson_of},
+    screen::{Model, Overlay, PageId},
 };
+
+/// The least that is worth a second panel below the sidebar, in rows.
+const MIN_SPARE_ROWS: u16 = 9;
 
 fn title(model: &Model) -> String {
     match model.lesson().filter(|_| model.overlay == Some(Overlay::Why)) {
         Some(step) => step.title().to_owned(),
         None => model.current_page().sidebar_title(model),
     }
+}
+
+/// Draws the sidebar. The rows that it does not need show the cluster, or else the glossary.
+pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let rows = Panel::measure(&mut RowWriter::new(area, buf), |writer| {
+        model.current_page().draw_sidebar(model, theme, writer, 0);
+    });
+    let (text, spare) = split_top(area, cells(rows).saturating_add(FRAME_ROWS));
+    if spare.height < MIN_SPARE_ROWS || model.overlay == Some(Overlay::Why) {
+        return draw(model, theme, RowWriter::new(area, buf));
+    }
+    draw(model, theme, RowWriter::new(text, buf));
+    let mut spare = RowWriter::new(spare, buf);
+    if !model.run.nodes.is_empty() && model.page != PageId::Cluster {
+        let rows = usize::from(cluster_panel::rows(area.width));
+        let is_alone = spare.rows_left() < rows + usize::from(MIN_SPARE_ROWS);
+        let (area, buf) = spare.take(if is_alone { spare.rows_left() } else { rows });
+        cluster_panel::draw(model, theme, area, buf);
+    }
+    help::draw_glossary(theme, &mut spare);
 }
 
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -44,49 +74,6 @@ fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
     }
 }
 
-/// Draws the lesson that the user picked, or else the one for `step`. `all` adds the sections that
-/// the guided page already shows.
-pub(crate) fn lesson(
-    cx: &Context,
-    step: Option<Step>,
-    theme: &Theme,
-    writer: &mut RowWriter<'_>,
-    all: bool,
-    skip: usize,
-) {
-    let all = all || cx.overlay == Some(Overlay::Why);
-    sections(&lesson_of(cx.lesson.or(step).unwrap_or(Step::Verify)), theme, writer, all, skip);
-}
-
-/// Draws a lesson's sections. Without `all`, only its background and exercises.
-pub(crate) fn sections(
-    lesson: &Lesson<'_>,
-    theme: &Theme,
-    writer: &mut RowWriter<'_>,
-    all: bool,
-    mut skip: usize,
-) {
-    let heading = |text: &'static str| Line::from(Span::styled(text, theme.strong));
-    let parts = [
-        ("Why", &lesson.purpose, all),
-        ("The lab", &lesson.lab, all),
-        ("quorate", &lesson.commands, all),
-        ("Because", &lesson.rationale, all),
-        ("", &lesson.background, true),
-        ("Try it", &lesson.try_it, true),
-        ("Question for your report", &lesson.question, true),
-    ];
-    for (title, blocks, shown) in parts {
-        if shown && !blocks.is_empty() {
-            if !title.is_empty() {
-                prose::line(writer, heading(title), &mut skip);
-            }
-            prose::write(writer, blocks, 0, &mut skip);
-            prose::line(writer, Line::default(), &mut skip);
-        }
-    }
-}
-
 /// Sidebar text on why a cluster has an odd number of members.
 pub(crate) fn quorum_help() -> Vec<String> {
     let mut lines: Vec<String> = vec![
@@ -97,8 +84,7 @@ pub(crate) fn quorum_help() -> Vec<String> {
         "  members   needed   can fail".to_owned(),
     ];
     for n in [1, 3, 4, 5, 7] {
-        let (needed, lab) = (quorum(n), if n == 5 { "  ◂ lab" } else { "" });
-        lines.push(format!("  {n:^7}   {needed:^6}   {:^8}{lab}", n - needed));
+        lines.push(format!("  {n:^7}   {:^6}   {:^8}", quorum(n), n - quorum(n)));
     }
     lines.push(String::new());
     lines.push(

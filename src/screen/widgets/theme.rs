@@ -33,9 +33,11 @@ impl Theme {
     /// Uses the terminal's own 16 colors on its own background: readable on light, dark and
     /// solarized themes, and over SSH. Without color, dim, bold and reverse remain.
     pub(crate) fn new(color: bool) -> Self {
-        let fg = |c| if color { Style::new().fg(c) } else { Style::new() };
+        // Unlike unstyled text, plain text stays bright in a panel's dim edge.
+        let plain = Style::new().remove_modifier(Modifier::DIM);
+        let fg = |c| if color { plain.fg(c) } else { plain };
         Self {
-            plain: Style::new(),
+            plain,
             dim: Style::new().add_modifier(Modifier::DIM),
             strong: Style::new().add_modifier(Modifier::BOLD),
             accent: fg(Color::Cyan).add_modifier(Modifier::BOLD),
@@ -72,6 +74,18 @@ impl Theme {
     /// Pushes an area into the background, behind a dialog.
     pub(crate) fn fade(&self, area: Rect, buf: &mut Buffer) {
         buf.set_style(area, Style::reset().patch(self.dim));
+    }
+
+    /// A dim label in a column of `cells`, and its value.
+    pub(crate) fn labeled(
+        &self,
+        label: &str,
+        cells: usize,
+        value: impl Into<Line<'static>>,
+    ) -> Line<'static> {
+        let mut line = Line::from(self.muted(format!("{label:<cells$}")));
+        line.extend(value.into());
+        line
     }
 
     pub(crate) fn muted(&self, text: impl Into<String>) -> Span<'static> {

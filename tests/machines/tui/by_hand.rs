@@ -209,7 +209,7 @@ fn complete_with_f3(session: &mut Session) {
     };
     let is_at_prompt = |screen: &str| {
         let prompt = screen.lines().rfind(|line| line.contains("root@icc-etcd-1:"));
-        prompt.is_some_and(|line| line.trim_end_matches([' ', '█']).ends_with('#'))
+        prompt.is_some_and(|line| line.trim_end_matches([' ', '█', '│']).ends_with('#'))
     };
     let mut attempted = None;
     loop {

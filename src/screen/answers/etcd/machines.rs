@@ -8,7 +8,7 @@ use crate::{
     event::{
         Severity,
         observation::room,
-        words::{count, number},
+        words::{all, capitalize, count},
     },
     findings::Diagnosis,
     pki::Verdict,
@@ -157,12 +157,14 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
             .filter(|_| surveys.len() == total && versions.len() == 1)
     });
     if let Some(version) = version {
-        let kubeadm = if kubeadm::accepts(version) {
-            ", which kubeadm accepts.".to_owned()
-        } else {
-            format!(". kubeadm would refuse it: \"{}\".", kubeadm::refusal())
+        // Only those who chose an upstream release may need it for Kubernetes.
+        let kubeadm = match (kubeadm::accepts(version), release) {
+            (true, _) => ", which kubeadm accepts.".to_owned(),
+            (false, Some(_)) => format!(". kubeadm would refuse it: \"{}\".", kubeadm::refusal()),
+            (false, None) => ", the distribution's package.".to_owned(),
         };
-        let message = format!("All {} will run etcd {version}{kubeadm}", number(total));
+        let machines = capitalize(&all(total, "machine"));
+        let message = format!("{machines} will run etcd {version}{kubeadm}");
         notes.push((Verdict::Ok, message));
     }
     if release.is_none() && surveys.values().any(|f| !f.has_apt_lists && f.installed.is_none()) {

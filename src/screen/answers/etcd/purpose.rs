@@ -34,7 +34,7 @@ impl Purpose {
     pub fn title(self) -> &'static str {
         match self {
             Self::Kubernetes => "Kubernetes",
-            Self::Lab => "As in the lab",
+            Self::Lab => "Debian's package",
             Self::Release(_) => "Another version",
         }
     }

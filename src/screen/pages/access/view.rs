@@ -17,44 +17,71 @@ use crate::{
             },
             nodes::{LoginResult, LoginStage},
         },
-        widgets::{buttons::buttons, row_writer::RowWriter, text, theme::Theme},
+        widgets::{buttons::buttons, panel::Panel, row_writer::RowWriter, text, theme::Theme},
     },
     ssh::prompt::HostKeyStatus,
     steps::preflight::cross_node::NEW_HOST_KEYS,
 };
 
 /// Column widths, in cells.
-const NAME_WIDTH: usize = 13;
+const NAME_WIDTH: usize = 15;
 const KEY_WIDTH: usize = 9;
-/// Rows to keep free below the table.
-const ROWS_BELOW: usize = 6;
+/// The login panel and the button.
+const ROWS_BELOW: usize = 8;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let (machines, unconfirmed) = (rows(cx), unconfirmed_count(cx));
     let duplicates = duplicate_keys(&machines);
-    writer.blank();
-    for (index, text) in intro(&machines, unconfirmed, duplicates.as_ref()).iter().enumerate() {
-        let symbol = duplicates.as_ref().filter(|_| index == 0).map_or("   ", |_| " ! ");
-        let text = text::fit(text, writer.width().saturating_sub(3));
-        writer.line(Line::from(vec![Span::styled(symbol, theme.warn), text.into()]));
+    let text = intro(&machines, unconfirmed, duplicates.as_ref());
+    if duplicates.is_some() {
+        writer.put(1, theme.warning());
     }
-    writer.blank();
-    let header = format!("   {:<NAME_WIDTH$}{:<KEY_WIDTH$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
-    writer.line(Span::styled(header, theme.strong));
+    let indent = if duplicates.is_some() { "   " } else { " " };
+    for (text, style) in text.iter().zip([theme.strong, theme.plain]).filter(|(t, _)| !t.is_empty())
+    {
+        writer.wrapped(indent, indent, text, style);
+    }
+    let panel = Panel::new("Host keys").active(matches!(cx.access.focus, Focus::Row(_)));
+    let below = ROWS_BELOW.min(writer.rows_left() / 2);
+    draw_keys(
+        cx,
+        &machines,
+        duplicates.as_ref(),
+        theme,
+        &mut panel.fill(theme, &mut writer, below),
+    );
+    let panel = Panel::new("Login").active(matches!(cx.access.focus, Focus::Login | Focus::Secret));
+    login::draw(cx, &machines, theme, &mut panel.fill(theme, &mut writer, 1));
+    let label = match unconfirmed {
+        0 => "Continue".to_owned(),
+        1 => "Continue (1 key left)".to_owned(),
+        n => format!("Continue ({n} keys left)"),
+    };
+    buttons(&mut writer, theme, cx.access.focus == Focus::Continue, &label);
+}
+
+fn draw_keys(
+    cx: &Context,
+    machines: &[Row<'_>],
+    duplicates: Option<&(String, String)>,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 2;
+    let header = format!("  {:<name_width$}{:<KEY_WIDTH$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
+    writer.line(theme.muted(header));
     let current = machines.iter().position(|row| cx.access.focus == Focus::Row(row.name.clone()));
-    let visible = writer.visible(machines.len(), current.unwrap_or(0), ROWS_BELOW);
+    let visible = writer.visible(machines.len(), current.unwrap_or(0), 0);
     let shown: Vec<_> =
         machines.iter().enumerate().skip(visible.start).take(visible.len()).collect();
-    let cells = writer.width().saturating_sub(3 + NAME_WIDTH + KEY_WIDTH + 1);
+    let cells = writer.width().saturating_sub(2 + name_width + KEY_WIDTH);
     let mut status: Vec<(bool, Vec<String>, RowStatus)> = shown
         .iter()
-        .map(|(index, row)| {
-            (current == Some(*index), row_status(cx, row, duplicates.as_ref(), theme))
-        })
+        .map(|(index, row)| (current == Some(*index), row_status(cx, row, duplicates, theme)))
         .map(|(selected, status)| (selected, status.lines(cells), status))
         .collect();
     // Text too long for its row wraps into the spare rows, the selected row's first.
-    let mut spare = writer.rows_left().saturating_sub(ROWS_BELOW + shown.len());
+    let mut spare = writer.rows_left().saturating_sub(shown.len());
     for selected in [true, false] {
         for (_, lines, status) in
             status.iter_mut().filter(|(is_selected, ..)| *is_selected == selected)
@@ -67,12 +94,12 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     for ((_, row), (selected, lines, status)) in shown.into_iter().zip(status) {
         let (pointer, style) = theme.pointer(selected);
         let mut line = Line::from(pointer);
-        let name = text::fit(&row.name, NAME_WIDTH - 1);
-        let pad = " ".repeat(NAME_WIDTH.saturating_sub(text::width(&name)));
+        let name = text::fit_end(&row.name, name_width - 1);
+        let pad = " ".repeat(name_width.saturating_sub(text::width(&name)));
         line.extend([Span::styled(name, style), pad.into()]);
         let kind =
             row.key.map_or("", |key| parse_key_type(&key.presented.key_type).unwrap_or("other"));
-        line.push_span(text::pad_to_width(kind, KEY_WIDTH));
+        line.push_span(theme.muted(text::pad_to_width(kind, KEY_WIDTH)));
         let column = line.width();
         line.extend(status.symbol.iter().flat_map(|symbol| [symbol.clone(), " ".into()]));
         for (nth, text) in lines.into_iter().enumerate() {
@@ -83,14 +110,6 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
             writer.line(std::mem::take(&mut line));
         }
     }
-    writer.blank();
-    login::draw(cx, &machines, theme, &mut writer);
-    let label = match unconfirmed {
-        0 => "Continue".to_owned(),
-        1 => "Continue (1 key left)".to_owned(),
-        n => format!("Continue ({n} keys left)"),
-    };
-    buttons(&mut writer, theme, cx.access.focus == Focus::Continue, label);
 }
 
 /// The two lines above the table.
@@ -112,8 +131,8 @@ fn intro(
     match (unconfirmed, changed) {
         (0, 0) => ["You answer each question once, for all machines.", ""],
         (0, _) => [
-            "A machine's host key has changed. It was reinstalled, or someone is intercepting",
-            "the connection. Nothing is sent to it.",
+            "A machine's host key has changed. Nothing is sent to it.",
+            "It was reinstalled, or someone is intercepting the connection.",
         ],
         (1, _) => [
             "A machine is new to this computer. Compare its key before you accept it:",
@@ -122,10 +141,10 @@ fn intro(
         _ => {
             return [
                 format!(
-                    "{} machines are new to this computer. Compare their keys before you",
+                    "{} machines are new to this computer. Compare their keys first:",
                     text::capitalize(&number(unconfirmed))
                 ),
-                "accept them: an impostor would receive the cluster's private keys.".to_owned(),
+                "an impostor would receive the cluster's private keys.".to_owned(),
             ];
         }
     }

@@ -2,67 +2,70 @@
 
 use std::time::Duration;
 
-use ratatui::{
-    style::Style,
-    text::{Line, Span},
-};
+use ratatui::text::{Line, Span};
 
 use crate::screen::{
     Context,
     pages::building::{Building, verdict},
-    widgets::{row_writer::RowWriter, text, theme::Theme},
+    widgets::{
+        layout::split_left,
+        panel::{Emphasis, Panel},
+        row_writer::RowWriter,
+        text,
+        theme::Theme,
+    },
 };
 
+/// The size of a member's box, in columns and rows.
+const BOX_SIZE: (u16, usize) = (12, 3);
+
 pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    writer.blank();
-    let [done, rest] = theme.progress_bar(page.percent.into(), 100);
-    writer.line(Line::from(vec![
-        format!("   {} the machines   ", if page.exist { "Starting" } else { "Building" }).into(),
-        done,
-        rest,
-        format!(" {:>3} %", page.percent).into(),
-        page.time_left(cx).map(format_estimate).unwrap_or_default().into(),
-    ]));
-    match &page.ended {
-        Some(Err(error)) => return draw_error(error, theme, &mut writer),
-        Some(Ok(())) => writer.put(27, Line::from(vec![theme.ok(), " the machines are up".into()])),
-        None => writer.put(27, text::fit(&page.task, writer.width().saturating_sub(29))),
+    if let Some(Err(error)) = &page.ended {
+        let panel = Panel::new("The machines could not be built").symbol(theme.error());
+        let mut writer = panel.emphasis(Emphasis::Failed).fill(theme, &mut writer, 0);
+        return error.lines().for_each(|line| writer.wrapped("", "  ", line, theme.plain));
     }
-    writer.blank();
-    writer.blank();
-    let text =
-        "While you wait, press 1 to 5 to switch members off and on. When do writes still succeed?";
-    writer.wrapped("   ", "   ", text, Style::new());
-    writer.blank();
-    let mut line = Line::from("      ");
-    for (index, up) in page.members_up.iter().enumerate() {
-        line.push_span(format!("{} ", index + 1));
-        line.push_span(if *up { Span::styled("●", theme.good) } else { theme.error() });
-        line.push_span("    ");
+    let title = format!("{} the machines", if page.exist { "Starting" } else { "Building" });
+    let panel =
+        Panel::new(title).summary(page.time_left(cx).map(format_estimate).unwrap_or_default());
+    let mut progress = panel.active(page.ended.is_none()).around(theme, &mut writer, 2);
+    let role = if page.ended.is_some() { theme.good } else { theme.busy };
+    let [done, rest] =
+        theme.bar(page.percent.into(), 100, progress.width().saturating_sub(6), role);
+    progress.line(Line::from(vec![done, rest, format!(" {:>3} %", page.percent).into()]));
+    progress.line(match page.ended {
+        Some(_) => Line::from(vec![theme.ok(), " the machines are up".into()]),
+        None => theme.muted(text::fit(&page.task, progress.width())).into(),
+    });
+    draw_game(page, theme, &mut Panel::new("While you wait").fill(theme, &mut writer, 0));
+}
+
+fn draw_game(page: &Building, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let gap = writer.rows_left().saturating_sub(BOX_SIZE.1 + 3) / 4;
+    writer.take(gap);
+    writer.paragraph("Press 1 to 5 to switch members off and on. When do writes still succeed?");
+    writer.take(gap);
+    let (mut rest, buf) = writer.take(BOX_SIZE.1);
+    let width = rest.width / 5;
+    for (number, is_up) in (1..).zip(page.members_up) {
+        let column;
+        (column, rest) = split_left(rest, width);
+        let (emphasis, state) = if is_up {
+            (Emphasis::Normal, Span::styled("● up", theme.good))
+        } else {
+            (Emphasis::Failed, Span::styled("✗ off", theme.bad))
+        };
+        let (area, _) = split_left(column, BOX_SIZE.0);
+        Panel::new(format!("{number}")).emphasis(emphasis).draw(theme, area, buf).line(state);
     }
-    writer.line(line);
-    writer.blank();
-    writer.wrapped("      ", "      ", verdict(&page.members_up), theme.strong);
+    writer.take(gap);
+    writer.wrapped("", "", verdict(&page.members_up), theme.strong);
 }
 
 /// From 90 seconds on, minutes are precise enough.
 fn format_estimate(remaining: Duration) -> String {
     match remaining.as_secs() {
-        s @ ..90 => format!("   about {s} s"),
-        s => format!("   about {} min", (s + 30) / 60),
-    }
-}
-
-/// Shows the original error message.
-fn draw_error(error: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
-    writer.blank();
-    writer.line(Line::from(vec![
-        "   ".into(),
-        theme.error(),
-        " The machines could not be built.".into(),
-    ]));
-    writer.blank();
-    for line in error.lines() {
-        writer.wrapped("   ", "     ", line, Style::new());
+        s @ ..90 => format!("about {s} s"),
+        s => format!("about {} min", (s + 30) / 60),
     }
 }

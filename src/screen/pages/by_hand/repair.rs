@@ -11,9 +11,8 @@ use crate::screen::{
 
 pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let checklist = repair_shell::checklist(cx);
-    let cells = writer.width().saturating_sub(6);
-    let headline =
-        live::status(cx).map(|status| text::wrap(&status.headline(), cells, "   ", "   "));
+    let cells = writer.width();
+    let headline = live::status(cx).map(|status| text::wrap(&status.headline(), cells, "", ""));
     // In a small window, the checklist matters more.
     if writer.rows_left() > checklist.len() + 2 {
         for line in headline.into_iter().flatten() {
@@ -26,14 +25,13 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
             Some(false) => theme.error(),
             None => "·".into(),
         };
-        let problem = text::fit(&check.problem, cells.saturating_sub(GOAL_WIDTH));
-        let row = format!(" {} {problem}", text::pad_to_width(check.goal, GOAL_WIDTH));
-        writer.line(Line::from(vec!["   ".into(), symbol, row.into()]));
+        let row = format!(" {} {}", text::pad_to_width(check.goal, GOAL_WIDTH), check.problem);
+        writer.line(Line::from(vec![symbol, row.into()]));
     }
     if page.done(cx) {
-        writer.line(Span::styled(format!("   All done. {}", page.continue_hint()), theme.strong));
+        writer.line(Span::styled(format!("All done. {}", page.continue_hint()), theme.strong));
     } else if let Some(help) = cx.live.exercise.as_ref().and_then(Exercise::help_text) {
-        writer.wrapped("   ", "   ", &help, theme.warn);
+        writer.wrapped("", "", &help, theme.warn);
     }
 }
 

@@ -2,7 +2,6 @@
 
 use ratatui::{
     buffer::Buffer,
-    layout::Rect,
     style::Style,
     text::{Line, Span},
     widgets::Widget,
@@ -17,12 +16,17 @@ use crate::{
     screen::{
         Context,
         pages::by_hand::{self, ByHand},
-        widgets::{layout::Parts, prose, row_writer::RowWriter, text, theme::Theme},
+        widgets::{
+            layout::{Parts, split_top},
+            lesson,
+            panel::Panel,
+            prose,
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
     },
-    training::{
-        checklist::checklist_item,
-        lesson::{Block, lesson},
-    },
+    training::{checklist::checklist_item, lesson::Block},
 };
 
 /// Width of a checklist item, in cells.
@@ -30,51 +34,43 @@ pub(super) const GOAL_WIDTH: usize = 24;
 /// Maximum height of a step's note, in lines.
 const NOTE_LINES: usize = 2;
 /// The long label for the suggested command, used if it fits.
-const COMMAND_LABEL: &str = "Type this, or do it your own way:   ";
+const COMMAND_LABEL: &str = "Type this, or do it your own way:  ";
 /// Shown in place of the shell in a replay.
 const NOT_RECORDED: &str = "Keystrokes are not recorded, so no password ever is.";
 
 pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-    let body = parts.body;
-    let rows = by_hand::lesson_rows(cx.window.1).min(body.height);
-    let above = Rect { height: rows.saturating_sub(1), ..body };
-    draw_checklist(page, cx, theme, &mut RowWriter::new(above, buf));
-    let rule = Rect { y: body.y + rows.saturating_sub(1), height: 1.min(body.height), ..body };
+    let (above, below) = split_top(parts.body, by_hand::lesson_rows(cx.window.1) + 1);
+    let title = page.step.map_or("Repair", Step::title);
+    let panel = Panel::new(title).subtitle("by hand").active(!page.in_shell);
+    draw_checklist(page, cx, theme, &mut panel.draw(theme, above, buf));
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
-    let mut writer = RowWriter::new(rule, buf);
-    writer.put(0, "─".repeat(writer.width()));
-    writer.put(2, Span::styled(format!(" root@{node} "), theme.strong));
     let focus_hint = match (page.is_replay, page.in_shell) {
         (true, _) => "",
-        (false, true) => " you are typing in this shell · F2 leaves it ",
-        (false, false) => " F2: type in this shell ",
+        (false, true) => "you are typing in this shell · F2 leaves it",
+        (false, false) => "F2: type in this shell",
     };
-    let column = writer.width().saturating_sub(text::width(focus_hint) + 1);
-    writer.put(u16::try_from(column).unwrap_or_default(), focus_hint);
-    let (rows, columns) = by_hand::shell_size(cx.window.0, cx.window.1);
-    let area = Rect { x: body.x + 3, y: rule.y + 1, width: columns, height: rows };
+    let panel = Panel::new(format!("root@{node}")).summary(focus_hint).joined(true);
+    let mut writer = panel.active(page.in_shell).draw(theme, below, buf);
     if !page.has_output && page.ended.is_none() {
-        let text = if page.is_replay { NOT_RECORDED } else { "…" };
-        RowWriter::new(area.intersection(body), buf).paragraph(text);
-        return;
+        return writer.paragraph(if page.is_replay { NOT_RECORDED } else { "…" });
     }
     let cursor = Cursor::default().visibility(page.in_shell && page.ended.is_none());
-    let terminal = PseudoTerminal::new(page.shell.screen()).cursor(cursor);
-    terminal.render(area.intersection(body), buf);
+    let (area, buf) = writer.take(writer.rows_left());
+    PseudoTerminal::new(page.shell.screen()).cursor(cursor).render(area, buf);
 }
 
 /// Draws the suggested command and the checklist, followed by a hint, the problems, or a note.
 fn draw_checklist(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let Some(step) = page.step else { return super::repair::draw(page, cx, theme, writer) };
-    let lesson = lesson(step);
+    let lesson = lesson::of(cx, step);
     let line = lesson.manual_command().unwrap_or_default();
     let title = match line {
         "" => lesson.title,
-        line if text::width(line) + 3 + COMMAND_LABEL.len() <= writer.width() => COMMAND_LABEL,
-        _ => "Type:   ",
+        line if text::width(line) + COMMAND_LABEL.len() <= writer.width() => COMMAND_LABEL,
+        _ => "Type:  ",
     };
-    writer.line(Line::from(vec![format!("   {title}").into(), Span::styled(line, theme.strong)]));
-    let cells = writer.width().saturating_sub(6);
+    writer.line(Line::from(vec![theme.muted(title), Span::styled(line, theme.accent)]));
+    let cells = writer.width().saturating_sub(2);
     // In a small window, open tasks matter more than the note.
     let note = if writer.rows_left() < 6 { 1 } else { NOTE_LINES };
     let footer = footer_lines(page, cx, theme, &lesson.by_hand, cells, note);
@@ -86,36 +82,25 @@ fn draw_checklist(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWr
     let done = tasks.iter().filter(|t| t.holds).count();
     if collapse_done && done > 0 {
         let total = tasks.len();
-        writer.line(Line::from(vec![
-            "   ".into(),
-            theme.ok(),
-            format!(" {done} of {total} done").into(),
-        ]));
+        writer.line(Line::from(vec![theme.ok(), format!(" {done} of {total} done").into()]));
     }
     for task in tasks.iter().filter(|t| !collapse_done || !t.holds) {
         if writer.rows_left() > reserved {
-            writer.line(checklist_row(page, cx, task, theme, cells));
+            writer.line(checklist_row(page, cx, task, theme));
         }
     }
     if tasks.is_empty() && page.watch_state(cx).is_some() {
-        writer.line("   …");
+        writer.line(theme.running());
     }
     if writer.rows_left() > footer.len() {
         writer.blank();
     }
-    for line in footer {
-        writer.line(line);
-    }
+    writer.lines(footer);
+    writer.overflow_hint(theme.muted("  … F2, then w: more"));
 }
 
 /// A row of the checklist: the goal, and what the last check found.
-fn checklist_row(
-    page: &ByHand,
-    cx: &Context,
-    task: &TaskState,
-    theme: &Theme,
-    cells: usize,
-) -> Line<'static> {
+fn checklist_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Line<'static> {
     let item = checklist_item(&task.plan);
     let goal = item.as_ref().map_or(task.plan.title.as_str(), |t| t.goal);
     let message = task.says.first().cloned().unwrap_or_default();
@@ -138,12 +123,9 @@ fn checklist_row(
         _ if task.running => (theme.running(), "running".to_owned()),
         _ => (theme.error(), message),
     };
-    let text = text::fit(&text, cells.saturating_sub(GOAL_WIDTH));
-    Line::from(vec![
-        "   ".into(),
-        symbol,
-        format!(" {} {text}", text::pad_to_width(goal, GOAL_WIDTH)).into(),
-    ])
+    let style = if task.holds { theme.dim } else { theme.plain };
+    let goal = format!(" {} ", text::pad_to_width(goal, GOAL_WIDTH));
+    Line::from(vec![symbol, goal.into(), Span::styled(text, style)])
 }
 
 /// The lines below the checklist.
@@ -157,7 +139,7 @@ fn footer_lines(
 ) -> Vec<Line<'static>> {
     let lines = |text: &str, style: Style, max_lines: usize| -> Vec<Line<'static>> {
         let wrapped = text::wrap(text, cells, "", "").into_iter().take(max_lines);
-        wrapped.map(|line| Line::from(vec!["   ".into(), Span::styled(line, style)])).collect()
+        wrapped.map(|line| Line::from(vec!["  ".into(), Span::styled(line, style)])).collect()
     };
     if page.done(cx) {
         return lines(&format!("All done. {}", page.continue_hint()), theme.strong, 1);
@@ -188,7 +170,7 @@ fn footer_lines(
             let mut rendered =
                 lines(&text::fit(&message, cells * max_lines), Style::new(), max_lines);
             if let Some(lead) = rendered.first_mut().and_then(|line| line.spans.first_mut()) {
-                *lead = Span::styled(" ! ", theme.warn);
+                *lead = Span::styled("! ", theme.warn);
             }
             rendered
         });
@@ -210,10 +192,10 @@ pub(super) fn draw_sidebar(
     writer: &mut RowWriter<'_>,
     skip: &mut usize,
 ) {
-    let available = writer.width().saturating_sub(2);
+    let available = writer.width();
     let mut paragraph = |text: &str, style: Style| {
         for line in text::wrap(text, available, "", "") {
-            prose::line(writer, Line::from(Span::styled(format!(" {line}"), style)), skip);
+            prose::line(writer, Line::from(Span::styled(line, style)), skip);
         }
     };
     for finding in page.problems(cx) {
@@ -235,48 +217,45 @@ pub(super) fn draw_sidebar(
 /// Lists each check as it was run, with its output.
 pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = page.node(cx) else {
-        writer.rule("checks", theme.strong);
-        writer.line("   Nothing is being done by hand right now.");
-        return;
+        let mut writer = Panel::new("Checks").active(true).fill(theme, &mut writer, 0);
+        return writer.line("Nothing is being done by hand right now.");
     };
-    writer.rule(&format!("{} · checks", node.plan.name), theme.strong);
+    let panel = Panel::new(node.plan.name.as_str()).subtitle("checks").active(true);
+    let mut writer = panel.fill(theme, &mut writer, 0);
     let mut skip = cx.scroll_offset;
-    let available = writer.width().saturating_sub(8);
+    let available = writer.width().saturating_sub(4);
     let mut write_line = |line: Line<'_>| prose::line(&mut writer, line, &mut skip);
     for task in page.tasks(cx) {
         let symbol = if task.holds { theme.ok() } else { theme.error() };
         let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
-        write_line(Line::from(vec![" ".into(), symbol, title]));
+        write_line(Line::from(vec![symbol, title]));
         // Output from before the task was done is out of date.
         let message = task.says.iter().filter(|_| !task.holds);
         for message in message
-            .flat_map(|message| text::wrap_code(&format!("     returned  {message}"), available))
+            .flat_map(|message| text::wrap_code(&format!("  returned  {message}"), available))
         {
             write_line(Line::raw(message));
         }
         let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
-        write_line(Line::raw(format!("     {exit_status}")));
+        write_line(Line::raw(format!("  {exit_status}")));
         for line in task.plan.holds.lines().flat_map(|line| text::wrap_code(line, available)) {
-            write_line(Line::raw(format!("     | {line}")));
+            write_line(theme.muted(format!("  | {line}")).into());
         }
     }
     for finding in page.problems(cx) {
-        write_line(Line::from(vec![
-            " ".into(),
-            theme.warning(),
-            " ".into(),
-            finding.says.clone().into(),
-        ]));
+        write_line(Line::from(vec![theme.warning(), " ".into(), finding.says.clone().into()]));
         for line in text::wrap(&format!("{} {}", finding.cause, finding.remedy), available, "", "")
         {
-            write_line(Line::raw(format!("     {line}")));
+            write_line(Line::raw(format!("  {line}")));
         }
     }
+    writer.overflow_hint(theme.muted("… PgDn: more"));
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::training::lesson::lesson;
 
     #[test]
     fn the_note_of_each_step_fits_at_80_columns() {

@@ -1,9 +1,6 @@
 //! Draws the certificates in a table: a column for each member, a row for each check.
 
-use ratatui::{
-    style::Style,
-    text::{Line, Span},
-};
+use ratatui::text::{Line, Span};
 
 use crate::{
     pki::{Verdict, sort::Column},
@@ -14,13 +11,14 @@ use crate::{
             describe_cell, explained_cell, focus_order, folder_contents,
         },
         widgets::{
-            buttons::buttons, field, header::cells, row_writer::RowWriter, text, theme::Theme,
+            buttons::buttons, field, header::cells, panel::Panel, row_writer::RowWriter, text,
+            theme::Theme,
         },
     },
 };
 
 /// Where the members' columns begin, in cells.
-const TABLE_COLUMN: usize = 34;
+const TABLE_COLUMN: usize = 29;
 /// Width of the folder field at 80 columns, in cells.
 const FIELD_WIDTH: usize = 18;
 
@@ -32,7 +30,7 @@ const CHOICES: [(Choice, &str); 3] = [
 ];
 
 const NO_FOLDER_HELP: [&str; 2] = [
-    "Without a folder, quorate creates a CA and certificates, as in the lab: one certificate and key \
+    "Without a folder, quorate creates a CA and certificates: one certificate and key \
      for all members, valid for each name and address, localhost and 127.0.0.1. They are saved with \
      the cluster file, and so is the CA's key.",
     "If your company has its own CA, name the folder with the files it gave you: chains, bundles or \
@@ -40,34 +38,19 @@ const NO_FOLDER_HELP: [&str; 2] = [
 ];
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    writer.blank();
-    folder(cx, theme, &mut writer);
-    writer.blank();
-    match &cx.certificates.folder {
-        Folder::Unset => NO_FOLDER_HELP.iter().for_each(|text| {
-            writer.wrapped("   ", "   ", text, Style::new());
-            writer.blank();
-        }),
-        Folder::Reading(_) => writer.line(Line::from(vec![
-            "   ".into(),
-            theme.running(),
-            " reading every file".into(),
-        ])),
-        Folder::Failed(_, message) => writer.wrapped("   ", "   ", message, Style::new()),
-        Folder::Read(_, contents) => {
-            table(cx, contents, theme, &mut writer);
-            writer.blank();
-            draw_explanation(cx, contents, &mut writer);
-        }
-    }
     let has = |choice| focus_order(cx).contains(&Focus::Choice(choice));
-    let rows = 1 + u16::from(has(Choice::Request)) + u16::from(has(Choice::OtherFolder));
-    writer.skip_to_last(rows);
+    let rows = 1 + usize::from(has(Choice::Request)) + usize::from(has(Choice::OtherFolder));
+    let has_focus = matches!(current_focus(cx), Focus::Folder | Focus::Row(_));
+    draw_folder(
+        cx,
+        theme,
+        &mut Panel::new("Certificates").active(has_focus).fill(theme, &mut writer, rows),
+    );
     if has(Choice::Request) {
         let (pointer, style) = theme.pointer(current_focus(cx) == Focus::Choice(Choice::Request));
         let text = Span::styled("Write a request for the CA team", style);
-        writer.put(0, Line::from(vec![pointer, text]));
-        writer.put(38, "keys, CSRs and the text of the email");
+        writer.put(2, Line::from(vec![pointer, text]));
+        writer.put(38, theme.muted("keys, CSRs and the text of the email"));
         writer.blank();
     }
     let mut line = Line::default();
@@ -76,10 +59,31 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         line.extend([pointer, Span::styled(text, style), " ".into()]);
     }
     if has(Choice::OtherFolder) {
-        writer.put(0, line);
+        writer.put(2, line);
         writer.blank();
     }
     button(cx, theme, &mut writer);
+}
+
+fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    folder(cx, theme, writer);
+    if folder_contents(cx).is_none() || writer.rows_left() > CHECKS.len() + 5 {
+        writer.blank();
+    }
+    match &cx.certificates.folder {
+        Folder::Unset => NO_FOLDER_HELP.iter().for_each(|text| {
+            writer.paragraph(text);
+            writer.blank();
+        }),
+        Folder::Reading(_) => writer.message(theme.running(), "reading every file"),
+        Folder::Failed(_, message) => writer.message(theme.error(), message),
+        Folder::Read(_, contents) => {
+            table(cx, contents, theme, writer);
+            writer.blank();
+            draw_explanation(cx, contents, writer);
+            writer.overflow_hint(theme.muted("… w: more"));
+        }
+    }
 }
 
 fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -87,27 +91,27 @@ fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         Some((failures, _)) if failures > 0 => format!("Continue ({failures} ✗ to fix)"),
         _ => "Continue".to_owned(),
     };
-    buttons(writer, theme, current_focus(cx) == Focus::Button, word);
+    buttons(writer, theme, current_focus(cx) == Focus::Button, &word);
 }
 
 fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let form = &cx.certificates.form;
     let (pointer, _) = theme.pointer(current_focus(cx) == Focus::Folder);
-    let mut line = Line::from(vec![pointer, text::pad_to_width("Folder", 13).into()]);
+    let mut line = Line::from(vec![pointer, theme.muted(text::pad_to_width("Folder", 8))]);
     if form.editing() {
         // The counts belong to the previous folder, so leave them out.
-        line.extend(field::spans(form, 0, writer.width().saturating_sub(16), theme));
+        line.extend(field::spans(form, 0, writer.width().saturating_sub(10), theme));
         writer.line(line);
         return;
     }
-    let available = FIELD_WIDTH + writer.width().saturating_sub(80);
+    let available = FIELD_WIDTH + writer.width().saturating_sub(76);
     line.extend(field::spans(form, 0, available, theme));
     let message = match (&cx.certificates.folder, folder_contents(cx)) {
         (_, Some(contents)) => describe_counts(contents),
         (Folder::Unset, _) => "for your own; if empty, quorate creates them".to_owned(),
         _ => String::new(),
     };
-    line.push_span(text::fit(&message, writer.width().saturating_sub(16 + available)));
+    line.push_span(theme.muted(message));
     writer.line(line);
 }
 
@@ -148,14 +152,14 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
         let from = name.len().saturating_sub(column_width.saturating_sub(2));
         let name: String = name.into_iter().skip(from).collect();
         let name = name.trim_start_matches('-');
-        head.push_span(Span::styled(text::pad_to_width(name, column_width), theme.strong));
+        head.push_span(Span::styled(text::pad_to_width(name, column_width), theme.dim));
     }
     writer.line(head);
     for (row, check) in CHECKS.into_iter().enumerate() {
         let selected = current_focus(cx) == Focus::Row(row);
         let (pointer, _) = theme.pointer(selected);
         writer.put(0, pointer);
-        writer.put(3, check.title());
+        writer.put(2, check.title());
         for (index, column) in contents.columns.iter().enumerate() {
             let focused = selected && index == cx.certificates.column;
             let x = cells(TABLE_COLUMN + index * column_width);
@@ -180,7 +184,7 @@ fn cell(
     }
     let brief = requirement.map(|requirement| requirement.brief.as_str()).unwrap_or_default();
     let brief = shorten(brief, column_width.saturating_sub(3));
-    Line::from(vec![symbol, format!(" {brief}").into()])
+    Line::from(vec![symbol, theme.muted(format!(" {brief}"))])
 }
 
 /// The text of a cell. A narrow column drops the unit: `364 d` becomes `364`, never `36…`.
@@ -188,18 +192,6 @@ fn shorten(brief: &str, cells: usize) -> String {
     let word = brief.split(' ').next().unwrap_or_default();
     let fits = [brief, word].into_iter().find(|text| text::width(text) <= cells);
     fits.map_or_else(|| text::fit(brief, cells), str::to_owned)
-}
-
-/// The folder's other problems, if the window has room for them.
-pub(crate) fn other_problems(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let Some(contents) = folder_contents(cx).filter(|contents| !contents.problems.is_empty())
-    else {
-        return;
-    };
-    writer.rule("Other problems in this folder", theme.strong);
-    for (file, message) in &contents.problems {
-        writer.line(format!("   {file} {message}."));
-    }
 }
 
 /// Explains the selected cell, or else the worst one, and lists the folder's other problems.
@@ -224,13 +216,7 @@ fn draw_explanation(cx: &Context, contents: &FolderContents, writer: &mut RowWri
         lines.extend(csr_keys_note(contents).into_iter().chain(problems));
     }
     for line in lines {
-        for row in text::wrap(&line, writer.width().saturating_sub(1), "   ", "   ") {
-            // Leave three rows for the choices.
-            if writer.rows_left() <= 3 {
-                return;
-            }
-            writer.line(row);
-        }
+        writer.paragraph(&line);
     }
 }
 

@@ -16,7 +16,9 @@ use crate::{
             },
             nodes,
         },
-        widgets::{buttons::buttons, field, row_writer::RowWriter, text, theme::Theme},
+        widgets::{
+            buttons::buttons, field, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+        },
     },
 };
 
@@ -31,46 +33,51 @@ const DESCRIPTIONS: [&str; 7] = [
     "unique to this cluster",
     "on its own disk if possible",
     "",
-    "if empty, upstream; or a URL or folder",
+    "upstream if empty; a URL or folder",
     "hourly, 03:30, …; if empty, none",
 ];
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let form = &cx.etcd.form;
-    writer.blank();
+    let is_tight = writer.rows_left() < 22;
+    let panel = Panel::new("Settings").active(!form.on_button());
+    draw_fields(cx, theme, &mut panel.around(theme, &mut writer, DESCRIPTIONS.len()));
+    let mut inner = Panel::new("Machines").joined(is_tight).fill(theme, &mut writer, 1);
+    // The notes matter more than the last rows of the table.
+    let notes = notes(cx);
+    let width = inner.width().saturating_sub(2);
+    let note_rows = notes.iter().map(|(_, note)| text::wrap(note, width, "", "").len()).sum();
+    draw_machines(cx, theme, note_rows, &mut inner);
+    if inner.rows_left() > note_rows {
+        inner.blank();
+    }
+    for (verdict, message) in notes {
+        inner.message(theme.verdict(verdict), &message);
+    }
+    buttons(&mut writer, theme, form.on_button(), "Continue");
+}
+
+fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let form = &cx.etcd.form;
     for (index, description) in DESCRIPTIONS.into_iter().enumerate() {
         let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
         let (pointer, _) = theme.pointer(form.focus == index);
-        let mut line = Line::from(vec![pointer, text::pad_to_width(label, 17).into()]);
+        let mut line = Line::from(vec![pointer, text::pad_to_width(label, 16).into()]);
         if index == PURPOSE {
             line.extend(purpose_spans(cx, theme));
             writer.line(line);
             continue;
         }
-        let available = FIELD_WIDTH + writer.width().saturating_sub(80);
+        let available = FIELD_WIDTH + writer.width().saturating_sub(76) / 2;
         line.extend(field::spans(form, index, available, theme));
         let package = index == SOURCE && purpose::current(&cx.etcd) == Ok(Purpose::Lab);
-        let description = if package { "not needed for the package" } else { description };
-        line.push_span(text::fit(description, writer.width().saturating_sub(20 + available)));
+        line.push_span(theme.muted(if package {
+            "not needed for the package"
+        } else {
+            description
+        }));
         writer.line(line);
     }
-    writer.blank();
-    draw_machines(cx, theme, &mut writer);
-    for (verdict, message) in notes(cx) {
-        // Leave a row for the button.
-        if writer.rows_left() <= 1 {
-            break;
-        }
-        writer.put(3, theme.verdict(verdict));
-        let lines = text::wrap(&message, writer.width().saturating_sub(1), "     ", "     ");
-        let available = writer.rows_left().saturating_sub(1);
-        for line in lines.into_iter().take(available) {
-            let text = line.get(5..).unwrap_or_default().to_owned();
-            writer.put(5, text);
-            writer.blank();
-        }
-    }
-    buttons(&mut writer, theme, form.on_button(), "Continue".to_owned());
 }
 
 /// The purpose selector, with the current choice in brackets.
@@ -87,7 +94,7 @@ fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
             Ok(chosen) => chosen == choice,
         };
         if !is_current {
-            spans.push(format!(" {}   ", choice.title()).into());
+            spans.push(theme.muted(format!(" {}   ", choice.title())));
         } else if is_version {
             spans.push("[".into());
             spans.extend(field::spans(form, PURPOSE, VERSION_WIDTH, theme));
@@ -101,37 +108,40 @@ fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
 }
 
 /// Draws each machine's survey, and any error that prevents predicting the IDs.
-fn draw_machines(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_machines(cx: &Context, theme: &Theme, below: usize, writer: &mut RowWriter<'_>) {
     let machines = machines(cx);
     let longest = machines.iter().map(|m| text::width(m.name.as_str())).max().unwrap_or_default();
-    let name_width = longest.clamp(10, 14) + 2;
+    let name_width = longest.clamp(10, 12 + writer.width().saturating_sub(76)) + 2;
     let head = format!(
-        "   {}{:<11}{:<14}{:<9}{:<10}ALREADY THERE",
+        "{}{:<11}{:<14}{:<9}{:<10}ALREADY THERE",
         text::pad_to_width("NODE", name_width),
         "SYSTEM",
         "APT OFFERS",
         "FREE",
         "CLOCK"
     );
-    writer.line(Span::styled(head, theme.strong));
-    // Leave room for the button, even with seven nodes.
-    for machine in &machines {
-        if writer.rows_left() <= 2 {
-            break;
-        }
+    writer.line(theme.muted(head));
+    let available = writer.rows_left().saturating_sub(below);
+    let shown = if machines.len() > available { available.saturating_sub(1) } else { available };
+    for machine in machines.iter().take(shown) {
         writer.line(machine_line(machine, name_width, theme));
     }
-    if writer.width() < 108 && predict_ids(cx).is_none() {
+    if machines.len() > shown {
+        writer.line(
+            theme.muted(format!("and {} more, which preflight checks too", machines.len() - shown)),
+        );
+    }
+    if predict_ids(cx).is_none() {
         let message = nodes::members(&cx.nodes.form).err();
         if let Some(message) = message {
-            writer.line(format!("   {}", text::fit(&message, writer.width().saturating_sub(4))));
+            writer.paragraph(&message);
         }
     }
 }
 
 fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
-    let mut line =
-        Line::from(format!("   {}", text::pad_to_width(machine.name.as_str(), name_width)));
+    let name = text::fit_end(machine.name.as_str(), name_width - 2);
+    let mut line = Line::from(text::pad_to_width(&name, name_width));
     let summary = match &machine.survey {
         SurveyState::Done(summary) => summary,
         SurveyState::Pending => {
@@ -140,7 +150,7 @@ fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line
             return line;
         }
         SurveyState::Unknown(reason) => {
-            line.push_span(format!("· {}", text::fit(reason, 55)));
+            line.push_span(format!("· {reason}"));
             return line;
         }
     };
@@ -151,7 +161,7 @@ fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line
     line.push_span(symbol(!summary.skewed));
     line.push_span(format!(" {}", text::pad_to_width(&summary.clock, 8)));
     let style = if summary.foreign { theme.warn } else { Style::new() };
-    line.push_span(Span::styled(text::fit(&summary.existing, 18), style));
+    line.push_span(Span::styled(summary.existing.clone(), style));
     line
 }
 

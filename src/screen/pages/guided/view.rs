@@ -1,7 +1,11 @@
 //! Draws the reason for a step, the progress of each node, and the choices. While the step runs,
 //! the selected node's output replaces the choices.
 
-use ratatui::text::{Line, Span};
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    text::{Line, Span},
+};
 
 use crate::{
     event::{
@@ -12,62 +16,81 @@ use crate::{
         Context,
         pages::guided::{Guided, GuidedChoice, first_done},
         widgets::{
-            buttons::choice, diffs, grid, header::cells, log, prose, row_writer::RowWriter, text,
+            activity, buttons, cluster_panel, diffs,
+            header::cells,
+            layout::{split_bottom, split_right, split_top},
+            lesson::{self, first_sentences},
+            panel::{FRAME_ROWS, Panel},
+            progress,
+            row_writer::RowWriter,
+            step_panels, text,
             theme::Theme,
         },
     },
-    training::lesson::{Block, Lesson, lesson},
+    training::lesson::Lesson,
 };
 
-const TEXT_COLUMN: u16 = 13;
-/// Rows reserved for the menu. A running step's output reuses them, so the layout stays fixed.
-const CHOICE_ROWS: usize = 5;
-/// Maximum width of the choices' titles, in cells.
-const MAX_TITLE_WIDTH: usize = 44;
+const LABEL_WIDTH: usize = 9;
+/// Rows reserved for the menu, so that the layout stays fixed when it gets shorter.
+const CHOICE_ROWS: u16 = 5;
+/// The most that the lesson gets in a tall window, in rows.
+const MAX_LESSON_ROWS: u16 = 14;
 
-pub(crate) fn draw(
-    page: &Guided,
-    cx: &Context,
-    theme: &Theme,
-    mut writer: RowWriter<'_>,
-    has_log_pane: bool,
-) {
-    let choices = page.choices(cx);
-    let free = writer.rows_left().saturating_sub(choices.len());
-    let below = if free > grid::rows(cx) { CHOICE_ROWS } else { choices.len() };
-    let above = writer.rows_left().saturating_sub(below);
-    // A blank line above and below the grid.
-    let rows = above.saturating_sub(grid::rows(cx) + 2);
-    let step = page.step(cx);
-    let cells_left = writer.width() - usize::from(TEXT_COLUMN) - 1;
-    let file = env_file_lines(cx).filter(|_| step == Step::Configure);
-    let lesson_of_step = match file {
-        Some(file) => file_preview_sections(&lesson(step), &file, cells_left, rows),
-        None => lesson_sections(step, &lesson(step), cells_left, rows).into(),
+type Section = (&'static str, Vec<Line<'static>>);
+
+pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let (step, choices) = (page.step(cx), page.choices(cx));
+    if choices.is_empty() && page.is_running(cx) {
+        return progress::draw_setup(cx, theme, step, Some(step), area, buf);
+    }
+    let entries: Vec<_> = choices.iter().map(|option| describe_choice(page, cx, option)).collect();
+    let menu_rows = cells(entries.len()).max(CHOICE_ROWS);
+    let rows = step_panels::rows(cx).min(area.height.saturating_sub(menu_rows));
+    let (panels, rest) = split_top(area, rows);
+    step_panels::draw(cx, theme, Some(step), panels, buf);
+    if !progress::is_tall(area) {
+        let (why, menu) = split_bottom(rest, menu_rows);
+        draw_lesson(cx, step, theme, why, buf);
+        let menu = Rect { x: menu.x + 1, width: menu.width.saturating_sub(2), ..menu };
+        return buttons::choices(&mut RowWriter::new(menu, buf), theme, entries, page.choice);
+    }
+    let (main, side) = split_right(rest, progress::side_width(area.width));
+    let (why, rest) = split_top(main, (main.height / 2).min(MAX_LESSON_ROWS));
+    let (menu, node) = split_top(rest, menu_rows + FRAME_ROWS);
+    draw_lesson(cx, step, theme, why, buf);
+    let mut writer = Panel::new("What next?").active(true).draw(theme, menu, buf);
+    buttons::choices(&mut writer, theme, entries, page.choice);
+    activity::draw(cx, theme, node, buf);
+    let (picture, more) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
+    cluster_panel::draw(cx, theme, picture, buf);
+    let mut writer = Panel::new("More about this step").draw(theme, more, buf);
+    lesson::sections(&lesson::of(cx, step), theme, &mut writer, false, 0);
+    writer.overflow_hint(theme.muted("… w: more"));
+}
+
+fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let mut writer = Panel::new(step.title()).summary("w: more").draw(theme, area, buf);
+    let size = (writer.width().saturating_sub(LABEL_WIDTH), writer.rows_left());
+    let lesson = lesson::of(cx, step);
+    let sections = match env_file_lines(cx).filter(|_| step == Step::Configure) {
+        Some(file) => file_preview_sections(&lesson, &file, theme, size),
+        None => lesson_sections(step_summary(step, cx.run.installs_release), &lesson, theme, size)
+            .into(),
     };
-    for (label, lines) in lesson_of_step {
+    let used: usize = sections.iter().map(|(_, lines)| lines.len()).sum();
+    let has_gaps = used + sections.len() <= writer.rows_left() + 1;
+    for (label, lines) in sections.into_iter().filter(|(_, lines)| !lines.is_empty()) {
         for (index, line) in lines.into_iter().enumerate() {
-            writer.put(3, Span::styled(if index == 0 { label } else { "" }, theme.strong));
-            writer.put(TEXT_COLUMN, line);
+            writer.line(theme.labeled(if index == 0 { label } else { "" }, LABEL_WIDTH, line));
+        }
+        if has_gaps {
             writer.blank();
         }
-    }
-    let max_rows = above.min(grid::rows(cx));
-    writer.skip_to_last(cells(below + max_rows + usize::from(above > max_rows)));
-    grid::draw(cx, theme, &mut writer, max_rows);
-    writer.skip_to_last(cells(below));
-    if choices.is_empty() && page.is_running(cx) {
-        return log::draw_below_grid(cx, theme, writer, has_log_pane);
-    }
-    let entry: Vec<_> = choices.iter().map(|option| describe_choice(page, cx, option)).collect();
-    let widest = entry.iter().map(|(title, _)| text::width(title) + 2).max().unwrap_or_default();
-    for (index, entry) in entry.into_iter().enumerate() {
-        choice(&mut writer, theme, index == page.choice, entry, widest.clamp(30, MAX_TITLE_WIDTH));
     }
 }
 
 /// The lab's command for a step, and what quorate does instead.
-fn step_summary(step: Step) -> (&'static str, &'static str) {
+fn step_summary(step: Step, installs_release: bool) -> (&'static str, &'static str) {
     match step {
         Step::Preflight => (
             "takes five working machines for granted",
@@ -76,6 +99,10 @@ fn step_summary(step: Step) -> (&'static str, &'static str) {
         Step::Certificates => (
             "  sudo cp ca.pem kubernetes-key.pem kubernetes.pem /etc/etcd/",
             "copies each file completely or not at all; only root reads the key",
+        ),
+        Step::Install if installs_release => (
+            "  apt-get install etcd",
+            "checks the release's archive, unpacks it, and creates the service",
         ),
         Step::Install => (
             "  apt-get install etcd",
@@ -102,24 +129,28 @@ fn step_summary(step: Step) -> (&'static str, &'static str) {
 /// The parts of a lesson, in at most `rows` rows: why, what the lab types and what quorate does. If
 /// there is room, also why the two differ. `w` shows the whole lesson.
 fn lesson_sections(
-    step: Step,
+    (lab, quorate): (&'static str, &'static str),
     lesson: &Lesson<'_>,
-    width: usize,
-    rows: usize,
-) -> [(&'static str, Vec<Line<'static>>); 4] {
-    let mut remaining = rows;
-    let mut take = |mut lines: Vec<Line<'static>>| {
-        lines.truncate(remaining);
-        remaining -= lines.len();
-        lines
+    theme: &Theme,
+    (width, rows): (usize, usize),
+) -> [Section; 4] {
+    let wrap = |text: &str, style| -> Vec<Line<'static>> {
+        let lines = text::wrap(text.trim(), width, "", "").into_iter();
+        lines.map(|line| Span::styled(line, style).into()).collect()
     };
-    let (lab, quorate) = step_summary(step);
-    let (lab, quorate) = (vec![Line::raw(lab)], vec![Line::raw(quorate)]);
-    let why =
-        take(fit_sentences(&lesson.purpose, width, rows.saturating_sub(lab.len() + quorate.len())));
+    let lab_style = if lab.starts_with(' ') { theme.busy } else { theme.plain };
+    let lab = if lesson.lab.is_empty() { Vec::new() } else { wrap(lab, lab_style) };
+    let quorate = wrap(quorate, theme.plain);
+    let mut remaining = rows;
+    let mut take = |lines: Vec<Line<'static>>| {
+        let fits = remaining.checked_sub(lines.len());
+        remaining = fits.unwrap_or(remaining);
+        if fits.is_some() { lines } else { Vec::new() }
+    };
+    let why_rows = rows.saturating_sub(lab.len() + quorate.len()).max(2);
+    let why = take(first_sentences(&lesson.purpose, theme, width, why_rows));
     let (lab, quorate) = (take(lab), take(quorate));
-    let rationale =
-        if remaining > 1 { fit_sentences(&lesson.rationale, width, remaining) } else { Vec::new() };
+    let rationale = first_sentences(&lesson.rationale, theme, width, remaining);
     [("Why", why), ("The lab", lab), ("quorate", quorate), ("Because", rationale)]
 }
 
@@ -134,30 +165,21 @@ fn env_file_lines(cx: &Context) -> Option<Vec<String>> {
 fn file_preview_sections(
     lesson: &Lesson<'_>,
     file: &[String],
-    width: usize,
-    rows: usize,
-) -> Vec<(&'static str, Vec<Line<'static>>)> {
-    let why = fit_sentences(&lesson.purpose, width, 2);
+    theme: &Theme,
+    (width, rows): (usize, usize),
+) -> Vec<Section> {
+    let why = first_sentences(&lesson.purpose, theme, width, rows.min(2));
     let available = rows.saturating_sub(why.len());
-    let shown = if file.len() > available { available.saturating_sub(1) } else { file.len() };
-    let mut lines: Vec<_> = file.iter().take(shown).map(|l| text::fit(l, width).into()).collect();
-    let more = file.len() - shown;
-    if more > 0 && available > 0 {
-        lines.push(format!("{}; press d to see them", count(more, "more line")).into());
+    let fitting = file.iter().take_while(|line| text::width(line) <= width).count();
+    let is_whole = fitting == file.len() && fitting <= available;
+    let shown = if is_whole { fitting } else { fitting.min(available.saturating_sub(1)) };
+    let styled = |line: &String| Span::styled(line.clone(), theme.busy).into();
+    let mut lines: Vec<_> = file.iter().take(shown).map(styled).collect();
+    if !is_whole && available > 0 {
+        let more = count(file.len() - shown, "more line");
+        lines.push(theme.muted(format!("{more}; press d to see them")).into());
     }
     vec![("Why", why), ("The file", lines)]
-}
-
-/// Wraps as many whole sentences as fit in `max_rows` lines, truncating the first if necessary.
-fn fit_sentences(blocks: &[Block<'_>], cells: usize, max_rows: usize) -> Vec<Line<'static>> {
-    let Some(Block::Text(text)) = blocks.first() else { return Vec::new() };
-    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let ends = text.match_indices(". ").map(|(index, _)| index + 1).chain([text.len()]);
-    let fits = ends.filter_map(|end| Some(prose::lines(&Block::Text(text.get(..end)?), cells)));
-    let fits = fits.take_while(|lines| lines.len() <= max_rows).last();
-    fits.unwrap_or_else(|| {
-        prose::lines(&Block::Text(&text), cells).into_iter().take(max_rows).collect()
-    })
 }
 
 fn describe_choice(page: &Guided, cx: &Context, option: &GuidedChoice) -> (String, String) {
@@ -205,14 +227,15 @@ fn describe_choice(page: &Guided, cx: &Context, option: &GuidedChoice) -> (Strin
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::training::lesson::{Block, lesson};
 
     /// The space above five nodes and five choices at 80×24, in cells and rows.
-    const SMALL_LESSON_AREA: (usize, usize) = (66, 5);
+    const SMALL_LESSON_AREA: (usize, usize) = (67, 6);
 
     #[test]
     fn the_labs_command_is_in_the_lesson() {
         for step in Step::BOOTSTRAP.into_iter().skip(1) {
-            let line = step_summary(step).0.split('…');
+            let line = step_summary(step, false).0.split('…');
             let code = lesson(step).lab.iter().fold(String::new(), |total, block| match block {
                 Block::Code(code) => total + code,
                 Block::Text(_) => total,
@@ -225,7 +248,12 @@ mod tests {
     fn at_80_columns_each_lesson_says_why_what_the_lab_types_and_what_quorate_does() {
         for step in Step::BOOTSTRAP {
             let (cells, rows) = SMALL_LESSON_AREA;
-            let [why, lab, quorate, _] = lesson_sections(step, &lesson(step), cells, rows);
+            let [why, lab, quorate, _] = lesson_sections(
+                step_summary(step, false),
+                &lesson(step),
+                &Theme::new(true),
+                (cells, rows),
+            );
             assert!(why.1.last().unwrap().to_string().ends_with('.'), "{step:?}: {why:?}");
             let short = lab.1.iter().chain(&quorate.1).filter(|line| line.width() <= cells);
             assert_eq!(short.count(), 2, "{lab:?} {quorate:?}");

@@ -4,69 +4,39 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     cluster::address::stray_loopback,
-    event::words::number,
+    event::words::{count, number},
     screen::{
         Context,
         answers::nodes::{
             COLUMNS, LoginResult, LoginStage, RowError, describe_tolerance, member, members, rows,
         },
-        widgets::{buttons::buttons, field, row_writer::RowWriter, text, theme::Theme},
+        widgets::{
+            buttons::buttons, field, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+        },
     },
 };
 
 /// Column widths, in cells.
-const NAME_WIDTH: usize = 13;
-const ADDRESS_WIDTH: usize = 18;
-const REACHED_WIDTH: usize = 10;
+const NAME_WIDTH: usize = 14;
+const ADDRESS_WIDTH: usize = 17;
+const REACHED_WIDTH: usize = 9;
 const KEY_WIDTH: usize = 10;
 const LOGIN_WIDTH: usize = 9;
 const ROOT_WIDTH: usize = 7;
-/// Rows to keep free below the table.
-const ROWS_BELOW: usize = 9;
+/// The panel about the network, and the button.
+const ROWS_BELOW: usize = 6;
 /// Leaves room for five members at 80×24.
 const MAX_NOTE_LINES: usize = 3;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let form = &cx.nodes.form;
-    writer.blank();
-    let head = format!(
-        "   #  {:<NAME_WIDTH$}{:<ADDRESS_WIDTH$}{:<REACHED_WIDTH$}{:<KEY_WIDTH$}{:<LOGIN_WIDTH$}{:<ROOT_WIDTH$}SYSTEM",
-        "NAME", "ADDRESS", "REACHED", "HOST KEY", "LOGIN", "ROOT"
-    );
-    writer.line(Span::styled(head, theme.strong));
     let total = rows(form);
-    let notes = note_lines(&cx.nodes.paste_notes);
-    let has_typo = matches!(member(form, form.row()), Err(RowError::Typo(..)));
-    let shown = writer.visible(total, form.row(), ROWS_BELOW + notes.len() + usize::from(has_typo));
-    let hidden = total - shown.len();
-    for row in shown {
-        let selected = !form.on_button() && row == form.row();
-        let (pointer, _) = theme.pointer(selected);
-        let mut line = Line::from(vec![pointer, format!("{:<3}", row + 1).into()]);
-        for (column, width) in [(0, NAME_WIDTH), (1, ADDRESS_WIDTH)] {
-            line.extend(field::spans(form, row * COLUMNS + column, width, theme));
-        }
-        let available = writer.width().saturating_sub(line.width() + 1);
-        line.extend(row_status(cx, row, available, theme));
-        writer.line(line);
+    let below = if writer.rows_left() >= 18 { ROWS_BELOW } else { 1 };
+    let panel = Panel::new("Nodes").active(!form.on_button()).summary(count(total, "row"));
+    draw_table(cx, theme, &mut panel.fill(theme, &mut writer, below));
+    if below > 1 {
+        draw_network(cx, theme, &mut Panel::new("The cluster").fill(theme, &mut writer, 1));
     }
-    let more = if hidden > 0 { format!(" ({hidden} more: ↑↓)") } else { String::new() };
-    let hint = "type a name, or paste a list, SSH hosts or the lab's INITIAL_CLUSTER";
-    writer.line(format!("   +  {}", text::fit(&format!("{hint}{more}"), 73)));
-    writer.blank();
-    draw_paste_result(cx, notes, theme, &mut writer);
-    writer.line(format!("   SSH         {}", describe_route(cx)));
-    let login_note = match cx.access.user() {
-        "" => String::new(),
-        user => format!("; quorate logs in as {user}"),
-    };
-    let peer_note = format!("reach each other at ADDRESS{login_note}");
-    writer.line(format!("   Members     {}", text::fit(&peer_note, 65)));
-    writer.line(format!(
-        "   {:<12}{}.",
-        text::capitalize(&number(total)),
-        describe_tolerance(total)
-    ));
     let missing = (0..total).filter(|row| member(form, *row).is_err()).count();
     let addresses = (0..total).filter_map(|row| Some(member(form, row).ok()?.1));
     let text = match (missing, members(form)) {
@@ -76,7 +46,53 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         (1, _) => "Continue (1 row left)".to_owned(),
         (n, _) => format!("Continue ({n} rows left)"),
     };
-    buttons(&mut writer, theme, form.on_button(), text);
+    buttons(&mut writer, theme, form.on_button(), &text);
+}
+
+fn draw_table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let form = &cx.nodes.form;
+    let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 2;
+    writer.line(theme.muted(format!(
+        "  # {:<name_width$}{:<ADDRESS_WIDTH$}{:<REACHED_WIDTH$}{:<KEY_WIDTH$}{:<LOGIN_WIDTH$}{:<ROOT_WIDTH$}SYSTEM",
+        "NAME", "ADDRESS", "REACHED", "HOST KEY", "LOGIN", "ROOT"
+    )));
+    let total = rows(form);
+    let notes = note_lines(&cx.nodes.paste_notes, writer.width());
+    let has_typo = matches!(member(form, form.row()), Err(RowError::Typo(..)));
+    let result_rows = usize::from(cx.nodes.paste_summary.is_some()) + 2 * usize::from(has_typo);
+    let shown = writer.visible(total, form.row(), 1 + result_rows + notes.len());
+    let hidden = total - shown.len();
+    for row in shown {
+        let (pointer, _) = theme.pointer(!form.on_button() && row == form.row());
+        let mut line = Line::from(vec![pointer, theme.muted(format!("{:<2}", row + 1))]);
+        for (column, width) in [(0, name_width), (1, ADDRESS_WIDTH)] {
+            line.extend(field::spans(form, row * COLUMNS + column, width, theme));
+        }
+        line.extend(row_status(cx, row, writer.width().saturating_sub(line.width()), theme));
+        writer.line(line);
+    }
+    let more = if hidden > 0 { format!(" ({hidden} more: ↑↓)") } else { String::new() };
+    let hint = "type a name, or paste a list, SSH hosts or INITIAL_CLUSTER";
+    writer.line(theme.muted(format!("  + {hint}{more}")));
+    if writer.rows_left() > result_rows + notes.len() {
+        writer.blank();
+    }
+    draw_paste_result(cx, notes, theme, writer);
+}
+
+fn draw_network(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let total = rows(&cx.nodes.form);
+    let login_note = match cx.access.user() {
+        "" => String::new(),
+        user => format!("; quorate logs in as {user}"),
+    };
+    for (label, text) in [
+        ("SSH".to_owned(), describe_route(cx)),
+        ("Members".to_owned(), format!("reach each other at ADDRESS{login_note}")),
+        (text::capitalize(&number(total)), format!("{}.", describe_tolerance(total))),
+    ] {
+        writer.line(theme.labeled(&label, 9, text));
+    }
 }
 
 /// The jump hosts from the user's SSH configuration, if there are any.
@@ -199,14 +215,14 @@ fn abbreviate(system: &str) -> String {
 }
 
 /// The notes that fit below the table. The sidebar has all of them.
-fn note_lines(notes: &[String]) -> Vec<String> {
-    let wrapped = notes.iter().flat_map(|note| text::wrap(note, 79, "   ", "     "));
+fn note_lines(notes: &[String], width: usize) -> Vec<String> {
+    let wrapped = notes.iter().flat_map(|note| text::wrap(note, width, "", "  "));
     let mut lines: Vec<_> = wrapped.take(MAX_NOTE_LINES + 1).collect();
     if lines.len() > MAX_NOTE_LINES {
         lines.truncate(MAX_NOTE_LINES - 1);
         lines.push(match notes.len() {
-            1 => "   Press w to see the rest.".to_owned(),
-            n => format!("   Press w to see all {n} notes."),
+            1 => "Press w to see the rest.".to_owned(),
+            n => format!("Press w to see all {n} notes."),
         });
     }
     lines
@@ -222,7 +238,7 @@ fn draw_paste_result(cx: &Context, notes: Vec<String>, theme: &Theme, writer: &m
             1 => ", 1 typo".to_owned(),
             n => format!(", {n} typos"),
         };
-        writer.line(format!("   {}", text::fit(&format!("{pasted}{typos}"), 76)));
+        writer.line(format!("{pasted}{typos}"));
     }
     for note in notes {
         writer.line(note);
@@ -234,11 +250,10 @@ fn draw_paste_result(cx: &Context, notes: Vec<String>, theme: &Theme, writer: &m
         let expected = corrected.to_string();
         // The missing character belongs where the two first differ.
         let index = text.bytes().zip(expected.bytes()).take_while(|(a, b)| a == b).count();
-        writer.line(Line::from(vec!["      ".into(), Span::styled(text.to_owned(), theme.bad)]));
-        let pad = " ".repeat(6 + index);
+        writer.line(Line::from(vec!["    ".into(), Span::styled(text.to_owned(), theme.bad)]));
+        let pad = " ".repeat(4 + index);
         writer.line(format!("{pad}↑ Did you mean {expected}? Press Enter to correct it."));
     }
-    writer.blank();
 }
 
 /// The sidebar: what is known about the selected row, and how to test it by hand.
@@ -257,8 +272,7 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
             // It ends with a question mark, so it needs no period.
             text::capitalize(&message),
             String::new(),
-            "The lab's own text has this typo: the colon between address and port is missing. etcd \
-             would fail with"
+            "The colon between address and port is missing. etcd would fail with"
                 .to_owned(),
             "  URL address does not have the form".to_owned(),
             "  \"host:port\"".to_owned(),

@@ -1,20 +1,20 @@
 //! Draws the plan on one page that a colleague can read and approve.
 
-use ratatui::{
-    style::Style,
-    text::{Line, Span},
-};
+use ratatui::text::{Line, Span};
 
 use crate::{
-    cluster::MemberName,
+    cluster::{MemberName, kubeadm},
     event::{
         Intent, Step,
         words::{number, plan_heading},
     },
     screen::{
-        Context, kubernetes,
+        Context, Overlay, kubernetes,
         pages::review::{Review, preflight_warnings},
-        widgets::{diffs, row_writer::RowWriter, text, theme::Theme, warnings},
+        widgets::{
+            diffs, menu, overview, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+            warnings,
+        },
     },
     script::layout,
     units,
@@ -29,120 +29,113 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
         draw_full_plan(cx, theme, &mut writer);
     }
     writer.skip_to_last(1);
-    let mut line = Line::default();
-    for (index, action) in page.actions(cx).into_iter().enumerate() {
-        let (pointer, style) = theme.pointer(index == page.choice);
-        line.push_span(pointer);
-        line.push_span(Span::styled(action.title(cx.capabilities.back.is_some()), style));
-        line.push_span("  ");
-    }
-    writer.line(line);
+    let has_back = cx.capabilities.back.is_some();
+    let titles: Vec<_> =
+        page.actions(cx).into_iter().map(|action| action.title(has_back)).collect();
+    writer.put(1, menu::line(theme, &titles, Some(page.choice), writer.width() - 2));
 }
 
 /// Draws the short review for practice machines: an overview of the steps.
 fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    writer.blank();
     let machines = match cx.run.nodes.len() {
         1 => "One machine becomes".to_owned(),
         total => format!("{} machines become", text::capitalize(&number(total))),
     };
-    writer.line(Span::styled(
-        format!("   {machines} a cluster, in {} steps", number(Step::BOOTSTRAP.len())),
-        theme.strong,
-    ));
-    writer.blank();
-    let etcd = cx.version().map_or_else(|| "etcd".to_owned(), |version| format!("etcd {version}"));
-    for (number, (title, text)) in (1..).zip([
-        ("Preflight", "done: every machine was checked".to_owned()),
-        ("Certificates", "each member can prove who it is".to_owned()),
-        ("Install", format!("{etcd}, on every machine")),
-        ("Configure", format!("{}, which names all members", layout::ENV_FILE)),
-        ("Start", "all members together".to_owned()),
-        ("Verify", "writes through one member, reads from another".to_owned()),
-    ]) {
-        writer.line(format!("   {number}  {title:<15}{text}"));
-    }
-    writer.blank();
-    writer.wrapped(
-        "   ",
-        "   ",
-        "Only the practice machines change; nothing of yours is touched.",
-        Style::new(),
-    );
-    writer.line("   d shows the whole plan: its number, the files, and the IDs.");
+    let title = format!("{machines} a cluster, in {} steps", number(Step::BOOTSTRAP.len()));
+    let mut writer = Panel::new(title).active(true).fill(theme, writer, 1);
+    writer.take(usize::from(writer.rows_left() > 14));
+    overview::steps(cx, theme, &mut writer, 3);
+    writer.take(usize::from(writer.rows_left() > 2));
+    writer.paragraph("Only the practice machines change; nothing of yours is touched.");
+    writer.line(theme.muted("d shows the whole plan: its number, the files, and the IDs."));
 }
 
 fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let total = cx.run.nodes.len();
-    writer.blank();
-    let planned: Vec<_> = cx.run.changes.rows().iter().map(|row| row.change.to_string()).collect();
     let heading = match total {
-        _ if !planned.is_empty() => format!("   {}", plan_heading(cx.run.is_restore())),
-        1 => "   On the one machine".to_owned(),
-        _ => format!("   On each of the {} machines", number(total)),
+        _ if !cx.run.changes.is_empty() => plan_heading(cx.run.is_restore()).to_string(),
+        1 => "On the one machine".to_owned(),
+        _ => format!("On each of the {} machines", number(total)),
     };
-    let plan = cx.run.plan.as_ref().map(|plan| format!("plan {plan}")).unwrap_or_default();
-    // The plan's number ends at the right edge of an 80-column page.
-    let pad = 76_usize.saturating_sub(text::width(&heading) + text::width(&plan));
-    writer.line(Line::from(vec![
-        Span::styled(heading, theme.strong),
-        " ".repeat(pad).into(),
-        Span::styled(plan, theme.strong),
-    ]));
-    // A restore is never rolled back.
-    let rollback = (!planned.is_empty() && !cx.run.is_restore()).then(|| ROLLBACK_NOTE.to_owned());
-    for line in numbered_changes(&planned).into_iter().chain(rollback) {
-        if planned.len() > 2 {
-            writer.line(format!("   {}", text::fit(&line, writer.width().saturating_sub(4))));
-            continue;
-        }
-        // One or two changes are wrapped instead of truncated.
-        let lead = if line.starts_with(' ') { "    " } else { "   " };
-        writer.wrapped(lead, "       ", line.trim_start(), Style::new());
-    }
-    for (label, text) in step_changes(cx).into_iter().filter(|_| planned.is_empty()) {
-        let label = text::pad_to_width(label, 15);
-        writer.line(format!("   {label}{}", text::fit(&text, writer.width().saturating_sub(19))));
-    }
-    // Keep the last row for the choices.
-    let max_rows = writer.rows_left().saturating_sub(1);
-    let warnings =
-        warnings::lines(&preflight_warnings(cx), "   ", theme, (writer.width(), max_rows));
-    let has_warnings = !warnings.is_empty();
-    for line in warnings {
-        writer.line(line);
-    }
-    if has_warnings && writer.rows_left() < 2 {
-        return;
-    }
-    let deleted = if nodes_to_clean(cx).is_empty() { "Nothing" } else { "Nothing else" };
-    writer.line(format!(
-        "   {deleted} is deleted. Anything in the way is renamed, with the date added."
-    ));
-    // If space is short, keep the warnings and drop the member table.
-    if has_warnings && writer.rows_left() < total + 4 {
-        return;
-    }
-    // Leave room for the members, three lines around them, and the choices.
-    if writer.rows_left() > total + 4 {
-        writer.blank();
-    }
-    draw_planned_cluster(cx, theme, writer);
+    let number = cx.run.plan.as_ref().map(|plan| format!("plan {plan}")).unwrap_or_default();
+    let panel = Panel::new(heading.trim_end_matches(':')).subtitle(number).active(true);
+    // The frame and the menu take three rows.
+    let (width, max_rows) =
+        (writer.width().saturating_sub(4), writer.rows_left().saturating_sub(3));
+    let lines = plan_lines(cx, theme, width, max_rows);
+    let members = member_lines(cx, theme, width);
+    // If space is short, keep the plan and its warnings, and drop the member table.
+    let spare = max_rows.checked_sub(lines.len() + members.len() + 1);
+    let mut inner = match spare {
+        Some(_) => panel.around(theme, writer, lines.len()),
+        None => panel.fill(theme, writer, 1),
+    };
+    inner.lines(lines);
+    let (Some(spare), Some(started)) = (spare, &cx.run.started) else { return };
+    let summary = vec![
+        format!("cluster {} · preflight: ", started.cluster_id).into(),
+        theme.ok(),
+        format!(" {total} of {total}").into(),
+    ];
+    let panel = Panel::new("The cluster you will get, IDs included").summary(summary);
+    let mut inner = panel.joined(spare == 0).fill(theme, writer, 1);
+    inner.lines(members);
 }
 
-/// Numbers the first few changes and counts the rest, which the full plan lists.
-fn numbered_changes(changes: &[String]) -> Vec<String> {
-    const MAX_CHANGES: usize = 5;
-    let numbered = changes.iter().zip(1..).map(|(change, n)| format!("{n:>2}. {change}"));
-    let (available, more) = match changes.len() {
-        0 => return Vec::new(),
-        total if total > MAX_CHANGES => (
-            MAX_CHANGES - 1,
-            format!("    … and {} more, for the other members", total + 1 - MAX_CHANGES),
-        ),
-        total => (total, String::new()),
-    };
-    numbered.take(available).chain(Some(more).filter(|more| !more.is_empty())).collect()
+/// The changes or steps, the warnings, and what is never deleted.
+fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec<Line<'static>> {
+    let wrap =
+        |text: &str| text::wrap(text, width, "", "").into_iter().map(|l| theme.muted(l).into());
+    let deleted = if nodes_to_clean(cx).is_empty() { "Nothing" } else { "Nothing else" };
+    let deleted =
+        format!("{deleted} is deleted. Anything in the way is renamed, with the date added.");
+    let warnings = preflight_warnings(cx);
+    let mut lines = Vec::new();
+    if cx.run.changes.is_empty() {
+        for (label, text) in step_changes(cx) {
+            lines.extend(hanging(theme.muted(format!("{label:<14}")), &text, width));
+        }
+    } else {
+        // A restore is never rolled back.
+        let note: Vec<_> = wrap(ROLLBACK_NOTE).filter(|_| !cx.run.is_restore()).collect();
+        let warning_rows = warnings::lines(&warnings, "", theme, (width, max_rows / 2)).len();
+        let rows = max_rows.saturating_sub(note.len() + warning_rows + 1);
+        lines.extend(numbered_changes(cx, theme, width, rows).into_iter().chain(note));
+    }
+    let rows = max_rows.saturating_sub(lines.len());
+    lines.extend(warnings::lines(&warnings, "", theme, (width, rows)));
+    if lines.len() + wrap(&deleted).count() <= max_rows {
+        lines.extend(wrap(&deleted));
+    }
+    lines
+}
+
+/// Wraps `text` beside its label.
+fn hanging(label: Span<'static>, text: &str, width: usize) -> Vec<Line<'static>> {
+    let indent = Span::raw(" ".repeat(label.width()));
+    let lines = text::wrap(text, width.saturating_sub(label.width()), "", "");
+    let leads = std::iter::once(label).chain(std::iter::repeat(indent));
+    leads.zip(lines).map(|(lead, line)| Line::from(vec![lead, line.into()])).collect()
+}
+
+/// Numbers the changes that fit, and counts the rest, which the sidebar lists.
+fn numbered_changes(
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+    max_rows: usize,
+) -> Vec<Line<'static>> {
+    let (mut lines, total) = (Vec::new(), cx.run.changes.len());
+    for (row, number) in cx.run.changes.rows().iter().zip(1..) {
+        let label = Span::styled(format!("{number:>2}. "), theme.accent);
+        let change = hanging(label, &row.change.to_string(), width);
+        if lines.len() + change.len() + usize::from(number < total) > max_rows {
+            lines.push(format!("    … and {} more; w lists them all", total + 1 - number).into());
+            break;
+        }
+        lines.extend(change);
+    }
+    lines
 }
 
 /// A one-line summary of each step's changes.
@@ -187,7 +180,8 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
         ("Start", start),
         ("Verify", "checks every member; writes through one, reads from another".to_owned()),
     ];
-    changes.extend(version.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));
+    let accepted = version.filter(|version| kubeadm::accepts(*version));
+    changes.extend(accepted.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));
     changes.extend(
         cx.run.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))),
     );
@@ -244,38 +238,33 @@ fn describe_settings(cx: &Context) -> String {
 }
 
 /// The cluster after the run, with its IDs and peer URLs.
-fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    writer.line(Span::styled("   The cluster you will get, IDs included", theme.strong));
-    let longest = cx.run.nodes.iter().map(|n| text::width(n.plan.name.as_str())).max();
-    let name = longest.unwrap_or_default().clamp(10, 20);
-    let title = text::pad_to_width("NAME", name);
-    writer.line(format!("   {:<16}   {title}   {:<27}   CLIENTS", "ID", "PEERS"));
+fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let plans = || cx.run.nodes.iter().map(|node| &node.plan);
+    let url_width = plans().map(|plan| plan.address.peer_url().len()).max().unwrap_or_default();
+    let longest = plans().map(|plan| text::width(plan.name.as_str())).max().unwrap_or_default();
+    let name_width = longest.max(10).min(width.saturating_sub(url_width + 20));
+    let has_clients = name_width + 2 * url_width + 22 <= width;
+    let row = |id: &str, name: &str, peers: &str, clients: &str| {
+        let name = text::pad_to_width(&text::fit_end(name, name_width), name_width);
+        let clients = if has_clients { clients } else { "" };
+        theme.labeled(id, 18, format!("{name}  {peers:<url_width$}  {clients}"))
+    };
+    let head = row("ID", "NAME", "PEER ADDRS", "CLIENT ADDRS").to_string();
+    let mut lines = vec![theme.muted(head).into()];
     for node in &cx.run.nodes {
-        let plan = &node.plan;
-        let shown = text::pad_to_width(plan.name.as_str(), name);
+        let (plan, address) = (&node.plan, node.plan.address);
         let id = if node.is_outside() { "new".to_owned() } else { plan.id.to_string() };
-        writer.line(format!("   {id:<16}   {shown}   {:<27}   … :2379", plan.address.peer_url()));
+        lines.push(row(&id, plan.name.as_str(), &address.peer_url(), &address.client_url()));
     }
     let is_removed = |name: &MemberName| {
         cx.run.changes.rows().iter().any(|c| c.change.removes.as_deref() == Some(name.as_str()))
     };
     for voter in cx.run.changes.voters().iter().map(|voter| &voter.name) {
         if cx.run.node(voter).is_none() && !is_removed(voter) {
-            let shown = text::pad_to_width(voter.as_str(), name);
-            writer.line(format!(
-                "   {:<16}   {shown}   stays until you remove it",
-                "not in the file"
-            ));
+            lines.push(row("not in the file", voter.as_str(), "stays until you remove it", ""));
         }
     }
-    let Some(started) = &cx.run.started else { return };
-    let cluster = format!("   cluster {}", started.cluster_id);
-    let mut line = Line::from(text::pad_to_width(&cluster, 35));
-    let total = cx.run.nodes.len();
-    line.push_span("preflight: ");
-    line.push_span(theme.ok());
-    line.push_span(format!(" {total} of {total}"));
-    writer.line(line);
+    lines
 }
 
 /// The sidebar: what saving the plan is for, and how to undo a run.
@@ -294,7 +283,13 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
     let name = cx.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
     let plan = cx.run.plan.clone().unwrap_or_default();
     let mut lines = warnings::paragraphs(&cx.run.findings);
-    lines.extend(kubernetes::refusal(cx.version()));
+    // Beside the page, there is no need to repeat the changes.
+    if cx.overlay == Some(Overlay::Why) && !cx.run.changes.is_empty() {
+        let numbered = cx.run.changes.rows().iter().zip(1..);
+        lines.extend(numbered.map(|(row, number)| format!("{number}. {}", row.change)));
+        lines.push(String::new());
+    }
+    lines.extend(kubernetes::refusal(cx.version().filter(|_| !cx.practice())));
     if cx.can_save_plan() {
         lines.extend([
             "Save the plan writes".to_owned(),

@@ -14,55 +14,72 @@ use crate::{
         Context,
         navigation::wizard,
         pages::welcome::{ClusterSummary, MenuItem, Welcome},
-        widgets::{row_writer::RowWriter, text, theme::Theme},
+        widgets::{
+            header::cells,
+            layout::split_left,
+            logo,
+            panel::{FRAME_ROWS, Panel},
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
     },
 };
 
 /// Checks that are always shown; the others appear only if something is wrong.
 const ALWAYS_SHOWN: [&str; 4] = ["root", "disk", "packages", "network"];
-/// Rows below the choices, for details of the selected one.
-const ROWS_BELOW: usize = 7;
+/// The panel with the details of the selected choice, in rows.
+const DETAIL_ROWS: usize = 7;
+const TAGLINE: &str = "Five machines become one etcd cluster that survives the loss of any two.";
 
 pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let choices = page.choices(cx);
-    writer.blank();
-    for text in [
-        "Five machines become one etcd cluster that survives the loss of any two.",
-        "Nothing changes until you say go.",
-    ] {
-        writer.wrapped("   ", "   ", text, Style::new());
-    }
-    writer.blank();
-    let selected = page.choice;
     let fixed_items = choices.iter().take_while(|choice| is_fixed_item(choice)).count();
-    for (index, choice) in choices.iter().take(fixed_items).enumerate() {
-        writer.line(menu_line(page, choice, index == selected, theme));
+    if writer.rows_left() >= logo::ROWS + fixed_items + DETAIL_ROWS + 4 {
+        draw_banner(cx, theme, &mut writer, choices.len() == fixed_items);
     }
-    writer.blank();
-    draw_clusters(page, theme, &mut writer, &choices, fixed_items);
+    let panel = Panel::new("Start").active(page.choice < fixed_items);
+    let mut menu = panel.around(theme, &mut writer, fixed_items);
+    for (index, choice) in choices.iter().take(fixed_items).enumerate() {
+        menu.line(menu_line(page, choice, index == page.choice, menu.width(), theme));
+    }
     // Failed checks and their remedies get all the rows that are left.
     if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
-        writer.skip_to_last(u16::try_from(ROWS_BELOW).unwrap_or(u16::MAX));
-    } else if choices.len() > fixed_items {
-        writer.blank();
+        draw_clusters(page, theme, &mut writer, &choices, fixed_items);
     }
-    match page.selected(cx) {
+    let (title, help): (_, &[&str]) = match page.selected(cx) {
         Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => {
-            draw_section(theme, &mut writer, "What you need", &OWN_SERVERS_HELP);
+            ("What you need", &OWN_SERVERS_HELP)
         }
-        Some(MenuItem::Import | MenuItem::Imported(_)) => {
-            draw_section(theme, &mut writer, "What you need", &IMPORT_HELP);
+        Some(MenuItem::Import | MenuItem::Imported(_)) => ("What you need", &IMPORT_HELP),
+        Some(MenuItem::Watch) => ("What you need", &WATCH_HELP),
+        Some(MenuItem::ResumeDraft) => ("Where you left off", &RESUME_HELP),
+        Some(MenuItem::KnownCluster(..)) => {
+            return draw_cluster_details(page, cx, theme, &mut writer);
         }
-        Some(MenuItem::Watch) => draw_section(theme, &mut writer, "What you need", &WATCH_HELP),
-        Some(MenuItem::ResumeDraft) => {
-            draw_section(theme, &mut writer, "Where you left off", &RESUME_HELP);
-        }
-        Some(MenuItem::KnownCluster(..)) => draw_cluster_details(page, cx, theme, &mut writer),
         Some(MenuItem::Practice) | None => {
-            writer.rule("Practice on this computer: what you need", theme.strong);
-            draw_checks(page, cx, theme, &mut writer);
+            let panel = Panel::new("Practice on this computer: what you need");
+            return draw_checks(page, cx, theme, &mut panel.fill(theme, &mut writer, 0));
         }
+    };
+    let mut writer = Panel::new(title).fill(theme, &mut writer, 0);
+    for text in help {
+        writer.paragraph(text);
     }
+}
+
+/// The logo needs box-drawing characters, and 80 columns beside the tagline.
+fn draw_banner(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, has_room: bool) {
+    let has_logo = !cx.appearance.ascii && writer.width() >= 80;
+    writer.take(has_room.into());
+    let (area, buf) = writer.take(logo::ROWS);
+    let (_, area) = split_left(area, 2);
+    let (left, right) = split_left(area, if has_logo { cells(logo::WIDTH) + 4 } else { 0 });
+    logo::draw(theme, RowWriter::new(left, buf));
+    let mut tagline = RowWriter::new(right, buf);
+    tagline.wrapped("", "", TAGLINE, theme.strong);
+    tagline.line(theme.muted("Nothing changes until you say go."));
+    writer.take(has_room.into());
 }
 
 fn is_fixed_item(choice: &MenuItem) -> bool {
@@ -82,22 +99,30 @@ fn draw_clusters(
         return;
     }
     let selected = page.choice;
-    let visible = writer.visible(rest, selected.saturating_sub(fixed_items), ROWS_BELOW + 1);
-    let title = match (visible.start, rest - visible.end) {
-        (0, 0) => "Your clusters".to_owned(),
-        (0, more) => format!("Your clusters, {more} more below"),
-        (above, 0) => format!("Your clusters, {above} more above"),
-        (above, more) => format!("Your clusters, {above} more above and {more} below"),
+    let below = DETAIL_ROWS + usize::from(FRAME_ROWS);
+    let visible = writer.visible(rest, selected.saturating_sub(fixed_items), below);
+    let more = match (visible.start, rest - visible.end) {
+        (0, 0) => String::new(),
+        (0, more) => format!("{more} more below"),
+        (above, 0) => format!("{above} more above"),
+        (above, more) => format!("{above} more above and {more} below"),
     };
-    writer.line(Span::styled(format!("   {title}"), theme.strong));
+    let panel = Panel::new("Your clusters").summary(more).active(selected >= fixed_items);
+    let mut writer = panel.around(theme, writer, visible.len());
     for (index, choice) in
         choices.iter().enumerate().skip(fixed_items + visible.start).take(visible.len())
     {
-        writer.line(menu_line(page, choice, index == selected, theme));
+        writer.line(menu_line(page, choice, index == selected, writer.width(), theme));
     }
 }
 
-fn menu_line(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -> Line<'static> {
+fn menu_line(
+    page: &Welcome,
+    choice: &MenuItem,
+    selected: bool,
+    width: usize,
+    theme: &Theme,
+) -> Line<'static> {
     let (pointer, style) = theme.pointer(selected);
     let mut line = Line::from(pointer);
     let (title, text, duration) = match choice {
@@ -117,15 +142,19 @@ fn menu_line(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -
         }
         MenuItem::KnownCluster(name, _) => {
             let known = page.known.iter().find(|known| known.name == *name);
-            line.extend(known.map(|known| cluster_spans(known, style, theme)).unwrap_or_default());
+            line.extend(
+                known.map(|known| cluster_spans(known, style, width, theme)).unwrap_or_default(),
+            );
             return line;
         }
         MenuItem::NewCluster(_) | MenuItem::Imported(_) => return line,
     };
     line.push_span(Span::styled(title, style));
     line.push_span(" ".repeat(29_usize.saturating_sub(text::width(title))));
-    line.push_span(text::pad_to_width(text, 38));
-    line.push_span(text::align_right(duration, 8));
+    if line.width() + text::width(text) + duration.len() < width {
+        line.push_span(Span::styled(text, if selected { theme.plain } else { theme.dim }));
+    }
+    line.push_span(theme.muted(text::align_right(duration, width.saturating_sub(line.width()))));
     line
 }
 
@@ -138,32 +167,38 @@ fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>
     vec![Span::styled(title, style), pad.into(), theme.running(), format!(" {message}").into()]
 }
 
-fn cluster_spans(known: &ClusterSummary, style: Style, theme: &Theme) -> Vec<Span<'static>> {
+fn cluster_spans(
+    known: &ClusterSummary,
+    style: Style,
+    width: usize,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
     let symbol = match known.verdict {
         Verdict::Ok if known.unfinished => Span::raw("·"),
         verdict => theme.verdict(verdict),
     };
     let mode = if known.practice { "PRACTICE" } else { "LIVE" };
-    let name = text::fit(known.name.as_str(), 12);
-    let pad = " ".repeat(13_usize.saturating_sub(text::width(&name)));
+    let name_width = 13 + width.saturating_sub(76) / 3;
+    let name = text::fit_end(known.name.as_str(), name_width - 1);
+    let pad = " ".repeat(name_width.saturating_sub(text::width(&name)));
+    let available = width.saturating_sub(name_width + 13);
+    let summary = text::fit(&known.summary, available);
+    let spare = available.saturating_sub(text::width(&summary));
+    let time = if text::width(&known.time_label) < spare { &known.time_label } else { "" };
     vec![
         Span::styled(name, style),
         pad.into(),
-        format!("{mode:<9}").into(),
+        theme.muted(format!("{mode:<9}")),
         symbol,
-        format!(" {}", text::pad_to_width(&known.summary, 33)).into(),
-        text::align_right(&known.time_label, 18).into(),
+        format!(" {summary}").into(),
+        theme.muted(text::align_right(time, spare)),
     ]
 }
 
 /// Draws the prerequisite checks. Failed ones come first, each with its remedy.
 fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     if page.checks.is_empty() {
-        writer.line(Line::from(vec![
-            "   ".into(),
-            theme.running(),
-            " checking this computer".into(),
-        ]));
+        writer.line(Line::from(vec![theme.running(), " checking this computer".into()]));
         return;
     }
     let failed = |check: &&Check| check.verdict == Verdict::Wrong;
@@ -171,37 +206,39 @@ fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
         !failed(check) && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.label))
     };
     let all = &page.checks;
-    let lead = " ".repeat(18);
+    let lead = " ".repeat(15);
+    let row = |writer: &mut RowWriter<'_>, symbol, label: &str, message: &str| {
+        writer.put(0, Line::from(vec![symbol, theme.muted(format!(" {label}"))]));
+        writer.wrapped(&lead, &lead, message, theme.plain);
+    };
     for check in all.iter().filter(failed) {
-        let label = format!(" {}", check.label);
-        writer.put(3, Line::from(vec![theme.verdict(check.verdict), label.into()]));
-        writer.wrapped(&lead, &lead, &check.message, Style::new());
+        row(writer, theme.verdict(check.verdict), check.label, &check.message);
         writer.wrapped(&lead, &lead, &check.remedy, theme.strong);
     }
     if page.blocking_check().is_some() && cx.capabilities.watch {
-        let offer = " meanwhile    choose \"Watch a recorded run\", which needs no machines";
-        writer.line(Line::from(vec!["   ".into(), theme.ok(), offer.into()]));
+        row(
+            writer,
+            theme.ok(),
+            "meanwhile",
+            "choose \"Watch a recorded run\", which needs no machines",
+        );
     }
+    // Checks that passed are shown only as far as there is room.
     for check in all.iter().filter(is_listed) {
-        let symbol = theme.verdict(check.verdict);
-        let available = writer.width().saturating_sub(lead.len());
-        let label = text::pad_to_width(check.label, 12);
-        let text = text::fit(&check.message, available);
-        writer.line(Line::from(vec!["   ".into(), symbol, format!(" {label} {text}").into()]));
+        if writer.rows_left() > 0 || check.verdict != Verdict::Ok {
+            row(writer, theme.verdict(check.verdict), check.label, &check.message);
+        }
     }
-    let undo_hint = Line::from(vec![
-        "   ".into(),
-        theme.ok(),
-        " to undo      `quorate practice delete` removes everything".into(),
-    ]);
-    writer.line(undo_hint);
+    if writer.rows_left() > 0 {
+        row(writer, theme.ok(), "to undo", "`quorate practice delete` removes everything");
+    }
 }
 
 fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let Some(MenuItem::KnownCluster(name, unfinished)) = page.selected(cx) else { return };
     let Some(known) = page.known.iter().find(|known| known.name == name) else { return };
-    writer.rule(&format!("Open {name}"), theme.strong);
-    let available = writer.width().saturating_sub(18);
+    let mut writer = Panel::new(format!("Open {name}")).fill(theme, writer, 0);
+    let indent = " ".repeat(10);
     let action = if unfinished {
         ["every machine, then asks before it changes anything", "quorate up"]
     } else {
@@ -217,18 +254,8 @@ fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mu
         ("Same as", format!("{} {cluster_arg}", action[1])),
         ("File", known.file.clone()),
     ] {
-        writer.line(format!(
-            "     {} {}",
-            text::pad_to_width(label, 12),
-            text::fit(&message, available)
-        ));
-    }
-}
-
-fn draw_section(theme: &Theme, writer: &mut RowWriter<'_>, title: &str, lines: &[&str]) {
-    writer.rule(title, theme.strong);
-    for text in lines {
-        writer.line(format!("   {text}"));
+        writer.put(0, theme.muted(label));
+        writer.wrapped(&indent, &indent, &message, theme.plain);
     }
 }
 

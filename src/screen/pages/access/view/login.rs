@@ -19,7 +19,7 @@ use crate::{
 /// Width of a label, in cells.
 const LABEL_WIDTH: usize = 14;
 /// Width of a value, in cells.
-const FIELD_WIDTH: usize = 21;
+const FIELD_WIDTH: usize = 20;
 
 pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut RowWriter<'_>) {
     let members = || rows.iter().filter(|row| row.is_member);
@@ -34,7 +34,7 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
     if let Some((method, others)) = most_common(logged_in().map(|(method, _)| method)) {
         let (value, text) = describe_auth(cx, method);
         let symbol = if *method == AuthMethod::NotRequired { theme.warning() } else { theme.ok() };
-        writer.line(labeled_line("With", &value, symbol, &format!("{text}{others}")));
+        writer.line(labeled_line(theme, "With", &value, symbol, &format!("{text}{others}")));
     }
     if let Some((root, others)) = most_common(logged_in().map(|(_, root)| root)) {
         let text = match root.as_str() {
@@ -44,15 +44,16 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
             _ => "asked once, kept in memory",
         };
         let value = text::pad_to_width(root, FIELD_WIDTH);
-        writer.line(format!(
-            "   {}{value}{text}{others}",
-            text::pad_to_width("Root access", LABEL_WIDTH)
+        writer.line(theme.labeled(
+            "  Root access",
+            LABEL_WIDTH + 2,
+            format!("{value}{text}{others}"),
         ));
     }
     let pending = cx.access.secrets.front();
     for answered in answered_prompts(cx, pending) {
         // Leave room for the prompt: it matters more than earlier answers.
-        if writer.rows_left() > 1 + pending.map_or(0, |_| 2) {
+        if writer.rows_left() > pending.map_or(0, |_| 2) {
             writer.line(answer_status(cx, answered, rows, theme));
         }
     }
@@ -69,7 +70,8 @@ fn user_line(
 ) -> Line<'static> {
     let form = &cx.access.form;
     let (pointer, style) = theme.pointer(cx.access.focus == Focus::Login);
-    let mut line = Line::from(vec![pointer, text::pad_to_width("Log in as", LABEL_WIDTH).into()]);
+    let mut line =
+        Line::from(vec![pointer, theme.muted(text::pad_to_width("Log in as", LABEL_WIDTH))]);
     if form.editing() {
         line.extend(field::spans(form, 0, FIELD_WIDTH, theme));
         line.push_span("for all machines");
@@ -118,9 +120,15 @@ fn describe_auth(cx: &Context, method: &AuthMethod) -> (String, &'static str) {
     }
 }
 
-fn labeled_line(label: &str, value: &str, symbol: Span<'static>, text: &str) -> Line<'static> {
+fn labeled_line(
+    theme: &Theme,
+    label: &str,
+    value: &str,
+    symbol: Span<'static>,
+    text: &str,
+) -> Line<'static> {
     Line::from(vec![
-        format!("   {}", text::pad_to_width(label, LABEL_WIDTH)).into(),
+        theme.muted(format!("  {}", text::pad_to_width(label, LABEL_WIDTH))),
         // Truncate from the left, because a path's end identifies it best.
         text::pad_to_width(&text::fit_end(value, FIELD_WIDTH - 1), FIELD_WIDTH).into(),
         symbol,
@@ -147,7 +155,7 @@ fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme)
     let (host, suffix) = match prompt {
         Prompt::Passphrase { file, .. } => {
             let text = format!("given once, for {}", cx.path(file));
-            return labeled_line(label(prompt), SECRET_MASK, theme.ok(), &text);
+            return labeled_line(theme, label(prompt), SECRET_MASK, theme.ok(), &text);
         }
         Prompt::Password { host, .. } | Prompt::SudoPassword { host, .. } => {
             (display_name(cx, host), ", tried only there")
@@ -167,18 +175,21 @@ fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme)
     let row = rows.iter().find(|row| row.name == host).and_then(|row| row.login);
     match row {
         login if logged_in || matches!(login, Some(LoginResult::LoggedIn { .. })) => labeled_line(
+            theme,
             label(prompt),
             SECRET_MASK,
             theme.ok(),
             &format!("works on {host}{suffix}"),
         ),
         Some(LoginResult::Failed { .. }) => labeled_line(
+            theme,
             label(prompt),
             SECRET_MASK,
             theme.warning(),
             &format!("{host} rejected it"),
         ),
         _ => labeled_line(
+            theme,
             label(prompt),
             SECRET_MASK,
             theme.running(),
@@ -199,12 +210,12 @@ fn draw_prompt(cx: &Context, pending: &PendingPrompt, theme: &Theme, writer: &mu
     let mut line =
         Line::from(vec![pointer, text::pad_to_width(label(&pending.prompt), LABEL_WIDTH).into()]);
     line.extend(field::editing_spans(&shown, cursor, FIELD_WIDTH, [theme.strong, cursor_style]));
-    let available = writer.width().saturating_sub(line.width() + 1);
+    let available = writer.width().saturating_sub(line.width());
     line.push_span(text::fit(&prompt_target(cx, &pending.prompt), available));
     writer.line(line);
     if is_retry(&pending.prompt) {
         let text = "That did not work. Type it again.";
-        writer.line(Span::styled(format!("   {}{text}", " ".repeat(LABEL_WIDTH)), theme.warn));
+        writer.line(Span::styled(format!("  {}{text}", " ".repeat(LABEL_WIDTH)), theme.warn));
     }
 }
 

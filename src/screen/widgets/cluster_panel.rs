@@ -1,0 +1,16 @@
+//! The cluster's picture in a panel, with the count of members that are up.
+
+use ratatui::{buffer::Buffer, layout::Rect};
+
+use super::{panel::Panel, picture, theme::Theme};
+use crate::screen::Context;
+
+/// The height at which a panel of this width gives a round picture.
+pub(crate) fn rows(width: u16) -> u16 {
+    (width / 3).clamp(11, 19)
+}
+
+pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    Panel::new("Cluster").summary(picture::summary(&cx.cluster(), theme)).draw(theme, area, buf);
+    picture::draw(cx, theme, Panel::inner(area), buf);
+}

@@ -1,0 +1,150 @@
+//! Lays out a run in progress: its steps or changes, the selected node, the lesson and the cluster.
+
+use ratatui::{buffer::Buffer, layout::Rect, text::Line};
+
+use super::{
+    activity, change_list, cluster_panel,
+    layout::{split_bottom, split_right, split_top},
+    lesson,
+    panel::{FRAME_ROWS, Panel},
+    prose, quorum,
+    row_writer::RowWriter,
+    script, step_panels,
+    theme::Theme,
+};
+use crate::{
+    event::Step,
+    screen::Context,
+    training::lesson::Block,
+    view::cluster::{ClusterHealth, ClusterState},
+};
+
+/// From this height on, in rows, the whole lesson and the commands get panels too.
+const MIN_TALL_HEIGHT: u16 = 28;
+/// The height of a lesson's first sentences in their panel, in rows.
+const SHORT_LESSON_ROWS: u16 = 5;
+/// The least that the selected node's panel gets, in rows.
+const MIN_ACTIVITY_ROWS: u16 = 5;
+/// From this width on, in columns, the tasks and their commands are side by side.
+const MIN_WIDTH_FOR_TWO_PANELS: u16 = 112;
+/// The steps of a change have no lessons of their own, except for the member list.
+const ROLLING_CHANGE: [Block<'static>; 3] = [
+    Block::Text("Members change one at a time. Each stops only while the others can spare it."),
+    Block::Text(
+        "Before each step, quorate surveys the nodes again. A restarted member has to serve before \
+         the next one stops, and the leader is last.",
+    ),
+    Block::Text("If the run is interrupted, `quorate up` continues it."),
+];
+
+/// The width of the right column, with the picture.
+pub(crate) fn side_width(width: u16) -> u16 {
+    (width * 7 / 20).clamp(24, 66)
+}
+
+pub(crate) fn is_tall(area: Rect) -> bool {
+    area.height >= MIN_TALL_HEIGHT
+}
+
+/// The setup's four panels, with the details below them. `step` is the step to explain.
+pub(crate) fn draw_setup(
+    cx: &Context,
+    theme: &Theme,
+    step: Step,
+    focus: Option<Step>,
+    area: Rect,
+    buf: &mut Buffer,
+) {
+    let rows = step_panels::rows(cx).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
+    let (panels, rest) = split_top(area, rows);
+    step_panels::draw(cx, theme, focus, panels, buf);
+    let (main, side) = split_right(rest, side_width(area.width));
+    if is_tall(area) {
+        draw_node(cx, theme, main, buf);
+        return draw_side(cx, theme, step, side, buf);
+    }
+    let has_room = main.height >= MIN_ACTIVITY_ROWS + SHORT_LESSON_ROWS;
+    let (node, why) = split_bottom(main, if has_room { SHORT_LESSON_ROWS } else { 0 });
+    activity::draw(cx, theme, node, buf);
+    draw_short_lesson(cx, theme, step, why, buf);
+    cluster_panel::draw(cx, theme, side, buf);
+}
+
+/// The numbered changes to an existing cluster, beside its picture.
+pub(crate) fn draw_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let (headline, area) = split_top(area, 1);
+    RowWriter::new(headline, buf).put(1, describe_cluster(&cx.cluster(), theme));
+    let (main, side) = split_right(area, side_width(area.width));
+    let wanted = change_list::rows(cx, theme, main.width);
+    if is_tall(area) {
+        let (list, node) = split_top(main, wanted.min(area.height / 2));
+        change_list::draw(cx, theme, list, buf);
+        draw_node(cx, theme, node, buf);
+        return draw_side(cx, theme, step, side, buf);
+    }
+    let rows = wanted.clamp(11, 13).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
+    let ((list, node), (picture, why)) = (split_top(main, rows), split_top(side, rows));
+    change_list::draw(cx, theme, list, buf);
+    cluster_panel::draw(cx, theme, picture, buf);
+    activity::draw(cx, theme, node, buf);
+    draw_short_lesson(cx, theme, step, why, buf);
+}
+
+/// How many members are up during a change, and what that means for clients.
+fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
+    let count = format!("{} of {} members up.", cluster.up(), cluster.voters().count());
+    let meaning = quorum::meaning(cluster);
+    match cluster.health {
+        ClusterHealth::Unknown => theme.headline(theme.running(), "Checking the members.", ""),
+        ClusterHealth::Healthy => theme.headline(theme.ok(), &count, "There is a quorum."),
+        ClusterHealth::Degraded => theme.headline(theme.warning(), &count, meaning),
+        ClusterHealth::NoQuorum | ClusterHealth::NoWrites => {
+            theme.headline(theme.error(), &count, meaning)
+        }
+        ClusterHealth::NotStarted | ClusterHealth::Forming => {
+            theme.headline(theme.running(), &count, meaning)
+        }
+    }
+}
+
+/// The selected node's tasks, and the commands of the current one.
+fn draw_node(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let Some(task) = cx.selected().and_then(|node| activity::current_task(cx, node)) else {
+        return activity::draw(cx, theme, area, buf);
+    };
+    let (tasks, commands) = if area.width >= MIN_WIDTH_FOR_TWO_PANELS {
+        split_right(area, area.width / 2)
+    } else {
+        split_bottom(area, script::rows(task, area.width).min(area.height * 2 / 5))
+    };
+    activity::draw(cx, theme, tasks, buf);
+    script::draw_task(task, theme, commands, buf);
+}
+
+fn draw_side(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let (picture, why) = split_top(area, cluster_panel::rows(area.width).min(area.height / 2));
+    cluster_panel::draw(cx, theme, picture, buf);
+    let mut writer = Panel::new("Why").draw(theme, why, buf);
+    if is_rolling(cx, step) {
+        prose::write(&mut writer, theme, &ROLLING_CHANGE, &mut 0);
+    } else {
+        lesson::sections(&lesson::of(cx, step), theme, &mut writer, true, 0);
+    }
+    writer.overflow_hint(theme.muted("… w: more"));
+}
+
+fn draw_short_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let purpose =
+        if is_rolling(cx, step) { ROLLING_CHANGE.into() } else { lesson::of(cx, step).purpose };
+    let rows = usize::from(area.height.saturating_sub(FRAME_ROWS));
+    let mut writer = Panel::new("Why").summary("w: more").draw(theme, area, buf);
+    for line in lesson::first_sentences(&purpose, theme, writer.width(), rows) {
+        writer.line(line);
+    }
+}
+
+fn is_rolling(cx: &Context, step: Step) -> bool {
+    !cx.run.changes.is_empty()
+        && !cx.run.is_restore()
+        && !matches!(step, Step::Members | Step::Verify)
+}
