@@ -63,6 +63,8 @@ fn build(own: &str, peers: &[String], data_dir: &str) -> Script {
         .var("data_dir_entries", layout::DATA_DIR_ENTRIES)
         .var("min_free_kib", MIN_FREE_KIB)
         .var("state_dir", STATE_DIR)
+        .var("backup_script", layout::BACKUP_SCRIPT)
+        .var("backup_ledger", layout::BACKUP_LEDGER)
         .var("key_list", settings::KEY_LIST_PREFIX)
         .var("unit_header", layout::UNIT_HEADER)
         .include(route::FUNCTION)

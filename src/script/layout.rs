@@ -31,6 +31,12 @@ pub const LOCAL_UNIT_PATH: &str = "/etc/systemd/system/etcd.service";
 /// Identifies a unit written by any version of quorate.
 pub const UNIT_HEADER: &str = "# etcd from an upstream release, set up by quorate";
 
+/// The script that the backup timer runs.
+pub const BACKUP_SCRIPT: &str = "/usr/local/sbin/quorate-backup";
+
+/// Lists the scheduled backups that retention may delete.
+pub const BACKUP_LEDGER: &str = "/var/lib/quorate-node/backup-ledger";
+
 /// Contains one directory per version, and the symlink `current` to the active one.
 pub const RELEASES_DIR: &str = "/opt/etcd";
 

@@ -20,7 +20,7 @@ use crate::{
     script::layout,
     survey::{
         obstacles::{LocalUnit, Obstacles},
-        records::{FileVersion, RestoreRecord, TimerState},
+        records::{FileVersion, InstalledSchedule, RestoreRecord, TimerState},
         response::DataHash,
         route::Route,
         settings,
@@ -112,6 +112,8 @@ pub struct Facts {
     pub restored: Option<RestoreRecord>,
     /// `None`: the node makes no scheduled backups.
     pub backup_timer: Option<TimerState>,
+    /// The policy that the node's backup timer follows.
+    pub backup_schedule: Option<InstalledSchedule>,
     pub process: Option<Process>,
     pub inspection: Inspection,
     /// The tasks of a member that are not done, with the output of their probes. `None`: not probed.
@@ -247,6 +249,7 @@ impl Facts {
         let mut facts = Self::default();
         let mut packages = Vec::new();
         let mut log = Vec::new();
+        let (mut schedule, mut prunable) = (Vec::new(), None);
         for line in lines {
             let (key, rest) = line.split_once(' ').unwrap_or((line, ""));
             let fields: Vec<_> = rest.split(' ').collect();
@@ -254,6 +257,10 @@ impl Facts {
                 ("package", [name, "installed", version]) => packages.push((*name, *version)),
                 ("clock", [now]) => facts.ahead_ms = millis(now) - arrived_ms,
                 ("log", [part]) => log.extend(decode_block(part).unwrap_or_default()),
+                ("schedule", [count, part]) => {
+                    prunable = count.parse().ok();
+                    schedule.extend(decode_block(part).unwrap_or_default());
+                }
                 _ => facts.parse_line(key, rest, &fields),
             }
         }
@@ -263,6 +270,8 @@ impl Facts {
             facts.installed = version("etcd-server").and_then(|v| v.parse().ok());
         }
         facts.installed = facts.upstream.or(facts.installed);
+        facts.backup_schedule = prunable
+            .and_then(|count| InstalledSchedule::parse(&String::from_utf8_lossy(&schedule), count));
         facts.process = Process::parse(output);
         facts.never_written = !log.is_empty() && wal::has_client_writes(&log) == Some(false);
         Ok(facts)

@@ -57,3 +57,57 @@ impl TimerState {
         Some(Self { due_unix: due.parse().ok()?, failure })
     }
 }
+
+/// The backup policy in the timer's script on a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InstalledSchedule {
+    pub schedule: String,
+    pub keep: u32,
+    pub dir: String,
+    /// The command as it runs, with any argument that quorate has appended.
+    pub after: Option<String>,
+    /// How many of the existing backups retention may delete. The next backup leaves `keep - 1`.
+    pub prunable: u32,
+}
+
+impl InstalledSchedule {
+    /// Parses the assignments with which every version of the script begins.
+    #[must_use]
+    pub fn parse(header: &str, prunable: u32) -> Option<Self> {
+        let words = shlex::split(header)?;
+        let value = |name| words.iter().find_map(|word| word.strip_prefix(name));
+        Some(Self {
+            schedule: value("schedule=")?.to_owned(),
+            keep: value("keep=")?.parse().ok()?,
+            dir: value("prefix=")?.rsplit_once('/')?.0.to_owned(),
+            after: Some(value("after=")?.to_owned()).filter(|command| command != ":"),
+            prunable,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::script::{move_aside::TIMESTAMP, quote};
+
+    #[test]
+    fn the_schedule_is_read_from_the_first_version_of_the_script() {
+        for after in [None, Some("cd /mnt # it's keep=1\ncp -t off \"$1\"")] {
+            let header = format!(
+                "#!/bin/sh\n# Backs up this node's etcd.\numask 077\nexport LC_ALL=C\n\
+                 schedule='Mon 03:30' keep=30 status_file=/var/lib/quorate-node/backup\n\
+                 prefix=/srv/etcd/c_n1_\nfile=/srv/etcd/c_n1_{TIMESTAMP}_scheduled.db\nafter={}\n",
+                quote(after.unwrap_or(":"))
+            );
+            let expected = InstalledSchedule {
+                schedule: "Mon 03:30".to_owned(),
+                keep: 30,
+                dir: "/srv/etcd".to_owned(),
+                after: after.map(str::to_owned),
+                prunable: 12,
+            };
+            assert_eq!(InstalledSchedule::parse(&header, 12), Some(expected));
+        }
+    }
+}

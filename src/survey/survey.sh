@@ -183,6 +183,17 @@ done </etc/fstab
 for f in applied restored backup; do
   [ -r "$state_dir"/$f ] && read -r line <"$state_dir"/$f && printf '%s %s\n' $f "$line"
 done
+if [ -r "$backup_script" ]; then
+  # The variables come before the functions, whose first line every version writes alike.
+  header=$(sed '/^data=.* tools=.* reserve_kib=[0-9]*$/Q' "$backup_script")
+  prefix=$(printf '%s\n' "$header" | sed -n '/^prefix=/{s///p;q;}')
+  prunable=0
+  for f in "$prefix"*_scheduled.db; do
+    # A timer without a ledger deletes by name alone.
+    [ -e "$f" ] && { [ ! -e "$backup_ledger" ] || grep -qF " $f" "$backup_ledger"; } && prunable=$((prunable + 1))
+  done
+  printf '%s\n' "$header" | base64 -w 3000 | sed "s/^/schedule $prunable /"
+fi
 # The data directory in the node's own settings, or else the default of Debian's unit.
 if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ]; then
   while read -r line; do

@@ -4,7 +4,11 @@ use super::{save, shell};
 use crate::{
     cluster::{Digest, backup::BackupPolicy},
     event::Step,
-    script::{Script, Task, layout::STATE_DIR, quote},
+    script::{
+        Script, Task,
+        layout::{BACKUP_SCRIPT as SCRIPT, STATE_DIR},
+        quote,
+    },
     steps::{
         NodeContext,
         files::{cat, write_atomically},
@@ -12,7 +16,6 @@ use crate::{
 };
 
 pub const TASK_NAME: &str = "backup-schedule";
-const SCRIPT: &str = "/usr/local/sbin/quorate-backup";
 const SERVICE: &str = "/etc/systemd/system/quorate-backup.service";
 pub(crate) const TIMER: &str = "/etc/systemd/system/quorate-backup.timer";
 
@@ -84,22 +87,19 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
         status_file(),
         save::prefix(node),
         save::path(node, "scheduled"),
-        quote(&after_command(policy)),
+        quote(after_command(policy).as_deref().unwrap_or(":")),
         // Both places, so that an upgrade does not change the script.
         shell::with_tools_in(node, "/opt/etcd/current:/usr/bin", ""),
         include_str!("scheduled.sh"),
     )
 }
 
-/// A command that does not refer to its arguments gets the file as its last one.
-fn after_command(policy: &BackupPolicy) -> String {
-    match &policy.after {
-        None => ":".to_owned(),
-        Some(command) if ["$1", "${1", "$@"].iter().any(|word| command.contains(word)) => {
-            command.clone()
-        }
-        Some(command) => format!("{command} \"$1\""),
-    }
+/// The `after` command as it runs. One that does not refer to its arguments gets one appended.
+#[must_use]
+pub fn after_command(policy: &BackupPolicy) -> Option<String> {
+    let command = policy.after.as_ref()?;
+    let names_backup = ["$1", "${1", "$@"].iter().any(|word| command.contains(word));
+    Some(if names_backup { command.clone() } else { format!("{command} \"$1\"") })
 }
 
 /// Removes the timer. The backups stay.
