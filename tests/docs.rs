@@ -387,7 +387,7 @@ fn no_page_chooses_its_own_colors_or_borders() {
     let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src/screen/pages")];
     let forbidden = [
         "Color",
-        "Modifier",
+        "Modifier::",
         "Stylize",
         ".fg(",
         ".bg(",

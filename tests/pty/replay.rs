@@ -74,7 +74,8 @@ fn a_live_run_is_followed_past_its_verdict() {
     let mut append = |lines: &[&str]| file.write_all(lines.concat().as_bytes()).expect("a disk");
     let mut session = quorate(&["replay", "--follow", path.to_str().expect("a name")]);
     session.wait_for("a run in another terminal");
-    session.wait_for("RUNNING  0:");
+    session.wait_for("READ-ONLY");
+    session.wait_for("running · 0:");
     assert!(!session.text().contains("Space"), "{}", session.text());
     append(more);
     append(verdict);

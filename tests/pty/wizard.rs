@@ -98,7 +98,7 @@ fn from_nothing_to_a_cluster_file_and_back() {
     let key = fs::metadata(home.path("icc-etcdx/kubernetes-key.pem")).expect("a key is made");
     assert_eq!(key.permissions().mode() & 0o077, 0, "others may not read it");
     session.press("\x1b");
-    session.wait_for("Saved in         ./icc-etcdx");
+    session.wait_for("Saved in        ./icc-etcdx");
     session.press("\x1b");
     session.wait_for("Without a folder, quorate creates");
     session.press("\x1b");
@@ -347,7 +347,7 @@ fn certificates_are_imported_and_missing_ones_requested() {
     let chain = fs::read(home.path("icc-etcd/etcd-c.pem")).expect("it is written");
     assert_eq!(X509::stack_from_pem(&chain).expect("PEM").len(), 2, "with its intermediate");
     session.press("\x1b");
-    session.wait_for("Saved in         ./icc-etcd");
+    session.wait_for("Saved in        ./icc-etcd");
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();

@@ -58,12 +58,15 @@ fn with_members(log: &str, total: usize) -> String {
     }
     let mut lines = Vec::new();
     for line in log.lines() {
-        let record: Value = serde_json::from_str(line).expect("JSON");
+        let mut record: Value = serde_json::from_str(line).expect("JSON");
+        resize_lists(&mut record, total);
         let (event, seen) = (&record["event"], &record["event"]["what"]);
         let owner =
             [&event["node"], &seen["node"], &seen["from"]].into_iter().find_map(Value::as_str);
         for mut copy in copies(&record, owner.unwrap_or(""), total) {
-            resize_lists(&mut copy, total);
+            if let Some(members) = copy.pointer_mut("/event/what/knows") {
+                members.clone_from(&seen["knows"]);
+            }
             lines.push(copy.to_string());
         }
     }

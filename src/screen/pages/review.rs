@@ -12,7 +12,7 @@ use crate::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
         Page, RunCommand, RunMode,
         input::{key_hints::KeyHint, keymap::Command},
-        widgets::{diffs, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{diffs, layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -233,7 +233,11 @@ impl Page for Review {
     }
 
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
-        (!cx.run.files.is_empty()).then_some(diffs::draw_settings)
+        match (cx.run.files.is_empty(), cx.run.changes.is_empty() && !self.is_short(cx)) {
+            (false, _) => Some(diffs::draw_settings),
+            (true, true) if cx.run.has_intent(Intent::Up) => Some(overview::draw),
+            (true, _) => None,
+        }
     }
 }
 

@@ -44,6 +44,21 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     writer.lines(lines.into_iter().skip(hidden).chain(pending).take(rows));
 }
 
+/// Each node with its latest task.
+pub(crate) fn draw_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let mut writer = Panel::new("All nodes").draw(theme, area, buf);
+    let width = writer.width();
+    for (index, node) in cx.run.nodes.iter().enumerate() {
+        let task = current_task(cx, node).map(|task| task_lines(task, theme, width));
+        let lines = task.unwrap_or_else(|| survey_lines(node, theme, width));
+        let (_, style) = theme.pointer(index == cx.node);
+        if lines.len() < writer.rows_left() {
+            writer.line(Span::styled(node.plan.name.to_string(), style.patch(theme.strong)));
+            writer.lines(lines);
+        }
+    }
+}
+
 /// The task that is running on the node, or else the one that ran last.
 pub(crate) fn current_task<'a>(cx: &Context, node: &'a NodeState) -> Option<&'a TaskState> {
     let id = &cx.run.activities.of(&node.plan.name)?.task;

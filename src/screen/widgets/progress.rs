@@ -25,7 +25,7 @@ const MIN_TALL_HEIGHT: u16 = 28;
 const SHORT_LESSON_ROWS: u16 = 5;
 /// The least that the selected node's panel gets, in rows.
 const MIN_ACTIVITY_ROWS: u16 = 5;
-/// From this width on, in columns, the tasks and their commands are side by side.
+/// From this width on, in columns, the lesson is beside the selected node.
 const MIN_WIDTH_FOR_TWO_PANELS: u16 = 112;
 /// The steps of a change have no lessons of their own, except for the member list.
 const ROLLING_CHANGE: [Block<'static>; 3] = [
@@ -60,8 +60,7 @@ pub(crate) fn draw_setup(
     step_panels::draw(cx, theme, focus, panels, buf);
     let (main, side) = split_right(rest, side_width(area.width));
     if is_tall(area) {
-        draw_node(cx, theme, main, buf);
-        return draw_side(cx, theme, step, side, buf);
+        return draw_details(cx, theme, step, (main, side), buf);
     }
     let has_room = main.height >= MIN_ACTIVITY_ROWS + SHORT_LESSON_ROWS;
     let (node, why) = split_bottom(main, if has_room { SHORT_LESSON_ROWS } else { 0 });
@@ -79,8 +78,7 @@ pub(crate) fn draw_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, 
     if is_tall(area) {
         let (list, node) = split_top(main, wanted.min(area.height / 2));
         change_list::draw(cx, theme, list, buf);
-        draw_node(cx, theme, node, buf);
-        return draw_side(cx, theme, step, side, buf);
+        return draw_details(cx, theme, step, (node, side), buf);
     }
     let rows = wanted.clamp(11, 13).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
     let ((list, node), (picture, why)) = (split_top(main, rows), split_top(side, rows));
@@ -107,26 +105,34 @@ fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
     }
 }
 
-/// The selected node's tasks, and the commands of the current one.
-fn draw_node(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let Some(task) = cx.selected().and_then(|node| activity::current_task(cx, node)) else {
-        return activity::draw(cx, theme, area, buf);
-    };
-    let (tasks, commands) = if area.width >= MIN_WIDTH_FOR_TWO_PANELS {
-        split_right(area, area.width / 2)
-    } else {
-        split_bottom(area, script::rows(task, area.width).min(area.height * 2 / 5))
-    };
-    activity::draw(cx, theme, tasks, buf);
-    script::draw_task(task, theme, commands, buf);
-}
-
-fn draw_side(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
-    let (picture, why) = split_top(area, cluster_panel::rows(area.width).min(area.height / 2));
+/// The panels of a tall window. A wide one also shows what the other nodes are doing.
+fn draw_details(
+    cx: &Context,
+    theme: &Theme,
+    step: Step,
+    (main, side): (Rect, Rect),
+    buf: &mut Buffer,
+) {
+    let (picture, below) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
+    let (node, why) = if main.width >= MIN_WIDTH_FOR_TWO_PANELS {
+        activity::draw_all(cx, theme, below, buf);
+        split_right(main, main.width / 2)
+    } else {
+        (main, below)
+    };
+    let task = cx.selected().and_then(|node| activity::current_task(cx, node));
+    let rows = task.map_or(0, |task| script::rows(task, node.width).min(node.height * 2 / 5));
+    let (tasks, commands) = split_bottom(node, rows);
+    activity::draw(cx, theme, tasks, buf);
+    if let Some(task) = task {
+        script::draw_task(task, theme, commands, buf);
+    }
     let mut writer = Panel::new("Why").draw(theme, why, buf);
     if is_rolling(cx, step) {
         prose::write(&mut writer, theme, &ROLLING_CHANGE, &mut 0);
+        writer.blank();
+        prose::write(&mut writer, theme, &lesson::of(cx, Step::Members).background, &mut 0);
     } else {
         lesson::sections(&lesson::of(cx, step), theme, &mut writer, true, 0);
     }

@@ -93,6 +93,8 @@ fn draw_step(
     let count = format!("{done} of {}", nodes.len());
     let panel = if has_failed {
         panel.emphasis(Emphasis::Failed).summary(count)
+    } else if nodes.iter().any(|node| node.outcome(step).is_some() && !node.is_past(step)) {
+        panel.emphasis(Emphasis::Warning).summary(count)
     } else if done == nodes.len() && cx.step() != Some(step) {
         let slowest = nodes.iter().filter_map(|node| took_ms(node, step)).max();
         panel

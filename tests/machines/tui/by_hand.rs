@@ -228,7 +228,7 @@ fn complete_with_f3(session: &mut Session) {
 }
 
 fn first_failing_check(screen: &str) -> Option<String> {
-    screen.lines().find_map(|line| Some(line.strip_prefix("   ✗ ")?.chars().take(24).collect()))
+    screen.lines().find_map(|line| Some(line.strip_prefix("│ ✗ ")?.chars().take(24).collect()))
 }
 
 /// A whole lab: the setup by hand, then the faults, then the report.

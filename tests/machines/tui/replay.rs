@@ -17,14 +17,9 @@ use crate::{
 const RUN_TIMEOUT_FACTOR: u32 = 12;
 /// The screen counts as settled after this much silence.
 const SETTLE_TIME: Duration = Duration::from_secs(1);
-/// From this row on the page is as wide as the window.
-const BODY: usize = 21;
-
-/// Returns the width of a row without the sidebar. The sidebar differs: a replay lists chapters,
-/// and a live run names the cluster's folder.
-fn width(row: usize, columns: usize) -> usize {
-    if columns > 107 && row < BODY { columns - 40 } else { columns }
-}
+/// The size of a live window, and of a replay's that leaves the same area for the page. A replay
+/// needs a row for its bar, and in a wide window a column for its chapters.
+const WINDOWS: [((u16, u16), (u16, u16)); 2] = [((80, 24), (80, 25)), ((120, 40), (196, 41))];
 
 /// Returns the page's cells with their styles. Skips the header, progress bar, status line and key
 /// hints, which differ in a replay.
@@ -32,20 +27,14 @@ fn page(session: &mut Session, (columns, rows): (usize, usize)) -> Vec<Vec<Strin
     // Nothing is animated at this point, so silence means that the frame is complete.
     while session.read(SETTLE_TIME) {}
     let cell = |cell: &avt::Cell| format!("{:?} {:?}", cell.char(), cell.pen());
-    let row = |(row, line): (usize, &avt::Line)| {
-        line.cells().iter().take(width(row, columns)).map(cell).collect()
-    };
-    let lines = session.screen.screen().visible_lines().enumerate();
-    lines.take(rows - 3).skip(1).map(row).collect()
+    let row = |line: &avt::Line| line.cells().iter().take(columns).map(cell).collect();
+    session.screen.screen().visible_lines().take(rows - 2).skip(1).map(row).collect()
 }
 
 /// The characters of the page and of the hints below it.
-fn text(session: &Session, columns: usize) -> Vec<String> {
-    let lines = session.screen.screen().visible_lines().enumerate().skip(1);
-    let row = |(row, line): (usize, &avt::Line)| {
-        line.cells().iter().take(width(row, columns)).map(avt::Cell::char).collect()
-    };
-    lines.map(row).collect()
+fn text(session: &Session) -> Vec<String> {
+    let row = |line: &avt::Line| line.cells().iter().map(avt::Cell::char).collect();
+    session.screen.screen().visible_lines().skip(1).map(row).collect()
 }
 
 /// Returns the page and key hints of the last exported frame of the only log in `state`.
@@ -56,11 +45,9 @@ fn exported_text(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
         u64::MAX,
         &RenderOptions { columns, rows, ..RenderOptions::default() },
     );
-    let columns = usize::from(columns);
-    let rows = picture.content.chunks(columns).enumerate().skip(1);
-    let row = |(row, cells): (usize, &[ratatui::buffer::Cell])| {
-        cells.iter().take(width(row, columns)).map(ratatui::buffer::Cell::symbol).collect()
-    };
+    let rows = picture.content.chunks(columns.into()).skip(1);
+    let row =
+        |cells: &[ratatui::buffer::Cell]| cells.iter().map(ratatui::buffer::Cell::symbol).collect();
     rows.map(row).collect()
 }
 
@@ -77,7 +64,7 @@ fn open(args: &[&str], state: &Path, (columns, rows): (u16, u16)) -> Session {
 
 /// Covers a setup and a read-only run, in a small and a large window.
 pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
-    for size @ (columns, rows) in [(80, 24), (120, 40)] {
+    for (size @ (columns, rows), replay_size) in WINDOWS {
         lab.reset(false);
         let cells = (usize::from(columns), usize::from(rows));
         let state = TempDir::new().expect("a folder");
@@ -88,12 +75,12 @@ pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
         live_run.press("\r");
         live_run.wait_longer("Your cluster is up.", RUN_TIMEOUT_FACTOR);
         live_run.wait_for("Enter ");
-        let (live_page, seen) = (page(&mut live_run, cells), text(&live_run, cells.0));
+        let (live_page, seen) = (page(&mut live_run, cells), text(&live_run));
         live_run.press("q");
         assert_eq!(live_run.wait_for_exit().0, 0);
         assert_eq!(exported_text(state.path(), size), seen);
 
-        let mut replay = open(&["replay", "last"], state.path(), size);
+        let mut replay = open(&["replay", "last"], state.path(), replay_size);
         replay.wait_for("Space pause");
         replay.press("\x1b[F");
         replay.wait_for("Your cluster is up.");

@@ -77,7 +77,8 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     }
     session.wait_until("five machines that were tried", 3, |screen| {
         let words = |row: &str| row.split_whitespace().collect::<Vec<_>>().join(" ");
-        screen.lines().filter(|l| words(l).ends_with("✓ root ✓ root Deb 12")).count() == NODES.len()
+        screen.lines().filter(|l| words(l).ends_with("✓ root ✓ root Deb 12 │")).count()
+            == NODES.len()
     });
     // Enter values that differ from the defaults.
     continue_to(&mut session, "Without a folder, quorate creates");
@@ -106,7 +107,7 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     session.press(LEFT);
     session.wait_for("▸ Back");
     session.press("\r");
-    session.wait_for("Saved in         ./icc-etcdx");
+    session.wait_for("Saved in        ./icc-etcdx");
     assert!(shows_custom_token(&session.text()), "{}", session.text());
     session.press("\x1b");
     session.wait_for("Without a folder, quorate creates");

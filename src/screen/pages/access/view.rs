@@ -67,7 +67,7 @@ fn draw_keys(
     theme: &Theme,
     writer: &mut RowWriter<'_>,
 ) {
-    let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 2;
+    let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 3;
     let header = format!("  {:<name_width$}{:<KEY_WIDTH$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
     writer.line(theme.muted(header));
     let current = machines.iter().position(|row| cx.access.focus == Focus::Row(row.name.clone()));

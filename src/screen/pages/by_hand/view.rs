@@ -54,7 +54,8 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     if !page.has_output && page.ended.is_none() {
         return writer.paragraph(if page.is_replay { NOT_RECORDED } else { "…" });
     }
-    let cursor = Cursor::default().visibility(page.in_shell && page.ended.is_none());
+    let cursor =
+        Cursor::default().style(theme.plain).visibility(page.in_shell && page.ended.is_none());
     let (area, buf) = writer.take(writer.rows_left());
     PseudoTerminal::new(page.shell.screen()).cursor(cursor).render(area, buf);
 }

@@ -50,14 +50,20 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
 
     let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
     let spare = rest.height.saturating_sub(member_rows + CLIENT_ROWS);
-    let (intro, rest) = split_top(rest, spare.clamp(1, INTRO_ROWS));
+    // Until there are bars to show, the note about the risk matters more than their rows.
+    let rows = if cx.run.drill.is_none() && area.width >= 80 {
+        INTRO_ROWS
+    } else {
+        spare.clamp(1, INTRO_ROWS)
+    };
+    let (intro, rest) = split_top(rest, rows);
     draw_intro(page, cx, theme, RowWriter::new(intro, buf));
     let side_width = progress::side_width(area.width);
     let is_tall = progress::is_tall(area);
     let top_rows = if is_tall {
         cluster_panel::rows(side_width).min(rest.height * 2 / 5)
     } else {
-        rest.height.saturating_sub(CLIENT_ROWS).max(member_rows.min(rest.height / 2))
+        rest.height.saturating_sub(CLIENT_ROWS).max(member_rows.min(rest.height * 3 / 5))
     };
     let (top, rest) = split_top(rest, top_rows);
     let (members, picture) = split_right(top, if area.width < 80 { 0 } else { side_width });
@@ -92,18 +98,18 @@ fn draw_intro(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWriter<'
     let style = if no_quorum(cx) { theme.bad } else { theme.strong };
     writer.put(1, Span::styled(result.unwrap_or_else(|| task.to_owned()), style));
     writer.blank();
-    let note = format!(
-        "{} can fail and you stop {}: {risk}. A timer on {target} restarts it after 60 s, even if \
-         you close this window.",
-        text::capitalize(&number(tolerance)),
-        number(stopped)
-    );
-    let lines = text::wrap(&note, writer.width().saturating_sub(1), " ", " ");
-    if lines.len() <= writer.rows_left() {
-        for line in lines {
-            writer.line(theme.muted(line));
-        }
-    }
+    let note = |timer: &str| {
+        let note = format!(
+            "{} can fail and you stop {}: {risk}. {timer} restarts it after 60 s, even if you close \
+             this window.",
+            text::capitalize(&number(tolerance)),
+            number(stopped)
+        );
+        text::wrap(&note, writer.width().saturating_sub(1), " ", " ")
+    };
+    let notes = [note(&format!("A timer on {target}")), note("A timer")];
+    let lines = notes.into_iter().find(|lines| lines.len() <= writer.rows_left());
+    writer.lines(lines.into_iter().flatten().map(|line| theme.muted(line)));
 }
 
 fn draw_members(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {

@@ -34,7 +34,7 @@ const LABEL_WIDTH: usize = 9;
 /// Rows reserved for the menu, so that the layout stays fixed when it gets shorter.
 const CHOICE_ROWS: u16 = 5;
 /// The most that the lesson gets in a tall window, in rows.
-const MAX_LESSON_ROWS: u16 = 14;
+const MAX_LESSON_ROWS: u16 = 13;
 
 type Section = (&'static str, Vec<Line<'static>>);
 
@@ -55,14 +55,14 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
         return buttons::choices(&mut RowWriter::new(menu, buf), theme, entries, page.choice);
     }
     let (main, side) = split_right(rest, progress::side_width(area.width));
-    let (why, rest) = split_top(main, (main.height / 2).min(MAX_LESSON_ROWS));
-    let (menu, node) = split_top(rest, menu_rows + FRAME_ROWS);
+    let (why, rest) = split_top(main, (main.height * 2 / 5).min(MAX_LESSON_ROWS));
+    let (menu, more) = split_top(rest, menu_rows + FRAME_ROWS);
     draw_lesson(cx, step, theme, why, buf);
     let mut writer = Panel::new("What next?").active(true).draw(theme, menu, buf);
     buttons::choices(&mut writer, theme, entries, page.choice);
-    activity::draw(cx, theme, node, buf);
-    let (picture, more) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
+    let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
+    activity::draw(cx, theme, node, buf);
     let mut writer = Panel::new("More about this step").draw(theme, more, buf);
     lesson::sections(&lesson::of(cx, step), theme, &mut writer, false, 0);
     writer.overflow_hint(theme.muted("… w: more"));

@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Column widths, in cells.
-const NAME_WIDTH: usize = 14;
+const NAME_WIDTH: usize = 13;
 const ADDRESS_WIDTH: usize = 17;
 const REACHED_WIDTH: usize = 9;
 const KEY_WIDTH: usize = 10;
@@ -51,9 +51,9 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 
 fn draw_table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let form = &cx.nodes.form;
-    let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 2;
+    let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 3;
     writer.line(theme.muted(format!(
-        "  # {:<name_width$}{:<ADDRESS_WIDTH$}{:<REACHED_WIDTH$}{:<KEY_WIDTH$}{:<LOGIN_WIDTH$}{:<ROOT_WIDTH$}SYSTEM",
+        "  #  {:<name_width$}{:<ADDRESS_WIDTH$}{:<REACHED_WIDTH$}{:<KEY_WIDTH$}{:<LOGIN_WIDTH$}{:<ROOT_WIDTH$}SYSTEM",
         "NAME", "ADDRESS", "REACHED", "HOST KEY", "LOGIN", "ROOT"
     )));
     let total = rows(form);
@@ -64,7 +64,7 @@ fn draw_table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let hidden = total - shown.len();
     for row in shown {
         let (pointer, _) = theme.pointer(!form.on_button() && row == form.row());
-        let mut line = Line::from(vec![pointer, theme.muted(format!("{:<2}", row + 1))]);
+        let mut line = Line::from(vec![pointer, theme.muted(format!("{:<3}", row + 1))]);
         for (column, width) in [(0, name_width), (1, ADDRESS_WIDTH)] {
             line.extend(field::spans(form, row * COLUMNS + column, width, theme));
         }
@@ -73,7 +73,7 @@ fn draw_table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
     let more = if hidden > 0 { format!(" ({hidden} more: ↑↓)") } else { String::new() };
     let hint = "type a name, or paste a list, SSH hosts or INITIAL_CLUSTER";
-    writer.line(theme.muted(format!("  + {hint}{more}")));
+    writer.line(theme.muted(format!("  +  {hint}{more}")));
     if writer.rows_left() > result_rows + notes.len() {
         writer.blank();
     }
