@@ -85,7 +85,7 @@ enum Command {
     Restore(restore::RestoreArgs),
     /// Free unused space in the database, one member at a time
     Defrag(up::DefragArgs),
-    /// Undo what `up` did; data is moved aside, not deleted
+    /// End the cluster: stop etcd everywhere, and move its data and files aside
     Reset(reset::ResetArgs),
     /// Open a shell on a node; `--plain` first prints what is left to do there
     Shell(shell::ShellArgs),

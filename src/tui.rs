@@ -62,8 +62,6 @@ pub struct Outcome {
     pub exit: Exit,
     /// `None` if the run had not ended yet.
     pub ended: Option<Ended>,
-    /// The user has started the plan.
-    pub went: bool,
     /// The request for the next run, after [`Exit::Requested`].
     pub request: Arc<Request>,
 }
@@ -96,16 +94,10 @@ pub fn run_screen_with(
         forward_events(events, messages.clone())?;
         prompter::forward(questions, effects.pending.clone(), messages.clone())
     })?;
-    let went = effects.went;
     if matches!(exit, Exit::Quit | Exit::Saved) {
         session.print_on_exit(exit_summary::lines(&model));
     }
-    Ok(Outcome {
-        exit,
-        ended: model.run.ended,
-        went: went || model.run.went,
-        request: model.cx.request,
-    })
+    Ok(Outcome { exit, ended: model.run.ended, request: model.cx.request })
 }
 
 /// Shows a page that needs no run and no service, until the user leaves it.

@@ -3,6 +3,7 @@
 
 pub mod changes;
 mod legacy;
+mod operation;
 #[cfg(test)]
 mod tests;
 

@@ -32,6 +32,8 @@ mod life;
 mod live;
 #[path = "screens/logs.rs"]
 mod logs;
+#[path = "screens/operations.rs"]
+mod operations;
 #[path = "screens/progress.rs"]
 mod progress;
 #[path = "screens/replay.rs"]

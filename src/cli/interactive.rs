@@ -6,6 +6,7 @@ mod edits;
 mod faults;
 mod reload;
 mod services;
+mod start_gate;
 pub(super) mod wizard;
 
 use std::{
@@ -78,7 +79,7 @@ pub(super) fn run_loop(
     origin: Origin<'_>,
 ) -> Result<NextAction> {
     let mut next = RunConfig { keep_open: true, ..config.clone() };
-    let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::default());
+    let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::new(&loaded.file));
     // The cluster has been up in this session, and the current plan came from its page.
     let (mut is_up, mut is_change) = (false, false);
     // A repair keeps the command's consents, but must never repeat its operation, such as a restore.
@@ -92,12 +93,8 @@ pub(super) fn run_loop(
         let back = if is_change { Some(OpenedFrom::Cluster { in_wizard }) } else { back };
         let session =
             Session { accept_new, login: origin.and_then(|(_, login)| login), back, edits: &edits };
-        let planned_edits = edits.count();
-        let tui::Outcome { exit, ended, went, request } =
+        let tui::Outcome { exit, ended, request } =
             run_once(terminal, &loaded, next.clone(), session, &mut log)?;
-        if went || exit == screen::Exit::Saved {
-            edits.keep(planned_edits);
-        }
         let succeeded = matches!(ended, Some(Ended::Well | Ended::WithFindings));
         is_up = (is_up || succeeded) && next.intent != Intent::Reset;
         is_change &= next.intent != Intent::Reset;
@@ -126,7 +123,6 @@ pub(super) fn run_loop(
             // A check compares the cluster with its file, whatever the last run was asked to do.
             (screen::Exit::Check, _) => {
                 (next.intent, next.request, is_change) = (Intent::Check, Arc::default(), false);
-                edits.undo();
             }
             (screen::Exit::Repair | screen::Exit::Requested, _) => {
                 next.request =
@@ -139,7 +135,12 @@ pub(super) fn run_loop(
             (_, Some(ended)) => return Ok(NextAction::Exit(ended.into())),
             (_, None) => return Ok(NextAction::Exit(Exit::Stopped)),
         }
-        if !reload(terminal, &mut loaded, &mut next, &config.request.consents.gone)? {
+        // Only a plan that applies the file shows what an edit does.
+        if next.intent != Intent::Up || next.request.operation != Operation::Apply {
+            edits.discard();
+        }
+        let gone = [&config.request, &next.request].map(|request| request.consents.gone.clone());
+        if !reload(terminal, &mut loaded, &mut next, &edits, &gone.concat())? {
             return Ok(NextAction::Exit(Exit::Usage));
         }
     }
@@ -175,14 +176,15 @@ fn run_once(
     let first = vault.node_files().values().next();
     let signer = first.and_then(|files| X509::from_pem(files.cert.as_bytes()).ok());
     let signer = signer.map(|certificate| issuer(&certificate));
-    let (log_path, editor) = (log.path().to_owned(), edits.editor(&loaded.file));
-    let mut services = RunServices::new(loaded, vault, Arc::clone(&connector), log_path, editor);
+    let log_path = log.path().to_owned();
+    let mut services =
+        RunServices::new(loaded, vault, Arc::clone(&connector), log_path, edits.clone());
     let (intent, request) = (config.intent, Arc::clone(&config.request));
     let run = engine::start(config, connector).wrap_err("failed to start")?;
     if has_faults {
         services.enable_faults(run.commands.clone());
     }
-    let commands = run.commands.clone();
+    let commands = start_gate::spawn(run.commands.clone(), edits.clone())?;
     let (events, log_thread) = spawn_log_writer(run, log)?;
     let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok();
     let zone = jiff::tz::TimeZone::system();

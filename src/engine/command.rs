@@ -63,6 +63,14 @@ pub enum RunCommand {
     },
 }
 
+impl RunCommand {
+    /// Whether the run may change machines after this command.
+    #[must_use]
+    pub fn is_approval(&self) -> bool {
+        matches!(self, Self::Go | Self::RunUntil { .. } | Self::Undo { .. })
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DrillStep {
     /// Stop a member, starting a drill if none is running.

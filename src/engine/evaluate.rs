@@ -32,6 +32,7 @@ pub struct Overview {
 impl Overview {
     #[must_use]
     pub fn new(config: &RunConfig, mut surveys: BTreeMap<MemberName, SurveyedNode>) -> Self {
+        preflight::cross_node::forget_unreached_peers(&config.cluster, &mut surveys);
         let known = config.known_cluster();
         let digest = FileVersion::digest(&config.cluster, config.vault.node_files());
         let assessment = Assessment::new(inputs(config, known.as_ref(), &digest), &mut surveys);
@@ -239,6 +240,10 @@ pub fn after_run(
         found.extend(reconcile::ignored_settings(
             run.nodes.values().filter_map(|node| node.surveyed.as_ref()),
         ));
+    }
+    if config.intent == Intent::Check {
+        let facts = run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
+        found.extend(verify::history::never_compacted(run.measurements.values(), facts));
     }
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();

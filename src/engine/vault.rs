@@ -34,6 +34,8 @@ pub struct Vault {
     pub(super) old_ca: OldCa,
 }
 
+pub(crate) type ReadFile<'a> = dyn Fn(&Path) -> io::Result<Vec<u8>> + 'a;
+
 /// An unusable file. The message follows the prefix "failed to read the certificates: ".
 #[derive(Debug, thiserror::Error)]
 pub enum VaultError {
@@ -61,8 +63,13 @@ impl Vault {
     /// # Errors
     /// If a file is unreadable or invalid.
     pub fn open(spec: &Spec) -> Result<Self, VaultError> {
+        Self::open_with(spec, &files::read_pem)
+    }
+
+    /// Like [`Self::open`], with the content of each certificate and key from `read`.
+    pub(crate) fn open_with(spec: &Spec, read: &ReadFile<'_>) -> Result<Self, VaultError> {
         let (cluster, etcd) = (&spec.cluster, &spec.etcd);
-        let ca = read_pem_string("tls.ca", &cluster.tls.ca)?;
+        let ca = read_pem_string(read, "tls.ca", &cluster.tls.ca)?;
         let mut vault = Self {
             spec: spec.clone(),
             node_files: BTreeMap::new(),
@@ -76,11 +83,11 @@ impl Vault {
             _ => BTreeMap::new(),
         };
         let archives = Arc::new(archives);
-        let client = vault.read_client_files(cluster, etcd)?;
+        let client = vault.read_client_files(read, cluster, etcd)?;
         for member in &cluster.members {
-            let cert = read_pem_string("tls.cert", &cluster.tls.cert_of(&member.name))?;
+            let cert = read_pem_string(read, "tls.cert", &cluster.tls.cert_of(&member.name))?;
             let path = cluster.tls.key_of(&member.name);
-            let key_file = vault.read_key("tls.key", path, "kubernetes-key.pem")?;
+            let key_file = vault.read_key(read, "tls.key", path, "kubernetes-key.pem")?;
             let node_files = NodeFiles {
                 ca: ca.clone(),
                 cert,
@@ -109,26 +116,28 @@ impl Vault {
     /// Reads the client files, if clients have a separate CA. Nodes use the operator's certificate.
     fn read_client_files(
         &mut self,
+        read: &ReadFile<'_>,
         cluster: &Cluster,
         etcd: &Etcd,
     ) -> Result<Option<ClientFiles>, VaultError> {
         let Some(ca) = &etcd.client_ca else { return Ok(None) };
         let [cert, key] = Client::Operator.pair(cluster);
         Ok(Some(ClientFiles {
-            ca: read_pem_string("tls.client_ca", ca)?,
-            cert: read_pem_string("the operator's certificate", &cert)?,
-            key: self.read_key("the operator's key", key, "client-key.pem")?,
+            ca: read_pem_string(read, "tls.client_ca", ca)?,
+            cert: read_pem_string(read, "the operator's certificate", &cert)?,
+            key: self.read_key(read, "the operator's key", key, "client-key.pem")?,
         }))
     }
 
     /// Reads and stores a private key. `name` is its file name on the nodes.
     fn read_key(
         &mut self,
+        read: &ReadFile<'_>,
         label: &'static str,
         path: PathBuf,
         name: &str,
     ) -> Result<LocalFile, VaultError> {
-        let key = Secret::new(normalize(&read_pem(label, &path)?));
+        let key = Secret::new(normalize(&read_pem(read, label, &path)?));
         let file = LocalFile {
             path: path.clone(),
             name: name.to_owned(),
@@ -209,13 +218,17 @@ impl Vault {
     }
 }
 
-fn read_pem_string(label: &'static str, path: &Path) -> Result<String, VaultError> {
-    let bytes = normalize(&read_pem(label, path)?);
+fn read_pem_string(
+    read: &ReadFile<'_>,
+    label: &'static str,
+    path: &Path,
+) -> Result<String, VaultError> {
+    let bytes = normalize(&read_pem(read, label, path)?);
     String::from_utf8(bytes).map_err(|_| VaultError::NoPem { what: label, path: path.to_owned() })
 }
 
-fn read_pem(label: &'static str, path: &Path) -> Result<Vec<u8>, VaultError> {
-    let bytes = files::read_pem(path).map_err(|error| {
+fn read_pem(read: &ReadFile<'_>, label: &'static str, path: &Path) -> Result<Vec<u8>, VaultError> {
+    let bytes = read(path).map_err(|error| {
         let path = path.to_owned();
         VaultError::Unreadable { what: label, path, error }
     })?;

@@ -202,6 +202,7 @@ impl Verifier {
                         let accepted = seen.errors.iter().all(|error| error != response::OLD_CA);
                         emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
                         measurement.quota_bytes = metrics.quota_bytes;
+                        measurement.revisions = metrics.revisions;
                         if let Some((p99_us, samples)) = metrics.fsync {
                             let node = self.member.name.clone();
                             let observation = Observation::Fsync { node, p99_us, of: samples };

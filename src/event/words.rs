@@ -38,15 +38,6 @@ pub(crate) fn count(n: usize, noun: &str) -> String {
     format!("{n} {noun}{}", if n == 1 { "" } else { "s" })
 }
 
-/// Introduces the list of changes to an existing cluster.
-pub(crate) fn plan_heading(is_restore: bool) -> &'static str {
-    if is_restore {
-        "The cluster changes, all members at once"
-    } else {
-        "The cluster changes, one member at a time"
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

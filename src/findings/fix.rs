@@ -13,8 +13,20 @@ pub enum Fix {
     Recover,
     Restore,
     Compact,
-    TakeOver { nodes: Vec<MemberName> },
-    MoveAside { nodes: Vec<MemberName> },
+    TakeOver {
+        nodes: Vec<MemberName>,
+    },
+    MoveAside {
+        nodes: Vec<MemberName>,
+    },
+    /// `file` is quoted for a shell. `gone` has names or IDs, also those that were left out before.
+    RestoreWithout {
+        file: String,
+        gone: Vec<String>,
+    },
+    RecoverWithout {
+        gone: Vec<String>,
+    },
 }
 
 /// A [`Fix`] as the catalog names it.
@@ -28,6 +40,8 @@ pub(super) enum FixKind {
     Compact,
     TakeOver,
     MoveAside,
+    RestoreWithout,
+    RecoverWithout,
 }
 
 impl FixKind {
@@ -41,6 +55,10 @@ impl FixKind {
             Self::Compact => Fix::Compact,
             Self::TakeOver => Fix::TakeOver { nodes },
             Self::MoveAside => Fix::MoveAside { nodes },
+            Self::RestoreWithout => {
+                Fix::RestoreWithout { file: "FILE".to_owned(), gone: Vec::new() }
+            }
+            Self::RecoverWithout => Fix::RecoverWithout { gone: Vec::new() },
         }
     }
 }
@@ -52,6 +70,15 @@ impl Fix {
         matches!(self, Self::TakeOver { .. } | Self::MoveAside { .. })
     }
 
+    /// The members that the fix does without.
+    #[must_use]
+    pub fn gone(&self) -> &[String] {
+        match self {
+            Self::RestoreWithout { gone, .. } | Self::RecoverWithout { gone } => gone,
+            _ => &[],
+        }
+    }
+
     /// The command line. `FILE` and `NODE` are placeholders for unknown arguments.
     #[must_use]
     pub fn command(&self, cluster: Option<&str>) -> String {
@@ -61,12 +88,22 @@ impl Fix {
             Self::Renew => format!("quorate certs renew{cluster}"),
             Self::Recover => format!("quorate recover{cluster}"),
             Self::Restore => format!("quorate restore FILE{cluster}"),
+            Self::RestoreWithout { file, gone } => {
+                format!("quorate restore {file}{cluster}{}", repeat_flag("--gone", gone))
+            }
+            Self::RecoverWithout { gone } => {
+                format!("quorate recover{cluster}{}", repeat_flag("--gone", gone))
+            }
             Self::Compact => format!("quorate defrag{cluster} --compact"),
             Self::TakeOver { nodes } | Self::MoveAside { nodes } => {
-                let mut names: Vec<_> = nodes.iter().map(MemberName::as_str).collect();
-                names.extend(nodes.is_empty().then_some("NODE"));
-                format!("quorate up{cluster} --move-aside {}", names.join(" --move-aside "))
+                format!("quorate up{cluster}{}", repeat_flag("--move-aside", nodes))
             }
         }
     }
+}
+
+fn repeat_flag(flag: &str, nodes: &[impl ToString]) -> String {
+    let mut names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
+    names.extend(nodes.is_empty().then(|| "NODE".to_owned()));
+    format!(" {flag} {}", names.join(&format!(" {flag} ")))
 }

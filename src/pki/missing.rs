@@ -90,20 +90,18 @@ impl Owner<'_> {
     }
 }
 
-/// The certificates that a renewal replaces, by path.
+/// The certificates that a renewal replaces, by path; `None` for a damaged one.
 #[derive(Default)]
-pub(crate) struct OldCertificates(BTreeMap<PathBuf, X509>);
+pub(crate) struct OldCertificates(BTreeMap<PathBuf, Option<X509>>);
 
 impl OldCertificates {
-    /// Skips damaged files, so that a renewal can replace them too.
     pub(crate) fn read(paths: &[PathBuf]) -> Self {
         let leaf = |path: &PathBuf| {
             let chain = pem::certificates(&read(path).ok()?).ok()?;
             // Some files have the CA first.
-            let leaf = chain.into_iter().min_by_key(describe::self_issued)?;
-            Some((path.clone(), leaf))
+            chain.into_iter().min_by_key(describe::self_issued)
         };
-        Self(paths.iter().filter_map(leaf).collect())
+        Self(paths.iter().map(|path| (path.clone(), leaf(path))).collect())
     }
 }
 
@@ -117,7 +115,7 @@ impl<'a> Wanted<'a> {
         self.reissue(&OldCertificates::default(), now_unix, days)
     }
 
-    /// Like [`Self::issue`], but each certificate also gets the names of the one it replaces.
+    /// Like [`Self::issue`], but also replaces the `old` certificates, and keeps their names.
     pub(crate) fn reissue(
         &self,
         old: &OldCertificates,
@@ -134,7 +132,10 @@ impl<'a> Wanted<'a> {
         };
         let mut issued = Issued::default();
         for Signed { title, ca, pairs } in &all {
-            let has = |name: &String| self.folder.join(name).exists();
+            let has = |name: &String| {
+                let path = self.folder.join(name);
+                path.exists() && !old.0.contains_key(&path)
+            };
             let (there, missing): (Vec<_>, Vec<_>) = pairs
                 .iter()
                 .map(|(owner, place)| (owner, names(place)))
@@ -145,7 +146,8 @@ impl<'a> Wanted<'a> {
             let new = there.is_empty().then_some(title.as_str());
             let ca = self.authority(ca, names(ca), new, &mut issued, now_unix, days)?;
             for (owner, [cert, key]) in missing {
-                let pair = owner.issue(&ca, old.0.get(&self.folder.join(&cert)), now_unix, days)?;
+                let old = old.0.get(&self.folder.join(&cert)).and_then(Option::as_ref);
+                let pair = owner.issue(&ca, old, now_unix, days)?;
                 issued.set.public.push((cert, pair.cert_pem));
                 issued.set.private.push((key, pair.key_pem));
             }

@@ -126,6 +126,13 @@ impl Set {
         self.public.iter().map(|(name, _)| name.as_str()).chain(private)
     }
 
+    /// The content that the file at `path` would get, if the set were written to `dir`.
+    pub(crate) fn content_at(&self, dir: &Path, path: &Path) -> Option<&[u8]> {
+        let public = self.public.iter().map(|(name, pem)| (name, pem.as_slice()));
+        let private = self.private.iter().map(|(name, key)| (name, key.reveal()));
+        public.chain(private).find(|(name, _)| dir.join(name) == path).map(|(_, pem)| pem)
+    }
+
     /// The names of the private key files.
     pub fn keys(&self) -> impl Iterator<Item = &str> {
         self.private.iter().map(|(name, _)| name.as_str())

@@ -72,7 +72,7 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
         {
             let numbered = state.changes.rows().iter().zip(1..);
             let numbered = numbered.map(|(row, n)| format!("  {n:>2}. {}", row.change));
-            let heading = format!("{}:", crate::event::words::plan_heading(state.is_restore()));
+            let heading = format!("{}:", state.operation_kind().plan_heading());
             std::iter::once(heading).chain(numbered).collect()
         }
         RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
@@ -168,9 +168,8 @@ fn format_header(state: &RunView, paint: Paint) -> Vec<String> {
     let (count, quorum) = (state.nodes.len(), state.quorum());
     let kind = if started.practice { "PRACTICE" } else { "LIVE" };
     let text = match started.intent {
-        Intent::Up => "setting up",
+        Intent::Up | Intent::Reset => state.operation_kind().verb(),
         Intent::Check => "read-only check of",
-        Intent::Reset => "resetting",
         Intent::Members => "listing",
     };
     let members = if count == 1 { "member" } else { "members" };

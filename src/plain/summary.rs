@@ -49,10 +49,12 @@ fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
         ),
         // "Healthy" requires a test value that was written and read back.
         (Intent::Up, _) if matches!(state.read_by, Some((_, true))) => {
-            format!("{name} is healthy: {} are up and agree.", all(count, "member"))
+            let restored = state.restore_result();
+            format!("{restored}{name} is healthy: {} are up and agree.", all(count, "member"))
         }
         (_, Ended::Well) => format!(
-            "{name} is up: {} have the right IDs and agree on one leader.",
+            "{}{name} is up: {} have the right IDs and agree on one leader.",
+            state.restore_result(),
             all(count, "member")
         ),
         (_, Ended::WithFindings) => format!("{name} is up, but needs attention."),

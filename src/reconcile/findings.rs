@@ -15,7 +15,7 @@ use super::{
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
     event::observation::KnownMember,
-    findings::{Diagnosis, found},
+    findings::{Diagnosis, Fix, found},
     plan::{ChangeKind, MemberEntry, NodeIndex, Plan, Reason, voters},
     script::quote,
     steps::{ExistingCluster, Role, SurveyedNode},
@@ -148,6 +148,7 @@ pub fn reason(
         Reason::QuorumDataLost | Reason::DataUnknown(_) if existing.is_some() => {
             Some(lost_quorum(inputs, assessment, surveys, None))
         }
+        Reason::NeededForRestore(_) => restore::unreached(inputs, surveys),
         Reason::OlderFile | Reason::RestoreInterrupted => None,
         _ if inputs.request.operation.snapshot().is_some() => None,
         _ if existing.is_none() => no_data_left(cluster, surveys).or_else(|| {
@@ -360,7 +361,7 @@ fn lost_quorum(
             && !assessment.request.gone.contains(&member.id)
     };
     let unread: Vec<_> = without.iter().copied().filter(is_unread).collect();
-    let names = |members: &[&MemberEntry], separator: &str| {
+    let names = |members: &[&MemberEntry]| {
         let name = |member: &&MemberEntry| {
             let in_file = member
                 .node
@@ -372,26 +373,30 @@ fn lost_quorum(
                 .or(listed.map(|known| known.name.clone()))
                 .unwrap_or_else(|| member.id.to_string())
         };
-        members.iter().map(name).collect::<Vec<_>>().join(separator)
+        members.iter().map(name).collect::<Vec<_>>()
     };
     let (id, missing) = match survivor {
         Some(_) => ("newest-data-left", &without),
         None if unread.is_empty() => ("lost-quorum", &without),
         None => ("members-unread", &unread),
     };
-    found(
+    let diagnosis = found(
         id,
         survivor.and_then(|index| cluster.members.get(index)).map(|member| &member.name),
         &[
             ("count", &with.len()),
             ("all", &voters(&members)),
             ("quorum", &quorum(voters(&members))),
-            ("missing", &names(missing, ", ")),
-            ("gone", &names(&unread, " --gone ")),
-            ("others", &names(&with, ", ")),
+            ("missing", &names(missing).join(", ")),
+            ("others", &names(&with).join(", ")),
             ("name", &cluster.name),
         ],
-    )
+    );
+    if survivor.is_some() || unread.is_empty() {
+        return diagnosis;
+    }
+    let gone = [inputs.request.consents.gone.clone(), names(&unread)].concat();
+    diagnosis.with_fix(Fix::RecoverWithout { gone })
 }
 
 /// Reports that all data is gone, although `ETCD_INITIAL_CLUSTER_STATE` shows that members had joined.

@@ -8,10 +8,10 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, ClusterId, EtcdVersion, Identity, MemberName},
-    event::observation::KnownMember,
-    findings::{Diagnosis, found},
+    event::{observation::KnownMember, words::list},
+    findings::{Diagnosis, Fix, found},
     plan::{Change, ChangeKind},
-    script::layout::MIN_FREE_KIB,
+    script::{layout::MIN_FREE_KIB, quote},
     steps::{
         SurveyedNode,
         backup::{
@@ -93,6 +93,21 @@ pub(super) fn findings(
     findings
 }
 
+/// Names all nodes that a restore needs and has not reached, and the command that does without them.
+pub(super) fn unreached(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Diagnosis> {
+    if surveys.is_empty() {
+        return Some(found("needed-for-restore/all", None, &[]));
+    }
+    let snapshot = inputs.request.operation.snapshot()?;
+    let members = inputs.cluster.members.iter().filter(|m| !surveys.contains_key(&m.name));
+    let names: Vec<_> = members.map(|member| member.name.to_string()).collect();
+    let key = if names.len() == 1 { "needed-for-restore" } else { "needed-for-restore/several" };
+    let diagnosis = found(key, None, &[("subject", &list(&names)), ("name", &inputs.cluster.name)]);
+    let file = quote(&snapshot.file.path.to_string_lossy()).into_owned();
+    let gone = [inputs.request.consents.gone.clone(), names].concat();
+    Some(diagnosis.with_fix(Fix::RestoreWithout { file, gone }))
+}
+
 /// The uploaded file and the restored data are on the node at the same time.
 fn disk_space(name: &MemberName, node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
     let needed_kib = 2 * (bytes >> 10) + MIN_FREE_KIB;
@@ -112,7 +127,10 @@ fn loss(
     let taken = snapshot
         .taken_unix
         .map(|at| format!(", taken {} ago", age(assessment.now_unix.saturating_sub(at))));
-    let mut evidence = vec![format!("snapshot: revision {revision}{}", taken.unwrap_or_default())];
+    let taken = taken.unwrap_or_else(|| ", of unknown age".to_owned());
+    let file = snapshot.file.path.file_name().unwrap_or_default().display();
+    let mut evidence =
+        vec![format!("file: {file}"), format!("snapshot: revision {revision}{taken}")];
     evidence.push(match highest_revision(surveys, &assessment.lineage) {
         // After a bump, the difference no longer counts writes.
         Some(now)
@@ -131,7 +149,15 @@ fn loss(
         }
         None => "cluster: its revision cannot be read".to_owned(),
     });
-    Diagnosis { evidence, ..found("restore-loses-writes", None, &[("revision", &revision)]) }
+    let mut nodes = surveys.values().map(|node| &node.facts);
+    let key = if nodes.clone().any(|facts| facts.process.is_some()) {
+        "restore-loses-writes"
+    } else if nodes.any(|facts| facts.data.is_some()) {
+        "restore-loses-writes/stopped"
+    } else {
+        "restore-loses-writes/no-data"
+    };
+    Diagnosis { evidence, ..found(key, None, &[("revision", &revision)]) }
 }
 
 /// A snapshot has no cluster ID, so without its metadata file, the members identify it.

@@ -18,7 +18,8 @@ use crate::{
     reconcile::{self, Assessment, tasks},
     script::{Script, Task},
     steps::{
-        self, ExistingCluster, NodeContext, NodeFiles, SurveyedNode, install::apt_cache, preflight,
+        self, ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
+        install::apt_cache, preflight,
     },
     survey::Facts,
 };
@@ -62,6 +63,7 @@ pub struct PlanText<'a> {
     /// The etcd version that the nodes will run. `None` if apt does not offer one yet.
     version: Option<EtcdVersion>,
     existing: Option<Arc<ExistingCluster>>,
+    operation: OperationKind,
     /// `None` for a new cluster.
     changes: Option<Changes<'a>>,
 }
@@ -116,6 +118,8 @@ impl<'a> PlanText<'a> {
             node.files.etcd.version.or(node.facts.installed).or(node.facts.offered)
         });
         let steps = Step::BOOTSTRAP.map(step_tasks).into();
+        let request = nodes.first().map(|(_, node)| &node.inputs.request);
+        let operation = request.map_or(OperationKind::Apply, |request| request.operation.kind());
         Self {
             cluster,
             basis,
@@ -126,6 +130,7 @@ impl<'a> PlanText<'a> {
             files,
             version,
             existing,
+            operation,
             changes: None,
         }
     }
@@ -293,12 +298,22 @@ impl<'a> PlanText<'a> {
             [] => "Nothing is deleted".to_owned(),
             nodes => format!("Deleted: only packages in apt's cache, on {}", nodes.join(", ")),
         };
+        let is_restore = self.operation == OperationKind::Restore;
         let undo = match self.changes {
+            Some(_) if is_restore => "A restore is not rolled back.".to_owned(),
             Some(_) => "A member that does not serve after its restart is rolled back.".to_owned(),
             None => format!(
-                "Tasks that are already done are skipped. To undo everything: quorate reset {}",
+                "Tasks that are already done are skipped. To start over: quorate reset {}",
                 cluster.name
             ),
+        };
+        let result = if is_restore {
+            "The cluster and all its members get new IDs.".to_owned()
+        } else {
+            let tense = if is_up_to_date { "as it is" } else { "you will get" };
+            let predicted = || Identity::predict(cluster).cluster;
+            let id = self.existing.as_ref().map_or_else(predicted, |existing| existing.id);
+            format!("The cluster {tense}, {id}:\n\n{}", table.trim_end())
         };
         let rules = format!("{deleted}. Moved aside: {aside}.\n{undo}\n");
         format!(
@@ -308,18 +323,13 @@ impl<'a> PlanText<'a> {
              {steps}\n\
              {rules}\
              {kubernetes}\n\
-             The cluster {tense}, {id}:\n\n\
-             {table}\n",
+             {result}\n",
             basis = self.basis,
             machines = self.machines(),
             rules = if is_up_to_date { "" } else { rules.as_str() },
-            tense = if is_up_to_date { "as it is" } else { "you will get" },
             kubernetes = self.kubeadm_note(),
             number = self.number(),
             name = cluster.name,
-            id =
-                self.existing.as_ref().map_or_else(|| Identity::predict(cluster).cluster, |e| e.id),
-            table = table.trim_end(),
         )
     }
 
@@ -344,7 +354,7 @@ impl<'a> PlanText<'a> {
             .map(|cost| format!("{} {}\n", cost.says, cost.remedy));
         format!(
             "\n{}:\n{}\nRestarts of running members: {restarts}.\n{}",
-            crate::event::words::plan_heading(changes.plan.has(ChangeKind::Restore)),
+            self.operation.plan_heading(),
             lines.collect::<String>(),
             costs.collect::<String>(),
         )

@@ -45,14 +45,14 @@ impl EditKind {
     }
 }
 
-/// The cluster file as it is on disk.
+/// The cluster file, with the edits that are not written yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterFile {
     pub text: String,
     pub spec: Spec,
 }
 
-/// The front end undoes a job's changes, unless the user runs or saves the plan that follows.
+/// The front end writes a job's changes only when the user starts or saves the plan that follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EditJob {
     Read,

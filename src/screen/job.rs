@@ -154,6 +154,6 @@ pub enum Artifact {
     Bundle,
     /// The files that Kubernetes needs to connect to the cluster.
     Kubernetes,
-    /// New certificates.
+    /// New certificates, which are written once their plan starts.
     Certificates,
 }

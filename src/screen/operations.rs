@@ -1,7 +1,10 @@
 //! The operations that menus offer, and their labels.
 
 use super::Context;
-use crate::steps::{Operation, request::Defragment};
+use crate::{
+    script::quote,
+    steps::{Operation, OperationKind, request::Defragment},
+};
 
 pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact);
 
@@ -33,7 +36,31 @@ pub fn label(operation: &Operation) -> (String, &'static str) {
         Operation::Defragment(Defragment::Compact) => {
             ("Compact and defragment", "discards old revisions to free space")
         }
-        Operation::Reset { .. } => ("Undo everything", "confirm by typing the cluster's name"),
+        Operation::Reset { .. } => ("Reset the cluster", "confirm by typing the cluster's name"),
     };
     (title.to_owned(), description)
+}
+
+/// The command line that repeats this run's operation.
+#[must_use]
+pub fn command(cx: &Context) -> String {
+    let (operation, kind) = (&cx.request.operation, cx.run.operation_kind());
+    let file = operation.snapshot().map(|snapshot| snapshot.file.path.to_string_lossy());
+    // A replay has no request.
+    let subject = match kind {
+        OperationKind::Restore => {
+            Some(file.map_or("FILE".into(), |file| quote(&file).into_owned()))
+        }
+        OperationKind::Replace => {
+            Some(operation.replaced().map_or("NODE".into(), ToString::to_string))
+        }
+        _ => None,
+    };
+    let mut words = vec!["quorate".to_owned(), kind.subcommand().to_owned()];
+    words.extend(subject.into_iter().chain([cx.cluster_arg()]));
+    words.extend((*operation == COMPACT).then(|| "--compact".to_owned()));
+    if matches!(kind, OperationKind::Restore | OperationKind::Recover) {
+        words.extend(cx.request.consents.gone.iter().map(|name| format!("--gone {name}")));
+    }
+    words.join(" ")
 }

@@ -46,7 +46,10 @@ pub fn problems(cx: &Context) -> Vec<Problem> {
     let run = &cx.run;
     let blockers =
         run.findings.iter().filter(|f| f.severity == Severity::Stop && f.id != "unfinished");
-    let mut problems: Vec<Problem> = blockers.map(Problem::from).collect();
+    let mut blockers: Vec<_> = blockers.collect();
+    // That a machine is off matters less than the way to go on without it.
+    blockers.sort_by_key(|f| run.diagnosis(f).fixes().iter().all(|fix| fix.gone().is_empty()));
+    let mut problems: Vec<Problem> = blockers.into_iter().map(Problem::from).collect();
     for node in &run.nodes {
         let name = &node.plan.name;
         if problems.iter().any(|f| f.node.as_ref() == Some(name)) {
@@ -127,10 +130,13 @@ pub fn describe_changes(cx: &Context) -> String {
 
 /// The headline if there is no particular problem.
 #[must_use]
-pub fn headline(cx: &Context) -> &'static str {
+pub fn headline(cx: &Context) -> String {
     match cx.run.ended {
-        Some(Ended::Stopped) => "You stopped the run. `quorate up` continues from here.",
-        Some(Ended::Refused) => "Something has to be fixed first. Nothing was changed.",
-        _ => "Not every node finished.",
+        Some(Ended::Stopped) => format!(
+            "You stopped the run. `quorate {}` continues from here.",
+            cx.run.operation_kind().subcommand()
+        ),
+        Some(Ended::Refused) => "Something has to be fixed first. Nothing was changed.".to_owned(),
+        _ => "Not every node finished.".to_owned(),
     }
 }

@@ -1,5 +1,7 @@
 //! What the user asks for beyond the cluster file: one operation, and consents.
 
+mod wording;
+
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};

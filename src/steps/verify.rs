@@ -6,6 +6,7 @@
 
 pub mod data;
 mod findings;
+pub mod history;
 pub mod measurement;
 mod membership;
 mod paths;
@@ -105,11 +106,15 @@ pub fn fsync_p99(metrics: &str) -> Option<(u64, u64)> {
 
 /// Parses the backend quota, in bytes, from etcd's metrics.
 #[must_use]
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a whole byte count")]
 pub fn quota(metrics: &str) -> Option<u64> {
-    let mut lines = metrics.lines();
-    let bytes = lines.find_map(|line| line.strip_prefix("etcd_server_quota_backend_bytes "))?;
-    bytes.trim().parse().ok().map(|bytes: f64| bytes as u64)
+    gauge(metrics, "etcd_server_quota_backend_bytes")
+}
+
+/// A negative value is returned as 0.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a whole number")]
+fn gauge(metrics: &str, name: &str) -> Option<u64> {
+    let value = metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '))?;
+    value.trim().parse().ok().map(|value: f64| value as u64)
 }
 
 #[cfg(test)]

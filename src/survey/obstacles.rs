@@ -17,6 +17,10 @@ pub struct Obstacles {
     pub read_only: Option<String>,
     /// A read-only folder at or above the one for upstream releases.
     pub read_only_release: Option<String>,
+    /// The mount point of the folder for upstream releases, if it has the option `noexec`.
+    pub noexec_release: Option<String>,
+    /// The name `localhost` does not resolve.
+    pub lacks_localhost: bool,
     /// Entries in the data directory that do not belong to etcd.
     pub unrelated_files: Vec<String>,
     /// The time of day in UTC at which `unattended-upgrades` reboots the node, if an update needs it.
@@ -63,6 +67,8 @@ impl Obstacles {
             ("pinned", [path]) => self.pinned.push((*path).to_owned()),
             ("readonly", [path]) => self.read_only = Some((*path).to_owned()),
             ("readonly_release", [path]) => self.read_only_release = Some((*path).to_owned()),
+            ("noexec_release", [path]) => self.noexec_release = Some((*path).to_owned()),
+            ("nolocalhost", _) => self.lacks_localhost = true,
             ("reboots", [time]) => self.reboot_time = Some((*time).to_owned()),
             ("others", name) => self.unrelated_files.push(name.join(" ")),
             _ => {}

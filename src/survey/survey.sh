@@ -138,8 +138,16 @@ stat -c 'mode %a %n' "$@" /opt /opt/etcd 2>/dev/null
 for f in /opt/etcd /opt; do
   [ -d $f ] || continue
   [ -w $f ] || echo "readonly_release $f"
+  # No file on a noexec mount passes the test -x. The last line is the mount on top.
+  [ -x /opt/etcd/current/etcd ] || findmnt -rno TARGET,VFS-OPTIONS -T $f | {
+    while read -r line; do top=$line; done
+    case ${top:-} in *,noexec*) echo "noexec_release ${top% *}" ;; esac
+  }
   break
 done
+# etcd listens on localhost.
+grep -qsE '^[^#]*[[:space:]]localhost([[:space:]#]|$)' /etc/hosts ||
+  timeout 2 getent ahosts localhost >/dev/null || echo "nolocalhost"
 [ -e /etc/default/etcd ] && read_settings /etc/default/etcd | LC_ALL=C sort | sed -e 's/^/setting /' -e 60q
 profile_is_managed && echo "ours /etc/profile.d/etcdctl.sh"
 [ -e /etc/default/etcd ] && grep "^$key_list" /etc/default/etcd

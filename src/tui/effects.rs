@@ -25,8 +25,6 @@ pub(super) struct EffectRunner {
     pub(super) services: Option<Arc<dyn Services>>,
     /// The run's commands.
     pub(super) commands: Option<Sender<RunCommand>>,
-    /// The user has started the plan. The screen can close before the engine confirms the start.
-    pub(super) went: bool,
     pub(super) pending: PendingPrompts,
     /// Whether the screen accepts prompts; only the wizard's prompter checks this.
     pub(super) prompts_enabled: Arc<AtomicBool>,
@@ -88,8 +86,7 @@ impl EffectRunner {
         Ok(ControlFlow::Continue(()))
     }
 
-    fn send(&mut self, command: RunCommand) {
-        self.went |= matches!(command, RunCommand::Go | RunCommand::RunUntil { .. });
+    fn send(&self, command: RunCommand) {
         if let Some(commands) = &self.commands {
             // The send fails once the run has ended, which is harmless.
             drop(commands.send(command));

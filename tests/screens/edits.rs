@@ -55,6 +55,19 @@ fn answered(kind: EditKind, answers: &str) -> Model {
     model
 }
 
+#[test]
+fn an_older_copy_of_the_cluster_file_is_not_edited() {
+    for position in 0..EditKind::ALL.len() {
+        let mut model = menu();
+        super::operations::emit(&mut model, found("older-file", None, &[("name", &"icc-etcd")]));
+        (0..position).for_each(|_| key(&mut model, KeyCode::Down));
+        assert!(enter(&mut model).is_empty() && enter(&mut model).is_empty(), "no job");
+        assert!(ui_text(&model).contains("This cluster file is older"), "{}", ui_text(&model));
+        key(&mut model, KeyCode::Esc);
+        assert_eq!(model.page, PageId::Changes);
+    }
+}
+
 pub(super) fn adding() -> Model {
     answered(EditKind::AddMember, "\n141.22.30.37")
 }

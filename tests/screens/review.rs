@@ -248,19 +248,6 @@ fn cleaning_a_full_disk_is_in_the_review() {
     assert!(screen.contains("Nothing else is deleted."), "{screen}");
 }
 
-#[test]
-fn the_review_of_a_restart_says_that_all_members_restart() {
-    let mut model = super::model_at(super::AGREES, u64::MAX);
-    model.page = quorate::screen::PageId::Review;
-    let start = |model: &quorate::screen::Model| {
-        let screen = super::draw(model, 80, 24).backend().to_string();
-        screen.lines().find(|line| line.contains("Start  ")).expect("a line").to_owned()
-    };
-    assert!(!start(&model).contains("will restart on all"), "{}", start(&model));
-    model.request = Arc::new(Operation::Restart { before_unix: 0 }.into());
-    assert!(start(&model).contains("will restart on all five, one at a time"), "{}", start(&model));
-}
-
 /// `up --plan` would do only what the file says.
 #[test]
 fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {

@@ -406,7 +406,9 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     assert_eq!(answered(&mut model), kubeadm::etcd(kubeadm::RECOMMENDED));
     snapshot("etcd-purpose", at_purpose());
     key(&mut model, KeyCode::Right);
-    assert_eq!(answered(&mut model), Etcd::default());
+    let mut package = Etcd::default();
+    package.settings.insert("auto-compaction-retention".to_owned(), "1h".to_owned());
+    assert_eq!(answered(&mut model), package);
     let mut lab = at_purpose();
     let address = "198.18.30.36".parse().expect("an address");
     update(
@@ -423,7 +425,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     key(&mut model, KeyCode::Right);
     assert!(ui_text(&model).contains("Type a version"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Esc);
-    assert_eq!(answered(&mut model), Etcd::default());
+    assert_eq!(answered(&mut model), package);
     // Typing a digit also starts a custom version, but typing a letter does not.
     key(&mut model, KeyCode::Char('k'));
     assert!(!model.typing());

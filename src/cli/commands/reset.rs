@@ -1,4 +1,4 @@
-//! `quorate reset`: undoes `up` after the user confirms the cluster's name.
+//! `quorate reset`: ends the cluster after the user confirms the cluster's name.
 
 use std::sync::Arc;
 

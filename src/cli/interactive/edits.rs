@@ -1,7 +1,7 @@
-//! Carries out the screen's edits to local files, and undoes those whose plan is not run.
+//! Keeps the screen's edits to local files in memory, until their plan is started or saved.
 
 use std::{
-    fs, io,
+    fs,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -13,123 +13,163 @@ use crate::{
     atomic_file,
     cli::support::{
         find::{self, LoadedCluster},
-        launch::open_vault,
+        launch::open_renewed_vault,
         machines::missing_archive,
-        renewal::{self, Renewal},
+        renewal::{self, Renewal, RenewedFiles},
         user_files::read_text,
     },
     cluster::MemberName,
+    engine::Vault,
     event::words::capitalize,
     pki::{Verdict, inspect_files},
     sanitize,
     screen::edits::{ClusterFile, EditJob, EditReport},
 };
 
-/// The edits since the last plan that was run or saved. Dropping this undoes them.
-#[derive(Default)]
-pub(super) struct PendingEdits(Arc<Mutex<Vec<Undo>>>);
-
-enum Undo {
-    Text { file: PathBuf, before: Vec<u8>, after: String },
-    Certificates(Renewal),
-}
-
-/// Edits one cluster file, and adds each edit to the pending ones.
-pub(super) struct Editor {
+/// The edits to one cluster's files that are not written yet. Clones share them.
+#[derive(Clone)]
+pub(super) struct PendingEdits {
     file: PathBuf,
-    pending: Arc<Mutex<Vec<Undo>>>,
+    edits: Arc<Mutex<Edits>>,
 }
 
-impl Editor {
-    pub(super) fn run(&self, job: EditJob) -> EditReport {
-        // Holding the lock makes an undo wait for a job that is still running.
-        let mut pending = lock(&self.pending);
-        let earlier = pending.len();
-        try_run(&self.file, job, &mut pending).unwrap_or_else(|error| {
-            undo_all(pending.split_off(earlier));
-            EditReport::Failed(format!("{}.", capitalize(&sanitize::text(&format!("{error:#}")))))
-        })
-    }
+#[derive(Default)]
+struct Edits {
+    text: Option<TextEdit>,
+    renewals: Vec<Renewal>,
+}
+
+struct TextEdit {
+    on_disk: String,
+    edited: String,
 }
 
 impl PendingEdits {
-    pub(super) fn editor(&self, file: &Path) -> Editor {
-        Editor { file: file.to_owned(), pending: Arc::clone(&self.0) }
+    pub(super) fn new(file: &Path) -> Self {
+        Self { file: file.to_owned(), edits: Arc::default() }
     }
 
-    pub(super) fn count(&self) -> usize {
-        lock(&self.0).len()
+    pub(super) fn run(&self, job: EditJob) -> EditReport {
+        self.try_run(job).unwrap_or_else(|error| {
+            EditReport::Failed(format!("{}.", capitalize(&sanitize::text(&format!("{error:#}")))))
+        })
     }
 
-    /// Makes the first `count` edits final.
-    pub(super) fn keep(&self, count: usize) {
-        let mut pending = lock(&self.0);
-        let count = count.min(pending.len());
-        pending.drain(..count);
+    pub(super) fn renew(&self, days: u32) -> Result<()> {
+        let mut edits = self.lock();
+        let (_, loaded) = self.read(&mut edits)?;
+        edits.renewals.push(renewal::issue_all(&loaded, days)?);
+        Ok(())
     }
 
-    pub(super) fn undo(&self) {
-        undo_all(std::mem::take(&mut *lock(&self.0)));
+    /// The cluster as it is with the edits.
+    pub(super) fn load(&self) -> Result<LoadedCluster> {
+        Ok(self.read(&mut self.lock())?.1)
     }
-}
 
-impl Drop for PendingEdits {
-    fn drop(&mut self) {
-        self.undo();
+    pub(super) fn open_vault(&self, loaded: &LoadedCluster) -> Result<Arc<Vault>> {
+        open_renewed_vault(loaded, &self.lock().renewals)
     }
-}
 
-fn lock(pending: &Mutex<Vec<Undo>>) -> MutexGuard<'_, Vec<Undo>> {
-    pending.lock().unwrap_or_else(PoisonError::into_inner)
-}
+    pub(super) fn discard(&self) {
+        *self.lock() = Edits::default();
+    }
 
-fn undo_all(edits: Vec<Undo>) {
-    for edit in edits.into_iter().rev() {
-        match edit {
-            Undo::Certificates(renewal) => renewal.undo(),
-            // The user's own later edits must not be lost.
-            Undo::Text { file, after, .. } if read_text(&file).is_ok_and(|now| now != after) => {}
-            Undo::Text { file, before, .. } => {
-                if let Err(error) = replace(&file, &before) {
-                    tracing::warn!(%error, "failed to restore the cluster file");
-                }
+    /// Writes all edits, or none.
+    pub(super) fn write(&self) -> Result<()> {
+        let mut edits = self.lock();
+        let mut renewed = Vec::new();
+        if let Err(error) = self.write_files(&edits, &mut renewed) {
+            renewed.iter().rev().for_each(RenewedFiles::roll_back);
+            return Err(error);
+        }
+        *edits = Edits::default();
+        Ok(())
+    }
+
+    /// The cluster file comes last: after a crash, it names no member that lacks a certificate.
+    fn write_files(&self, edits: &Edits, renewed: &mut Vec<RenewedFiles>) -> Result<()> {
+        let file = &self.file;
+        if self.is_outdated(edits) {
+            bail!("{} was changed after the edit was planned", file.display());
+        }
+        for renewal in &edits.renewals {
+            renewed.push(renewal.write().wrap_err("failed to write the certificates")?);
+        }
+        let Some(text) = &edits.text else { return Ok(()) };
+        fs::metadata(file)
+            .map(|metadata| metadata.permissions().mode() & 0o777)
+            .and_then(|mode| atomic_file::write_with_mode(file, text.edited.as_bytes(), mode))
+            .wrap_err_with(|| format!("failed to write {}", file.display()))
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Edits> {
+        self.edits.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_outdated(&self, edits: &Edits) -> bool {
+        let is_on_disk = |text: &str| read_text(&self.file).is_ok_and(|now| now == text);
+        edits.text.as_ref().is_some_and(|text| !is_on_disk(&text.on_disk))
+    }
+
+    /// The user's own later changes to the file win over the edits.
+    fn read(&self, edits: &mut Edits) -> Result<(String, LoadedCluster)> {
+        if self.is_outdated(edits) {
+            *edits = Edits::default();
+        }
+        let text = match &edits.text {
+            Some(text) => text.edited.clone(),
+            None => find::read_cluster_text(&self.file)?,
+        };
+        let loaded = find::parse(&self.file, &text)?;
+        Ok((text, loaded))
+    }
+
+    fn try_run(&self, job: EditJob) -> Result<EditReport> {
+        match job {
+            EditJob::Read => {
+                let (text, loaded) = self.read(&mut self.lock())?;
+                return Ok(EditReport::Read(Box::new(ClusterFile { text, spec: loaded.spec })));
+            }
+            EditJob::Renew { days } => {
+                self.renew(days).wrap_err("failed to renew the certificates")?;
+            }
+            EditJob::Write { before, after, new_member } => {
+                self.edit_text(before, after, new_member.as_ref())?;
             }
         }
+        Ok(EditReport::Done)
     }
-}
 
-fn try_run(file: &Path, job: EditJob, undo: &mut Vec<Undo>) -> Result<EditReport> {
-    let loaded = find::read(file)?;
-    let bytes = fs::read(file)?;
-    let text = sanitize::decode(&bytes);
-    match job {
-        EditJob::Read => {
-            return Ok(EditReport::Read(Box::new(ClusterFile { text, spec: loaded.spec })));
+    fn edit_text(
+        &self,
+        before: String,
+        after: String,
+        new_member: Option<&MemberName>,
+    ) -> Result<()> {
+        let mut edits = self.lock();
+        let (text, old) = self.read(&mut edits)?;
+        if before != text {
+            bail!("the cluster file was changed meanwhile; check the edit, then press Enter again");
         }
-        EditJob::Renew { days } => undo.push(Undo::Certificates(renewal::renew(&loaded, days)?)),
-        EditJob::Write { before, .. } if before != text => {
-            bail!("the cluster file was changed meanwhile; check the edit, then press Enter again")
+        let new = find::parse(&self.file, &after)?;
+        if (new.etcd.version, &new.etcd.source) != (old.etcd.version, &old.etcd.source)
+            && let Some(name) = missing_archive(&new.etcd)
+        {
+            bail!("the folder under \"Release from\" has no {name}");
         }
-        EditJob::Write { before, after, new_member } => {
-            if after != before {
-                replace(file, after.as_bytes())
-                    .wrap_err_with(|| format!("failed to write {}", file.display()))?;
-                undo.push(Undo::Text { file: file.to_owned(), before: bytes, after });
-            }
-            let old_release = (loaded.etcd.version, &loaded.etcd.source);
-            let loaded = find::read(file)?;
-            if (loaded.etcd.version, &loaded.etcd.source) != old_release
-                && let Some(name) = missing_archive(&loaded.etcd)
-            {
-                bail!("the folder under \"Release from\" has no {name}");
-            }
-            if let Some(name) = new_member {
-                undo.extend(ensure_certificate(&loaded, &name)?.map(Undo::Certificates));
-            }
-            open_vault(&loaded)?;
+        let earlier = edits.renewals.len();
+        if let Some(name) = new_member {
+            edits.renewals.extend(ensure_certificate(&new, name)?);
         }
+        if let Err(error) = open_renewed_vault(&new, &edits.renewals) {
+            edits.renewals.truncate(earlier);
+            return Err(error);
+        }
+        let on_disk = edits.text.take().map_or(before, |text| text.on_disk);
+        edits.text = (after != on_disk).then_some(TextEdit { on_disk, edited: after });
+        Ok(())
     }
-    Ok(EditReport::Done)
 }
 
 fn ensure_certificate(loaded: &LoadedCluster, name: &MemberName) -> Result<Option<Renewal>> {
@@ -145,10 +185,6 @@ fn ensure_certificate(loaded: &LoadedCluster, name: &MemberName) -> Result<Optio
             path.display()
         )
     })
-}
-
-fn replace(file: &Path, contents: &[u8]) -> io::Result<()> {
-    atomic_file::write_with_mode(file, contents, fs::metadata(file)?.permissions().mode() & 0o777)
 }
 
 #[cfg(test)]
@@ -189,46 +225,48 @@ mod tests {
     }
 
     #[test]
-    fn a_new_member_gets_a_certificate_and_an_undo_restores_every_file() {
+    fn a_plan_sees_the_edits_that_reach_the_disk_only_when_they_are_written() {
         for pairs in [Pairs::Shared, Pairs::PerMember] {
-            let ((dir, file), pending) = (folder(pairs), PendingEdits::default());
-            let before = files(&dir);
-            assert_eq!(pending.editor(&file).run(job(&file, ADD)), EditReport::Done);
+            let (dir, file) = folder(pairs);
+            let (pending, before) = (PendingEdits::new(&file), files(&dir));
+            assert_eq!(pending.run(job(&file, ADD)), EditReport::Done);
+            assert_eq!(pending.run(EditJob::Renew { days: 7 }), EditReport::Done);
+            let planned = pending.open_vault(&pending.load().unwrap()).unwrap();
+            assert_eq!(planned.node_files().len(), 6);
+            assert!(files(&dir) == before, "{:?}", files(&dir).keys());
+
+            pending.write().unwrap();
             let loaded = find::read(&file).unwrap();
-            assert_eq!(loaded.cluster.members.len(), 6);
+            let written = Vault::open(&loaded.spec).unwrap();
             for member in &loaded.cluster.members {
                 assert!(ensure_certificate(&loaded, &member.name).unwrap().is_none());
+                let [planned, written] =
+                    [&*planned, &written].map(|vault| vault.files_for(&member.name).unwrap());
+                assert_eq!((&planned.cert, &planned.key), (&written.cert, &written.key));
             }
-            let replaced = before.iter().filter(|(path, old)| fs::read(path).unwrap() != **old);
-            assert_eq!(replaced.count(), if pairs == Pairs::Shared { 3 } else { 1 });
-            assert_eq!(pending.editor(&file).run(EditJob::Renew { days: 7 }), EditReport::Done);
-            drop(pending);
-            assert!(files(&dir) == before, "{:?}", files(&dir).keys());
+            let kept = files(&dir);
+            let mut old = before.iter().filter(|(path, _)| **path != file);
+            assert!(old.all(|(_, old)| kept.values().any(|now| now == old)), "moved aside");
         }
     }
 
     #[test]
-    fn an_edit_stays_if_its_plan_ran_or_the_user_built_on_it() {
-        let ((_dir, file), pending) = (folder(Pairs::Shared), PendingEdits::default());
-        let set = |value| {
-            pending.editor(&file).run(job(&file, Edit::Setting { flag: "max-wals", value }))
-        };
-        set("7");
-        let planned = pending.count();
-        set("8");
-        pending.keep(planned);
-        pending.undo();
-        assert_eq!(find::read(&file).unwrap().etcd.settings["max-wals"], "7");
-        set("9");
-        let mine = read_text(&file).unwrap() + "# mine\n";
-        fs::write(&file, &mine).unwrap();
-        pending.undo();
-        assert_eq!(read_text(&file).unwrap(), mine);
+    fn edits_are_not_written_over_the_users_own_changes() {
+        let (dir, file) = folder(Pairs::Shared);
+        let pending = PendingEdits::new(&file);
+        assert_eq!(pending.run(job(&file, ADD)), EditReport::Done);
+        fs::write(&file, format!("{SAMPLE}# mine\n")).unwrap();
+        let before = files(&dir);
+        assert!(pending.write().unwrap_err().to_string().contains("was changed after"));
+        assert_eq!(pending.load().unwrap().cluster.members.len(), 5);
+        pending.write().unwrap();
+        assert!(files(&dir) == before);
     }
 
     #[test]
     fn a_failed_job_names_its_cause_and_changes_no_file() {
-        let ((dir, file), pending) = (folder(Pairs::Shared), PendingEdits::default());
+        let (dir, file) = folder(Pairs::Shared);
+        let pending = PendingEdits::new(&file);
         let stale = job(&file, Edit::RemoveMember("icc-etcd-5"));
         fs::write(&file, format!("{SAMPLE}# newer\n")).unwrap();
         fs::remove_file(dir.path().join("ca-key.pem")).unwrap();
@@ -239,11 +277,12 @@ mod tests {
             (EditJob::Renew { days: 7 }, "ca-key.pem"),
             (job(&file, Edit::Release { version: "3.6.17", source: "." }), "etcd-v3.6.17"),
         ] {
-            let report = pending.editor(&file).run(job);
+            let report = pending.run(job);
             assert!(
                 matches!(&report, EditReport::Failed(why) if why.contains(cause)),
                 "{report:?}"
             );
+            pending.write().unwrap();
             assert!(files(&dir) == before, "{cause}");
         }
     }

@@ -4,27 +4,25 @@ use std::sync::Arc;
 
 use color_eyre::eyre::{Result, WrapErr};
 
+use super::edits::PendingEdits;
 use crate::{
-    cli::support::{
-        find::{self, LoadedCluster},
-        launch::open_vault,
-        lock_file,
-    },
+    cli::support::{find::LoadedCluster, lock_file},
     engine::RunConfig,
     sanitize, screen,
     screen::{Context, Model, PageId},
     tui,
 };
 
-/// Updates `loaded` and `config` from the files. If one is unusable, waits for the user to correct
+/// Updates `loaded` and `config` from the files and their `edits`. If one is unusable, waits for the user to correct
 /// it, and returns `false` if they quit instead. The members in `gone` are left out.
 pub(super) fn reload(
     terminal: &mut tui::Session,
     loaded: &mut LoadedCluster,
     config: &mut RunConfig,
+    edits: &PendingEdits,
     gone: &[String],
 ) -> Result<bool> {
-    while let Err(error) = read_files(loaded, config, gone) {
+    while let Err(error) = read_files(loaded, config, edits, gone) {
         let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
         let mut model =
             Model::from(Context { page: PageId::Unreadable, appearance, ..Context::default() });
@@ -37,11 +35,16 @@ pub(super) fn reload(
     Ok(true)
 }
 
-fn read_files(loaded: &mut LoadedCluster, config: &mut RunConfig, gone: &[String]) -> Result<()> {
-    *loaded = LoadedCluster { practice: loaded.practice, ..find::read(&loaded.file)? };
+fn read_files(
+    loaded: &mut LoadedCluster,
+    config: &mut RunConfig,
+    edits: &PendingEdits,
+    gone: &[String],
+) -> Result<()> {
+    *loaded = LoadedCluster { practice: loaded.practice, ..edits.load()? };
     loaded.leave_out(gone)?;
     config.cluster = Arc::clone(&loaded.cluster);
-    config.vault = open_vault(loaded)?;
+    config.vault = edits.open_vault(loaded)?;
     config.lock = lock_file::open(loaded)?;
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, mpsc::Sender},
 };
 
-use super::{backups, edits::Editor, faults::PracticeMachines};
+use super::{backups, edits::PendingEdits, faults::PracticeMachines};
 use crate::{
     cli::{
         commands::{export, kubernetes, replay},
@@ -27,7 +27,7 @@ pub(super) struct RunServices {
     connector: Arc<SshConnector>,
     /// The log of this run.
     log: PathBuf,
-    editor: Editor,
+    edits: PendingEdits,
     status: Arc<StatusReader>,
     shell_opener: ShellOpener,
     /// `None` unless the user may break the machines.
@@ -40,7 +40,7 @@ impl RunServices {
         vault: Arc<Vault>,
         connector: Arc<SshConnector>,
         log: PathBuf,
-        editor: Editor,
+        edits: PendingEdits,
     ) -> Self {
         let (cluster, network) = (Arc::clone(&loaded.cluster), connector.network().clone());
         let shell_opener =
@@ -49,7 +49,7 @@ impl RunServices {
         let ssh = Arc::clone(&connector);
         let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh.non_interactive(), member));
         let status = Arc::new(StatusReader::new(cluster, vault, network, Some(log_in)));
-        Self { loaded: loaded.clone(), connector, log, editor, status, shell_opener, faults: None }
+        Self { loaded: loaded.clone(), connector, log, edits, status, shell_opener, faults: None }
     }
 
     /// Lets the user break the machines. The log of `run` records the faults.
@@ -62,10 +62,15 @@ impl RunServices {
         let loaded = &self.loaded;
         let path = |path: PathBuf| path.display().to_string();
         match artifact {
-            Artifact::Plan { number, text } => artifacts::save_plan(loaded, number, text).map(path),
+            Artifact::Plan { number, text } => {
+                self.edits.write().map_err(|error| format!("{error:#}"))?;
+                artifacts::save_plan(loaded, number, text).map(path)
+            }
             Artifact::Bundle => artifacts::save_bundle(loaded, &self.log).map(path),
-            Artifact::Certificates => renewal::renew(loaded, renewal::DEFAULT_DAYS)
-                .map(|_| String::new())
+            Artifact::Certificates => self
+                .edits
+                .renew(renewal::DEFAULT_DAYS)
+                .map(|()| String::new())
                 .map_err(|error| format!("{error:#}")),
             Artifact::Kubernetes => {
                 kubernetes::save_for_tui(loaded).map_err(|error| format!("{error:#}"))
@@ -110,7 +115,7 @@ impl Services for RunServices {
                 let report = backups::run(&self.loaded, &self.connector, job, &mut progress);
                 JobResult::Backup(Box::new(report))
             }
-            Job::Edit(job) => JobResult::Edit(self.editor.run(job)),
+            Job::Edit(job) => JobResult::Edit(self.edits.run(job)),
             Job::Report => JobResult::ReportWritten(
                 export::save_report(&self.log)
                     .map_err(|error| format!("Cannot write the report: {error}.")),

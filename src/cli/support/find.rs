@@ -141,17 +141,26 @@ fn resolve_path(text: &str) -> Result<PathBuf> {
 }
 
 pub(crate) fn read(path: &Path) -> Result<LoadedCluster> {
+    parse(path, &read_cluster_text(path)?)
+}
+
+pub(crate) fn read_cluster_text(path: &Path) -> Result<String> {
     let display_path = path.display();
-    let text = read_text(path).map_err(|error| match error.kind() {
+    read_text(path).map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => usage_error(format!(
             "no cluster file {display_path}{}",
             rename_hint(path).as_deref().unwrap_or("; the wizard writes one: run `quorate`")
         )),
         _ => usage_error(format!("failed to read {display_path}: {error}")),
-    })?;
+    })
+}
+
+/// Loads `text` as if it were the content of the file at `path`.
+pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
+    let display_path = path.display();
     let dir = path.parent().unwrap_or(Path::new("."));
     let home = env::home_dir();
-    let spec = Spec::parse(&text, dir, home.as_deref())
+    let spec = Spec::parse(text, dir, home.as_deref())
         .map_err(|error| usage_error(format!("{display_path}, {error}")))?;
     check_placeholders(&spec.cluster)
         .map_err(|error| usage_error(format!("{display_path}, {error}")))?;

@@ -20,6 +20,7 @@ use super::{
     find::{LoadedCluster, find},
     lock_file,
     machines::{ensure_readable, ssh_connector},
+    renewal::Renewal,
     terminal_table::terminal_table,
 };
 use crate::{
@@ -36,7 +37,7 @@ use crate::{
         paths::{STATE_DIR_ENV, state_dir},
         run_log::RunLog,
     },
-    pki::inspect::SOON,
+    pki::{files, inspect::SOON},
     plain::{Reporter, ask},
     ssh::prompt::{NoPrompter, Prompter},
 };
@@ -53,8 +54,19 @@ pub(crate) fn load_cluster(global: &GlobalArgs, target: &Target) -> Result<Loade
 }
 
 pub(crate) fn open_vault(loaded: &LoadedCluster) -> Result<Arc<Vault>> {
+    open_renewed_vault(loaded, &[])
+}
+
+/// Opens the vault as it will be once the `renewals` are written, in their order.
+pub(crate) fn open_renewed_vault(
+    loaded: &LoadedCluster,
+    renewals: &[Renewal],
+) -> Result<Arc<Vault>> {
     ensure_readable(loaded)?;
-    let vault = Vault::open(&loaded.spec);
+    let vault = Vault::open_with(&loaded.spec, &|path| {
+        let renewed = renewals.iter().rev().find_map(|renewal| renewal.content(path));
+        renewed.map_or_else(|| files::read_pem(path), |content| Ok(content.to_vec()))
+    });
     vault.map(Arc::new).map_err(|error| {
         let subject =
             if matches!(error, VaultError::Archive(_)) { "release" } else { "certificates" };

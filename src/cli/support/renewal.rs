@@ -12,7 +12,7 @@ use crate::{
     cli::error::refusal_error,
     cluster::MemberName,
     pki::{
-        Authority,
+        Authority, Set,
         client::Client,
         gitignore,
         missing::{OldCertificates, Wanted},
@@ -21,17 +21,56 @@ use crate::{
 
 pub(crate) const DEFAULT_DAYS: u32 = 365;
 
+/// New certificates and keys, so far only in memory.
+pub(crate) struct Renewal {
+    folder: PathBuf,
+    set: Set,
+}
+
 /// The files that a renewal has changed.
 #[derive(Default)]
-pub(crate) struct Renewal {
+pub(crate) struct RenewedFiles {
     pub written: Vec<PathBuf>,
     /// The dated name of each old file, and its former name.
     renamed: Vec<(PathBuf, PathBuf)>,
 }
 
 impl Renewal {
+    /// The new content of the file at `path`.
+    pub(crate) fn content(&self, path: &Path) -> Option<&[u8]> {
+        self.set.content_at(&self.folder, path)
+    }
+
+    /// Moves the old files aside, and writes the new ones. On failure, the old ones are back.
+    pub(crate) fn write(&self) -> Result<RenewedFiles> {
+        let mut files = RenewedFiles::default();
+        if let Err(error) = self.replace(&mut files) {
+            files.roll_back();
+            return Err(error);
+        }
+        Ok(files)
+    }
+
+    fn replace(&self, files: &mut RenewedFiles) -> Result<()> {
+        let Self { folder, set } = self;
+        // Keep the old keys out of git too.
+        let old_keys = set.keys().filter(|name| folder.join(name).exists());
+        let old_keys: Vec<_> = old_keys.map(|name| format!("{name}.*")).collect();
+        gitignore::name_keys(folder, old_keys.iter().map(String::as_str).chain(set.keys()))?;
+        for path in set.names().map(|name| folder.join(name)) {
+            fs::create_dir_all(path.parent().unwrap_or(folder))?;
+            if path.exists() {
+                files.renamed.push((move_aside(&path)?, path));
+            }
+        }
+        files.written = set.write_set(folder)?;
+        Ok(())
+    }
+}
+
+impl RenewedFiles {
     /// Deletes the new files, which must not be in use yet, and restores the old ones.
-    pub(crate) fn undo(&self) {
+    pub(crate) fn roll_back(&self) {
         let removed = self.written.iter().map(fs::remove_file);
         let restored = self.renamed.iter().map(|(dated, path)| fs::rename(dated, path));
         for error in removed.chain(restored).filter_map(Result::err) {
@@ -41,16 +80,21 @@ impl Renewal {
 }
 
 /// Replaces the certificates of all members and clients.
-pub(crate) fn renew(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
-    reissue(loaded, days, |_| true).map_err(|error| {
+pub(crate) fn renew(loaded: &LoadedCluster, days: u32) -> Result<RenewedFiles> {
+    issue_all(loaded, days).and_then(|renewal| renewal.write()).map_err(|error| {
         refusal_error(format!("failed to renew the certificates: {error}; nothing was changed"))
     })
 }
 
-/// Issues a member's own certificate, or replaces the one that it shares with the others.
+/// Issues new certificates for all members and clients.
+pub(crate) fn issue_all(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
+    reissue(loaded, days, |_| true)
+}
+
+/// Issues a member's own certificate, or a new one for all that share it.
 pub(crate) fn issue_for(loaded: &LoadedCluster, member: &MemberName) -> Result<Renewal> {
-    let pair = [loaded.cluster.tls.cert_of(member), loaded.cluster.tls.key_of(member)];
-    reissue(loaded, DEFAULT_DAYS, |path| pair.iter().any(|own| own == path))
+    let certificate = loaded.cluster.tls.cert_of(member);
+    reissue(loaded, DEFAULT_DAYS, |path| path == certificate)
 }
 
 fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) -> Result<Renewal> {
@@ -59,38 +103,14 @@ fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) 
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
     let [operator, _] = Client::Operator.pair(&loaded.cluster);
-    // Check that the CAs are usable before renaming anything.
+    // A renewal must never create a CA in place of one that is missing.
     for ca in [Some(ca.as_path()), client_ca.filter(|_| replaces(&operator))].into_iter().flatten()
     {
         Authority::read(ca, now)?;
     }
-    let mut files =
+    let [mut certificates, _] =
         wanted.there().ok_or_else(|| eyre!("they are not in the folder of their CA"))?;
-    for paths in &mut files {
-        paths.retain(|path| replaces(path));
-    }
-    let [certificates, keys] = files;
-    // Keep the old keys out of git too.
-    let names = keys.iter().filter_map(|key| key.strip_prefix(folder).ok());
-    let names: Vec<_> = names.map(|name| format!("{}.*", name.display())).collect();
-    gitignore::name_keys(folder, names.iter().map(String::as_str))?;
-    let old = OldCertificates::read(&certificates);
-    let mut renewal = Renewal::default();
-    let replace = || -> Result<()> {
-        for path in certificates.into_iter().chain(keys) {
-            renewal.renamed.push((move_aside(&path)?, path));
-        }
-        let set = wanted.reissue(&old, now, days)?.set;
-        gitignore::name_keys(folder, set.keys())?;
-        for dir in set.names().filter_map(|name| Path::new(name).parent()) {
-            fs::create_dir_all(folder.join(dir))?;
-        }
-        renewal.written = set.write_set(folder)?;
-        Ok(())
-    };
-    let result = replace();
-    if result.is_err() {
-        renewal.undo();
-    }
-    result.map(|()| renewal)
+    certificates.retain(|path| replaces(path));
+    let set = wanted.reissue(&OldCertificates::read(&certificates), now, days)?.set;
+    Ok(Renewal { folder: folder.to_owned(), set })
 }

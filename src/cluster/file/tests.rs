@@ -136,39 +136,39 @@ fn says_the_line_what_is_wrong_and_what_would_be_right() {
         (
             "address = \"141.22.30.32\"",
             "adress = \"141.22.30.32\"",
-            "line 29: unknown key \"adress\" in [[members]]; did you mean \"address\"?",
+            "line 34: unknown key \"adress\" in [[members]]; did you mean \"address\"?",
         ),
         (
             "address = \"141.22.30.35\"",
             "",
-            "line 39: address is missing in [[members]]; add address = \"192.0.2.32\"",
+            "line 44: address is missing in [[members]]; add address = \"192.0.2.32\"",
         ),
         (
             "\"141.22.30.35\"",
             "\"141.22.30.352380\"",
-            "line 41: the address \"141.22.30.352380\" is not an IP address; is the ':' missing \
+            "line 46: the address \"141.22.30.352380\" is not an IP address; is the ':' missing \
              in 141.22.30.35:2380?",
         ),
         (
             "\"141.22.30.35\"",
             "\"141.22.30.34\"",
-            "line 41: the address 141.22.30.34 is already used in line 37; each member needs its \
+            "line 46: the address 141.22.30.34 is already used in line 42; each member needs its \
              own",
         ),
         (
             "\"icc-etcd-4\"",
             "\"icc-etcd-3\"",
-            "line 40: the name icc-etcd-3 is already used in line 36; each member needs its own",
+            "line 45: the name icc-etcd-3 is already used in line 41; each member needs its own",
         ),
         (
             "\"icc-etcd-4\"",
             "4",
-            "line 40: name in [[members]] is a number; it must be text in quotes",
+            "line 45: name in [[members]] is a number; it must be text in quotes",
         ),
         (
             "\"icc-etcd-4\"",
             "\"icc-etcd-4\"\nssh_host = \"a;reboot\"",
-            "line 41: the host \"a;reboot\" contains ';'; use letters, digits and '.', '_', '-'",
+            "line 46: the host \"a;reboot\" contains ';'; use letters, digits and '.', '_', '-'",
         ),
     ];
     for (from, to, want) in cases {
@@ -239,7 +239,7 @@ fn errors_from_copying_and_pasting_name_their_cause() {
     let (address, name, member) = ("141.22.30.32", "\"icc-etcd\"", "name = \"icc-etcd-1\"");
     let with_host = |host: &str| format!("{member}\nssh_host = \"{host}\"");
     for (from, to, expected) in [
-        (address, "127.0.1.1", "line 29: the address 127.0.1.1 cannot be reached"),
+        (address, "127.0.1.1", "line 34: the address 127.0.1.1 cannot be reached"),
         (address, "192.0.2.32 ", "remove the space to get 192.0.2.32"),
         (address, "192.0.2.32\u{200b}", "remove the zero-width character (U+200B) to"),
         (address, "192.0.2.32/24", "remove \"/24\" to get 192.0.2.32"),
@@ -350,7 +350,8 @@ proptest! {
 
 /// The sample with these lines after `[etcd]`.
 fn with_etcd(lines: &str) -> String {
-    SAMPLE.replace("[etcd]\n", &format!("[etcd]\n{lines}\n"))
+    let without_settings = SAMPLE.replace("[etcd.settings]\nauto-compaction-retention", "#");
+    without_settings.replace("[etcd]\n", &format!("[etcd]\n{lines}\n"))
 }
 
 fn etcd(lines: &str) -> Result<Etcd, String> {

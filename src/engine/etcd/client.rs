@@ -184,6 +184,7 @@ pub(crate) struct Metrics {
     pub(crate) fsync: Option<(u64, u64)>,
     /// The maximum database size.
     pub(crate) quota_bytes: Option<u64>,
+    pub(crate) revisions: Option<verify::history::Revisions>,
 }
 
 /// A member's self-reported state.
@@ -391,5 +392,9 @@ fn no_json_error() -> RequestError {
 /// on another port (`listen-client-http-urls`).
 fn read_metrics(connection: &mut EtcdConnection<'_>) -> Metrics {
     let Ok(text) = connection.receive_text() else { return Metrics::default() };
-    Metrics { fsync: verify::fsync_p99(&text), quota_bytes: verify::quota(&text) }
+    Metrics {
+        fsync: verify::fsync_p99(&text),
+        quota_bytes: verify::quota(&text),
+        revisions: verify::history::Revisions::from_metrics(&text),
+    }
 }

@@ -25,7 +25,7 @@ pub struct Edit {
     /// `None` until the file has been read.
     file: Option<Box<ClusterFile>>,
     questions: Questions,
-    /// The request for the plan, while the front end writes the files.
+    /// The request for the plan, while the front end prepares the edit.
     writing: Option<Arc<Request>>,
     /// Why the last Enter was refused, until the next edit.
     error: Option<String>,
@@ -82,22 +82,30 @@ impl Edit {
     }
 }
 
+/// An edit on top of an older file would undo what the newer one has changed.
+fn refusal(cx: &Context) -> Option<String> {
+    let older = cx.run.findings.iter().find(|finding| finding.id == "older-file")?;
+    Some(format!("{} {} {}", older.says, older.cause, older.remedy))
+}
+
 impl Page for Edit {
-    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         match (&self.writing, &self.file) {
+            _ if refusal(cx).is_some() => vec![KeyHint::new(&[Command::Back], "back")],
             (Some(_), _) => Vec::new(),
             (None, None) => self.questions.key_hints("read it again"),
             (None, Some(_)) => self.questions.key_hints("see the plan"),
         }
     }
 
-    fn status_line(&self, _: &Context) -> String {
+    fn status_line(&self, cx: &Context) -> String {
         match (&self.writing, &self.file) {
-            (Some(_), _) => "Writing the files on this computer.",
+            _ if refusal(cx).is_some() => "This copy of the cluster file cannot be edited here.",
+            (Some(_), _) => "Checking the edit.",
             (None, None) if self.error.is_some() => "Correct the file, then press Enter.",
             (None, None) => "Reading the cluster file.",
             (None, Some(_)) => {
-                "The plan comes first. If you go back from it, the files stay as they were."
+                "The plan comes first. The files change only when you start it, or save it."
             }
         }
         .to_owned()
@@ -105,6 +113,7 @@ impl Page for Edit {
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
+            Command::Enter if refusal(cx).is_some() => {}
             Command::Enter if self.questions.is_at_last() => return self.submit(cx),
             Command::Back => return vec![Effect::Open(Destination::Page(PageId::Changes))],
             Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
@@ -113,7 +122,11 @@ impl Page for Edit {
         Vec::new()
     }
 
-    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        self.error = refusal(cx);
+        if self.error.is_some() {
+            return Vec::new();
+        }
         vec![Effect::Job(Job::Edit(EditJob::Read))]
     }
 

@@ -16,6 +16,7 @@ use crate::{
             diffs, layout::Parts, member_table, row_writer::RowWriter, sidebar, theme::Theme,
         },
     },
+    script::layout,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,6 +39,8 @@ pub enum ReviewAction {
     RunAll,
     /// Explain each step, and wait before it runs.
     Guided,
+    /// Run an empty plan, which only verifies the cluster.
+    Verify,
 }
 
 impl ReviewAction {
@@ -50,6 +53,7 @@ impl ReviewAction {
             Self::Save => "Save the plan",
             Self::RunAll => "Run all steps",
             Self::Guided => "Guided, step by step",
+            Self::Verify => "Verify the cluster",
         }
     }
 }
@@ -70,6 +74,9 @@ impl Review {
         if cx.request.operation.snapshot().is_some() {
             return vec![ReviewAction::Cancel, ReviewAction::RunAll];
         }
+        if cx.run.has_nothing_to_do() {
+            return vec![ReviewAction::Cancel, ReviewAction::Verify];
+        }
         let can_save = cx.can_save_plan() && !self.is_short(cx);
         let actions =
             [ReviewAction::Cancel, ReviewAction::Save, ReviewAction::RunAll, ReviewAction::Guided]
@@ -85,7 +92,8 @@ impl Review {
         let actions = self.actions(cx);
         let is_reset = cx.run.has_intent(Intent::Reset);
         let preferred = match (cx.practice(), cx.run.was_running) {
-            (true, false) => ReviewAction::Guided,
+            _ if cx.run.has_nothing_to_do() => ReviewAction::Verify,
+            (true, false) if !cx.run.is_restore() => ReviewAction::Guided,
             (false, _) if is_reset => ReviewAction::Cancel,
             _ => ReviewAction::RunAll,
         };
@@ -103,6 +111,7 @@ impl Review {
             ReviewAction::Save => "save",
             ReviewAction::RunAll => "run all",
             ReviewAction::Guided => "guided",
+            ReviewAction::Verify => "verify",
         }
     }
 
@@ -173,7 +182,7 @@ impl Page for Review {
                 ReviewAction::RunAll if cx.mode == RunMode::Live => {
                     cx.dialogs.push_front(Dialog::start_run());
                 }
-                ReviewAction::RunAll => return start_run(),
+                ReviewAction::RunAll | ReviewAction::Verify => return start_run(),
                 ReviewAction::Guided => {
                     return vec![Effect::Open(Destination::Page(PageId::Guided))];
                 }
@@ -197,12 +206,15 @@ impl Page for Review {
             ReviewAction::Save => {
                 "Enter saves the plan to a file and quits. Nothing has been changed.".to_owned()
             }
-            ReviewAction::RunAll if cx.mode == RunMode::Live => {
+            ReviewAction::RunAll if cx.mode == RunMode::Live || cx.run.is_restore() => {
                 "Enter asks once more, then runs all steps. Nothing has been changed.".to_owned()
             }
             ReviewAction::RunAll => {
                 "Runs all steps without waiting. q stops safely, and you can continue later."
                     .to_owned()
+            }
+            ReviewAction::Verify => {
+                "Checks every member, and writes a test value. No machine is changed.".to_owned()
             }
             ReviewAction::Guided => "Guided explains each step and waits for you.".to_owned(),
         }
@@ -235,7 +247,12 @@ impl Page for Review {
     }
 
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
-        Some(if cx.run.files.is_empty() { member_table::draw } else { diffs::draw_settings })
+        let mut settings = cx.run.files.iter().filter(|file| file.path == layout::ENV_FILE);
+        if settings.any(|file| file.counts() != (0, 0)) {
+            return Some(diffs::draw_settings);
+        }
+        // The table would have the IDs from before the run.
+        (!view::replaces_ids(cx)).then_some(member_table::draw)
     }
 }
 

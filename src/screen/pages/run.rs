@@ -63,7 +63,7 @@ impl Page for Run {
             Step::Start => "Starting all members together.",
             Step::Verify => "Checking every member.",
             Step::Drill => "Stopping a member on purpose.",
-            Step::Reset => "Undoing the setup. Data is moved aside, never deleted.",
+            Step::Reset => "Resetting the cluster. Data is moved aside, never deleted.",
         };
         if cx.run.went && step != Step::Verify {
             format!("{activity} q stops safely.")

@@ -27,7 +27,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_
     let steps = steps(cx);
     let current = steps.iter().position(|(status, ..)| *status == StepStatus::Current);
     let position = current.map(|index| format!(": step {} of {}", index + 1, steps.len()));
-    let heading = format!("   Changing the cluster{}", position.unwrap_or_default());
+    let heading = format!(
+        "   {}{}",
+        cx.run.operation_kind().progress_heading(),
+        position.unwrap_or_default()
+    );
     writer.line(Span::styled(heading, theme.strong));
     writer.blank();
 

@@ -79,6 +79,7 @@ fn draw_input(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>
 }
 
 fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
+    let subcommand = model.run.operation_kind().subcommand();
     match dialog {
         Dialog::Choose { kind: DialogKind::StartRun, .. } => (
             "Change these machines now?",
@@ -86,12 +87,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 "These are your own machines. Nothing is deleted. Anything in the way is renamed, with \
                  the date added."
                     .to_owned(),
-                if model.run.changes.is_empty() {
-                    "q stops safely at any time. `quorate reset` undoes everything."
-                } else {
-                    "q stops safely at any time. `quorate up` continues."
-                }
-                .to_owned(),
+                format!("q stops safely at any time. `quorate {subcommand}` continues."),
             ],
         ),
         Dialog::Choose { kind: DialogKind::Undo { node, step }, .. } => (
@@ -108,9 +104,10 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
         Dialog::Choose { kind: DialogKind::Stop, .. } => (
             "Stop?",
             vec![
-                "\"Stop after this change\" is always safe: nothing is left half done, and \
-                 `quorate up` continues from there."
-                    .to_owned(),
+                format!(
+                    "\"Stop after this change\" is always safe: nothing is left half done, and \
+                     `quorate {subcommand}` continues from there."
+                ),
                 "\"Stop now\" leaves the current command running on the node; the next run checks \
                  how it ended."
                     .to_owned(),
@@ -159,9 +156,9 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
         Dialog::Input { kind: DialogKind::ChangeCa, name, .. } => change_ca_text(name),
         Dialog::Input { kind: DialogKind::Restore, name, .. } => (
             "Replace all data?",
-            ["The current data is renamed, with the date added.".to_owned()]
+            ["Any current data is renamed, with the date added.".to_owned()]
                 .into_iter()
-                .chain(model.run.findings.iter().filter(|finding| finding.id == "restore-loses-writes").flat_map(|loss| loss.evidence.clone()))
+                .chain(model.run.restore_cost().into_iter().flat_map(|loss| loss.evidence.clone()))
                 .chain([format!("To confirm, type {name}:")])
                 .collect(),
         ),

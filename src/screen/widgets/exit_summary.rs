@@ -5,7 +5,7 @@ use crate::{
     cluster::ClusterName,
     event::{Intent, words::number},
     screen::{
-        Model, RunMode, live, problems,
+        Model, RunMode, live, operations, problems,
         verification::{VerificationLevel, verification_level},
     },
     units,
@@ -31,7 +31,7 @@ pub fn lines(model: &Model) -> Vec<String> {
     let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
     let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
     let mut lines = member_table::lines(&model.run, model.window.0.into());
-    lines.push(match verification_level(&model.run) {
+    let verdict = match verification_level(&model.run) {
         VerificationLevel::Healthy => {
             format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")
         }
@@ -41,7 +41,8 @@ pub fn lines(model: &Model) -> Vec<String> {
         VerificationLevel::Unverified => {
             format!("{name} needs attention: not every member could be checked{time}.")
         }
-    });
+    };
+    lines.push(model.run.restore_result() + &verdict);
     lines.extend(
         live::if_unhealthy(model).map(|status| format!("Since then: {}", status.headline())),
     );
@@ -63,16 +64,16 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
     let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
     let run_kind = match intent {
         Intent::Reset => "Reset",
-        Intent::Up if model.run.went && !model.run.changes.is_empty() => "Update",
+        Intent::Up if model.run.is_restore() => "Restore",
+        Intent::Up if model.run.went && model.run.has_existing_cluster() => "Update",
         Intent::Up if model.run.went => "Setup",
         _ => "Check",
     };
     let message = model.pages.cluster.failure.problem(model).map(|problem| problem.message);
-    let message = message.unwrap_or_else(|| problems::headline(model).to_owned());
-    let subcommand = if intent == Intent::Reset { "reset" } else { "up" };
+    let message = message.unwrap_or_else(|| problems::headline(model));
     vec![
         format!("{run_kind} of {name} ended after {duration}. {message}"),
         format!("  Changed       {}", problems::describe_changes(model)),
-        format!("  To continue   quorate {subcommand} {}", model.cluster_arg()),
+        format!("  To continue   {}", operations::command(model)),
     ]
 }

@@ -28,6 +28,16 @@ pub fn check_across_nodes(
     found
 }
 
+/// Forgets the connections to nodes that this computer has not reached either. Those machines may be
+/// off, so their silence is no evidence of a firewall.
+pub fn forget_unreached_peers(cluster: &Cluster, nodes: &mut BTreeMap<MemberName, SurveyedNode>) {
+    let unreached = cluster.members.iter().filter(|member| !nodes.contains_key(&member.name));
+    let unreached: Vec<_> = unreached.map(|member| member.address.ip()).collect();
+    for node in nodes.values_mut() {
+        node.facts.peer_ports.retain(|peer, _| !unreached.contains(peer));
+    }
+}
+
 fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
     let mut sorted: Vec<_> = nodes.values().map(|node| node.facts.ahead_ms).collect();
     sorted.sort_unstable();

@@ -22,7 +22,12 @@ pub fn has_conflicting_unit(node: &NodeContext<'_>) -> bool {
 }
 
 pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
-    let found = [check_unrelated_files(node), check_read_only(node), check_unit(node)];
+    let found = [
+        check_unrelated_files(node),
+        check_read_only(node),
+        check_unit(node),
+        check_localhost(node),
+    ];
     // Holds and `/usr/bin/etcd` do not affect an upstream release.
     let package = node.release().is_none().then(|| [check_holds(node), check_executable(node)]);
     let found = found.into_iter().chain(package.into_iter().flatten());
@@ -40,6 +45,13 @@ fn check_read_only(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let path = node.facts.obstacles.read_only.as_ref()?;
     let dir = node.cluster.data_dir.display();
     Some(node_finding(node, "data-dir-read-only", &[("dir", &dir), ("path", path)]))
+}
+
+/// quorate's settings make etcd listen on `localhost`; someone else's may not.
+fn check_localhost(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let is_needed = !node.facts.is_foreign() || node.inputs.may_move_aside;
+    (node.facts.obstacles.lacks_localhost && is_needed)
+        .then(|| node_finding(node, "no-localhost", &[]))
 }
 
 fn check_unit(node: &NodeContext<'_>) -> Option<Diagnosis> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::data::Comparison;
+use super::{data::Comparison, history::Revisions};
 use crate::{
     cluster::{ClusterName, EtcdVersion, MemberName},
     event::{
@@ -26,6 +26,7 @@ const FIRST_TERM: u64 = 2;
 pub struct Measurement {
     pub failure: Option<FailedRequest>,
     pub quota_bytes: Option<u64>,
+    pub revisions: Option<Revisions>,
     /// When etcd started, in Unix milliseconds on this computer.
     pub started_ms: Option<i64>,
     /// The number of automatic restarts, if etcd is in a restart loop.

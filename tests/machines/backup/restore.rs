@@ -50,11 +50,18 @@ fn restore_on_fresh_disks(cluster: &Scenario<'_>) -> (RunOutput, u64) {
     }
     cluster.run(&["up"]).assert_exit(3).assert_prints("quorate restore");
     let restore = cluster.run(&backup.restore_command());
-    restore.assert_exit(0);
+    restore.assert_exit(0).assert_prints("restoring a snapshot on 3 members");
+    restore.assert_prints(&format!("✓ Restored revision {}.", backup.json["backup"]["revision"]));
+    restore.assert_prints(&format!("file: {}", file_name(&backup))).assert_prints("s ago");
+    assert!(!restore.output().contains("All members stop"), "{}", restore.output());
     backup.assert_restored(cluster);
     assert_ne!(fs::read(&lock).expect("cluster.lock"), old_lock);
     cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(0).assert_prints("No changes");
     (restore, revision)
+}
+
+fn file_name(backup: &Backup) -> &str {
+    backup.path.rsplit('/').next().expect("a name")
 }
 
 pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
@@ -63,11 +70,14 @@ pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
     let (args, state) =
         (["restore", &backup.path, cluster.save()], [("QUORATE_STATE", lab.state())]);
     let mut screen = Session::start_with_env(&program(), &args, (80, 24), &state);
-    screen.wait_longer("The cluster changes, all members at once", 6);
+    screen.wait_longer("The snapshot is restored on all members at once", 6);
+    screen.wait_for(file_name(&backup));
     screen.press("\x1b[C\r");
     screen.wait_for("Replace all data?");
     screen.press("practice\r");
     screen.wait_longer("HEALTHY", 12);
+    screen.wait_for(&format!("Restored revision {}.", backup.json["backup"]["revision"]));
+    assert!(!screen.text().contains("All members stop"), "{}", screen.text());
     backup.assert_restored(&cluster);
 
     // A repair from that screen must not restore again.
@@ -76,6 +86,32 @@ pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
     screen.press("\r");
     screen.wait_longer("Bring back icc-etcd-3", 6);
     assert!(!screen.text().contains("Restore the snapshot"), "{}", screen.text());
+}
+
+pub(crate) fn a_restore_offers_to_go_on_without_a_machine_that_is_off(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let backup = Backup::take(&cluster, &[]);
+    // Only nodes whose etcd is down try the peer port of the others.
+    cluster.on(&[N1, N2], "systemctl stop etcd\n");
+    lab.power_off(N3);
+    let refusal = cluster.run_sparing(&[N1, N2], &backup.restore_command());
+    assert!(!refusal.assert_exit(3).output().contains("firewall"), "{}", refusal.output());
+    refusal.assert_prints("icc-etcd-3 is not reachable");
+    refusal.assert_prints(&format!("quorate restore {} practice --gone icc-etcd-3", backup.path));
+
+    let (args, state) =
+        (["restore", &backup.path, cluster.save()], [("QUORATE_STATE", lab.state())]);
+    let mut screen = Session::start_with_env(&program(), &args, (120, 40), &state);
+    screen.wait_longer("Continue without icc-etcd-3", 6);
+    screen.choose("\x1b[B", "▸ Continue without icc-etcd-3");
+    screen.press("\r");
+    screen.wait_longer("The old data stays on icc-etcd-3", 6);
+    screen.press("\r");
+    screen.wait_for("Replace all data?");
+    screen.press("practice\r");
+    screen.wait_for("Restoring the snapshot");
+    screen.wait_longer("Restored revision", 12);
+    assert_eq!(lab.run_on(N2, "etcdctl member list | wc -l\n"), "2");
 }
 
 pub(crate) fn a_restore_that_is_killed_at_ten_moments_finishes_when_run_again(lab: &Lab) {

@@ -3,7 +3,10 @@
 use std::{
     io::{Seek, Write},
     process::Command,
+    thread,
 };
+
+use quorate::ssh::https::Request;
 
 use crate::machines::support::{
     lab::{Lab, wait_until},
@@ -90,4 +93,41 @@ fn assert_promtool_accepts(metrics: &str) {
     let mut promtool = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/promtool"));
     let output = promtool.args(["check", "metrics"]).stdin(input).output().expect("promtool");
     assert!(output.status.success(), "{output:?}");
+}
+
+/// Overwrites one key 10,000 times, over twenty connections.
+fn write_long_history(cluster: &Scenario<'_>) {
+    let (path, body) = ("/v3/kv/put".to_owned(), r#"{"key":"aw==","value":"dg=="}"#.to_owned());
+    let (put, leader) = (&Request { method: "POST", path, body: Some(body) }, cluster.leader());
+    thread::scope(|scope| {
+        for mut connection in (0..20).map(|_| cluster.connect(leader).expect("a connection")) {
+            scope.spawn(move || {
+                (0..500).for_each(|_| assert_eq!(connection.send(put).expect("a put").status, 200));
+            });
+        }
+    });
+}
+
+pub(crate) fn a_long_history_that_was_never_compacted_is_noted(lab: &Lab) {
+    const LINE: &str = "auto-compaction-retention = \"1h\"";
+    let mut cluster = Scenario::prepared(lab);
+    let assert_silent = |cluster: &Scenario<'_>| {
+        let output = cluster.run(&["check"]).assert_exit(0).output();
+        assert!(!output.contains("never compacted"), "{output}");
+    };
+    assert_silent(&cluster);
+    write_long_history(&cluster);
+    cluster.run(&["check"]).assert_exit(0).assert_prints("was never compacted").assert_prints(LINE);
+    cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(0).assert_prints("No changes");
+
+    // The first automatic compaction is an hour away.
+    cluster.settings = LINE;
+    cluster.run(&["up"]).assert_exit(0);
+    assert_silent(&cluster);
+
+    // A client compacts, as Kubernetes does.
+    lab.run_on(N1, "etcdctl compact --physical 100\n");
+    cluster.settings = "";
+    cluster.run(&["up"]).assert_exit(0);
+    assert_silent(&cluster);
 }

@@ -14,6 +14,7 @@ use crate::machines::support::{
     lab::{Lab, NODES, wait_until},
     members::Members,
     releases::{VERSION, releases},
+    scenario::Scenario,
 };
 
 /// Below this path, the archives are incomplete.
@@ -141,4 +142,26 @@ pub(crate) fn the_ca_bundle_waits_for_apts_lock_and_does_not_blame_it(lab: &Lab)
     up.assert_exit(1).assert_prints("for the download\" failed on icc-etcd-3");
     assert!(!up.output().contains("is busy"), "{}", up.output());
     lab.run_on(NODES[2], "ls /var/lib/apt/lists/*_Packages*\n");
+}
+
+pub(crate) fn preflight_names_a_noexec_mount_and_a_missing_localhost(lab: &Lab) {
+    let mut cluster = Scenario::file_only(lab, 3);
+    cluster.version = Some(VERSION);
+    lab.run_on("icc-etcd-2", "mount -t tmpfs -o noexec,mode=755 tmpfs /opt\n");
+    lab.run_on(
+        "icc-etcd-3",
+        "hosts=$(sed '/localhost/s/^/# /' /etc/hosts); echo \"$hosts\" >/etc/hosts\n",
+    );
+    let remedies = [
+        ("icc-etcd-2", "mount -o remount,exec /opt"),
+        ("icc-etcd-3", "echo '127.0.0.1 localhost' >>/etc/hosts"),
+    ];
+    let refusal = cluster.refuses(&["up"]);
+    refusal.assert_prints("/opt is mounted with the option noexec");
+    refusal.assert_prints("icc-etcd-3 cannot resolve the name localhost");
+    for (node, remedy) in remedies {
+        refusal.assert_prints(remedy);
+        lab.run_on(node, &format!("{remedy}\n"));
+    }
+    cluster.run(&["up"]).assert_exit(0);
 }

@@ -10,7 +10,7 @@ use std::{
 
 use quorate::{
     cluster::{CLIENT_PORT, Secret},
-    ssh::https::{Request, TlsClient},
+    ssh::https::{Connection, Request, TlsClient},
 };
 use serde_json::Value;
 use tempfile::TempDir;
@@ -262,15 +262,19 @@ impl<'a> Scenario<'a> {
 
     /// Opens a new connection with the file's certificates. `None` unless the request succeeds.
     pub(crate) fn send(&self, node: &str, request: &Request) -> Option<Value> {
+        let response = self.connect(node)?.send(request).ok();
+        serde_json::from_slice(&response.filter(|response| response.status < 300)?.body).ok()
+    }
+
+    pub(crate) fn connect(&self, node: &str) -> Option<Connection<TcpStream>> {
         let file = |name| fs::read(self.certificates.join(name)).expect("a certificate");
         let key = Secret::new(file("kubernetes-key.pem"));
         let tls = TlsClient::new(&file("ca.pem"), &file("kubernetes.pem"), &key).expect("a client");
         let ip = self.lab.address(node).parse().expect("an address");
         let socket = TcpStream::connect_timeout(&SocketAddr::new(ip, CLIENT_PORT), TIMEOUT).ok()?;
         socket.set_read_timeout(Some(TIMEOUT)).ok()?;
-        let response =
-            tls.send(socket, ip, request).ok().filter(|response| response.status < 300)?;
-        serde_json::from_slice(&response.body).ok()
+        socket.set_nodelay(true).ok()?;
+        tls.open(socket, ip).ok()
     }
 }
 

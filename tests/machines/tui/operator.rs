@@ -1,6 +1,13 @@
 //! An operator opens and changes a running cluster in the wizard, at 80×24.
 
-use std::{fs, path::Path, process::Command};
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use rustix::process::Signal;
 
 use super::review::{home, wizard};
 use crate::{
@@ -119,6 +126,58 @@ pub(crate) fn a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard(l
     let expected =
         commented.replace(PREVIOUS, VERSION).replace("# ours\n", "# ours\nsnapshot-count = 5000\n");
     assert_eq!(read(), expected);
+}
+
+/// The content of each file in the folders.
+fn contents(folders: [&Path; 2]) -> BTreeMap<PathBuf, Vec<u8>> {
+    let entries = folders.into_iter().flat_map(|folder| fs::read_dir(folder).expect("a folder"));
+    let paths = entries.map(|entry| entry.expect("an entry").path());
+    paths.filter_map(|path| Some((path.clone(), fs::read(path).ok()?))).collect()
+}
+
+pub(crate) fn promise_3_the_files_are_written_at_go_and_not_by_a_killed_wizard(lab: &Lab) {
+    let mut cluster = Scenario::file_only(lab, 2);
+    let certificates = cluster.new_ca();
+    certificates.path().clone_into(&mut cluster.certificates);
+    cluster.run(&["up"]).assert_exit(0);
+    let file = PathBuf::from(cluster.save());
+    let files = || contents([file.parent().expect("a folder"), certificates.path()]);
+    let (before, machines) = (files(), lab.fingerprints());
+    let plan_new_member = || {
+        let state = [("QUORATE_STATE", lab.state())];
+        let args = ["up", file.to_str().expect("a path")];
+        let mut session = Session::start_with_env(&program(), &args, (80, 24), &state);
+        session.wait_longer("Nothing to do", 3);
+        session.wait_for("▸ Verify the cluster");
+        session.press("\r");
+        session.wait_longer(CLUSTER_PAGE, 3);
+        let answers = ["", &lab.address("icc-etcd-3")];
+        plan(&mut session, "Add a member", &answers, "+ name = \"icc-etcd-3\"", "Add icc-etcd-3");
+        session
+    };
+
+    let mut session = plan_new_member();
+    session.signal(Signal::KILL);
+    session.wait_for_exit();
+    assert!(files() == before, "a killed wizard has left its edit behind");
+
+    let mut session = plan_new_member();
+    let own_edit = fs::read_to_string(&file).expect("the file") + "# mine\n";
+    fs::write(&file, &own_edit).expect("a file");
+    let edited = files();
+    session.press("\r");
+    session.wait_for("Change these machines now?");
+    session.press(&format!("{DOWN}\r"));
+    session.wait_for("The edit could not be saved");
+    drop(session);
+    assert!(files() == edited, "a file was written");
+    assert_eq!(lab.fingerprints(), machines);
+
+    run(&mut plan_new_member(), 3);
+    let text = fs::read_to_string(&file).expect("the file");
+    assert!(text.contains("# mine") && text.contains("icc-etcd-3"), "{text}");
+    let up = lab.quorate(&["up", &file.display().to_string(), "--plain", "--yes"]);
+    up.assert_exit(0).assert_prints("No changes");
 }
 
 pub(crate) fn the_lab_built_by_hand_is_opened_from_welcome(lab: &Lab) {

@@ -10,6 +10,7 @@ use crate::{
         kubeadm,
     },
     screen::{Context, PageId, input::keymap::Command},
+    steps::verify::history::AUTO_COMPACTION,
 };
 
 /// The choice as stored in the field and in the saved answers.
@@ -70,13 +71,25 @@ pub fn current(state: &State) -> Result<Purpose, String> {
 /// # Errors
 /// Returns the first validation error, as a message for the user.
 pub fn etcd(state: &State) -> Result<Etcd, String> {
+    let purpose = current(state)?;
     // A source typed earlier does not apply to the distribution's package.
-    let Some(version) = current(state)?.version() else { return Ok(Etcd::default()) };
-    let source = match state.form.text(SOURCE) {
-        "" => Source::Upstream,
-        text => text.parse().map_err(|error| format!("{error}."))?,
+    let mut etcd = match purpose.version() {
+        Some(version) => Etcd { source: source(state)?, ..kubeadm::etcd(version) },
+        None => Etcd::default(),
     };
-    Ok(Etcd { source, ..kubeadm::etcd(version) })
+    // kube-apiserver compacts by itself.
+    if purpose != Purpose::Kubernetes {
+        let (flag, value) = AUTO_COMPACTION;
+        etcd.settings.insert(flag.to_owned(), value.to_owned());
+    }
+    Ok(etcd)
+}
+
+fn source(state: &State) -> Result<Source, String> {
+    match state.form.text(SOURCE) {
+        "" => Ok(Source::Upstream),
+        text => text.parse().map_err(|error| format!("{error}.")),
+    }
 }
 
 /// Whether the purpose row is selected and no version is being typed.
@@ -133,8 +146,11 @@ pub(crate) fn describe(state: &State, etcd: &Etcd) -> String {
         return "The distribution's own etcd package, with its updates.".to_owned();
     };
     match &etcd.source {
-        _ if state.form.focus == PURPOSE && kubeadm::accepts(version) => {
+        _ if state.form.focus == PURPOSE && current(state) == Ok(Purpose::Kubernetes) => {
             format!("etcd {version}, which kubeadm accepts, with settings for Kubernetes.")
+        }
+        _ if state.form.focus == PURPOSE && kubeadm::accepts(version) => {
+            format!("etcd {version}, which kubeadm accepts. It keeps one hour of history.")
         }
         _ if state.form.focus == PURPOSE => {
             format!("etcd {version}. kubeadm would refuse it; w shows why.")
@@ -145,6 +161,22 @@ pub(crate) fn describe(state: &State, etcd: &Etcd) -> String {
         Source::Mirror(_) => format!("The machines download etcd {version} from this mirror."),
         Source::Folder(_) => {
             format!("quorate sends etcd {version} from this folder to the machines.")
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_cluster_compacts_its_history_unless_kubernetes_does() {
+        for (purpose, retention) in [(KUBERNETES, None), (LAB, Some("1h")), ("3.6.17", Some("1h"))]
+        {
+            let mut state = State::default();
+            state.form.set(PURPOSE, purpose);
+            let settings = etcd(&state).unwrap().settings;
+            assert_eq!(settings.get("auto-compaction-retention").map(String::as_str), retention);
         }
     }
 }

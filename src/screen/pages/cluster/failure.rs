@@ -46,6 +46,8 @@ pub enum FailureAction {
     TakeOver,
     /// Review a plan that renames the data or the files in the way.
     MoveAside,
+    /// Review the restore or recovery without the members whose machines are off.
+    LeaveOut,
     /// Choose a backup to restore.
     Restore,
     /// Retry the failed nodes.
@@ -110,6 +112,7 @@ impl FailurePanel {
         }
         // Never the first choice, so that Enter alone gives up no data.
         actions.extend(can_move_aside.then_some(FailureAction::MoveAside));
+        actions.extend(without_gone(cx).filter(|_| rerun).map(|_| FailureAction::LeaveOut));
         if !cx.engine_exited && !cx.run.over {
             actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
         }
@@ -121,7 +124,7 @@ impl FailurePanel {
         }
         actions.push(FailureAction::Leave);
         // Undoing a setup resets the cluster, which would destroy one that existed before the run.
-        let is_setup = cx.run.changes.is_empty() && cx.run.final_state().is_none();
+        let is_setup = !cx.run.has_existing_cluster() && cx.run.final_state().is_none();
         if is_up_run && is_setup && cx.run.went && cx.capabilities.rerun {
             actions.push(FailureAction::UndoAll);
         }
@@ -145,6 +148,9 @@ impl FailurePanel {
             Some(FailureAction::Compact) => cx.start(COMPACT),
             Some(FailureAction::TakeOver) => consent(cx, takeover_nodes),
             Some(FailureAction::MoveAside) => consent(cx, move_aside_nodes),
+            Some(FailureAction::LeaveOut) => {
+                without_gone(cx).map_or_else(Vec::new, |request| cx.start(request))
+            }
             Some(FailureAction::Restore) => vec![Effect::Open(Destination::Page(PageId::Backups))],
             Some(FailureAction::Retry) => retry(cx),
             Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
@@ -219,7 +225,8 @@ impl FailurePanel {
                 | FailureAction::Recover
                 | FailureAction::Compact
                 | FailureAction::TakeOver
-                | FailureAction::MoveAside,
+                | FailureAction::MoveAside
+                | FailureAction::LeaveOut,
             ) => "see the plan",
             Some(FailureAction::Retry) => "try again",
             Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
@@ -322,4 +329,16 @@ fn consent(cx: &mut Context, nodes: fn(Fix) -> Vec<MemberName>) -> Vec<Effect> {
     let mut request = Request::clone(&cx.request);
     request.consents.move_aside.extend(cx.run.fixes().into_iter().flat_map(nodes));
     cx.start(request)
+}
+
+/// The request that continues without the members that could not be reached.
+fn without_gone(cx: &Context) -> Option<Request> {
+    let mut request = Request::clone(&cx.request);
+    let (operation, gone) = cx.run.fixes().into_iter().find_map(|fix| match fix {
+        Fix::RestoreWithout { gone, .. } => Some((request.operation.clone(), gone)),
+        Fix::RecoverWithout { gone } => Some((Operation::Recover, gone)),
+        _ => None,
+    })?;
+    (request.operation, request.consents.gone) = (operation, gone);
+    Some(request)
 }

@@ -144,7 +144,7 @@ fn draw_headline(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         }
     };
     writer.put(3, Line::from(symbol));
-    writer.wrapped("     ", "     ", &text, theme.strong);
+    writer.wrapped("     ", "     ", &(run.restore_result() + &text), theme.strong);
 }
 
 fn describe_tolerance(total: usize) -> String {

@@ -7,16 +7,14 @@ use ratatui::{
 
 use crate::{
     cluster::MemberName,
-    event::{
-        Intent, Step,
-        words::{number, plan_heading},
-    },
+    event::{Intent, Step, words::number},
     screen::{
         Context, kubernetes,
         pages::review::{Review, preflight_warnings},
         widgets::{diffs, row_writer::RowWriter, text, theme::Theme, warnings},
     },
     script::layout,
+    steps::OperationKind,
     units,
 };
 
@@ -77,7 +75,8 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     let planned: Vec<_> = cx.run.changes.rows().iter().map(|row| row.change.to_string()).collect();
     let heading = match total {
-        _ if !planned.is_empty() => format!("   {}", plan_heading(cx.run.is_restore())),
+        _ if cx.run.has_nothing_to_do() => "   Nothing to do".to_owned(),
+        _ if !planned.is_empty() => format!("   {}", cx.run.operation_kind().plan_heading()),
         1 => "   On the one machine".to_owned(),
         _ => format!("   On each of the {} machines", number(total)),
     };
@@ -89,8 +88,8 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         " ".repeat(pad).into(),
         Span::styled(plan, theme.strong),
     ]));
-    // A restore is never rolled back.
-    let rollback = (!planned.is_empty() && !cx.run.is_restore()).then(|| ROLLBACK_NOTE.to_owned());
+    let is_rolling = !replaces_ids(cx) && cx.run.operation_kind() != OperationKind::Defragment;
+    let rollback = (!planned.is_empty() && is_rolling).then(|| ROLLBACK_NOTE.to_owned());
     for line in numbered_changes(&planned).into_iter().chain(rollback) {
         if planned.len() > 2 {
             writer.line(format!("   {}", text::fit(&line, writer.width().saturating_sub(4))));
@@ -100,7 +99,13 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let lead = if line.starts_with(' ') { "    " } else { "   " };
         writer.wrapped(lead, "       ", line.trim_start(), Style::new());
     }
-    for (label, text) in step_changes(cx).into_iter().filter(|_| planned.is_empty()) {
+    for line in cx.run.restore_cost().iter().flat_map(|cost| &cost.evidence) {
+        writer.wrapped("       ", "       ", line, Style::new());
+    }
+    if cx.run.has_nothing_to_do() {
+        writer.line("   quorate has found nothing that it would change on any machine.");
+    }
+    for (label, text) in step_changes(cx).into_iter().filter(|_| !cx.run.has_existing_cluster()) {
         let label = text::pad_to_width(label, 15);
         writer.line(format!("   {label}{}", text::fit(&text, writer.width().saturating_sub(19))));
     }
@@ -116,9 +121,11 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         return;
     }
     let deleted = if nodes_to_clean(cx).is_empty() { "Nothing" } else { "Nothing else" };
-    writer.line(format!(
-        "   {deleted} is deleted. Anything in the way is renamed, with the date added."
-    ));
+    if !cx.run.has_nothing_to_do() {
+        writer.line(format!(
+            "   {deleted} is deleted. Anything in the way is renamed, with the date added."
+        ));
+    }
     // If space is short, keep the warnings and drop the member table.
     if has_warnings && writer.rows_left() < total + 4 {
         return;
@@ -167,9 +174,6 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
     let total = cx.run.nodes.len();
     let stopped: Vec<_> = surveys().filter(|s| !s.runs()).map(|s| s.node.as_str()).collect();
     let start = match (stopped.as_slice(), total - stopped.len()) {
-        _ if cx.request.operation.restart_before().is_some() => {
-            format!("will restart on all {}, one at a time", number(total))
-        }
         ([], 1..) => "already running; will restart only for changed settings".to_owned(),
         ([one], 1..) => format!("will start on {one}; running on the others"),
         ([one, other], 1..) => {
@@ -243,9 +247,24 @@ fn describe_settings(cx: &Context) -> String {
     }
 }
 
+/// Whether the plan builds a new cluster from old data, whose IDs cannot be told beforehand.
+pub(super) fn replaces_ids(cx: &Context) -> bool {
+    let is_rebuild =
+        matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover);
+    is_rebuild && !cx.run.changes.is_empty()
+}
+
 /// The cluster after the run, with its IDs and peer URLs.
 fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    writer.line(Span::styled("   The cluster you will get, IDs included", theme.strong));
+    // A recovery keeps the survivor's ID only if its etcd cannot raise the revision.
+    let unknown_id =
+        replaces_ids(cx).then(|| if cx.run.is_restore() { "new" } else { "not known yet" });
+    let heading = match unknown_id {
+        Some(_) => "   The cluster you will get",
+        None if cx.run.has_nothing_to_do() => "   The cluster as it is",
+        None => "   The cluster you will get, IDs included",
+    };
+    writer.line(Span::styled(heading, theme.strong));
     let longest = cx.run.nodes.iter().map(|n| text::width(n.plan.name.as_str())).max();
     let name = longest.unwrap_or_default().clamp(10, 20);
     let title = text::pad_to_width("NAME", name);
@@ -253,14 +272,15 @@ fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     for node in &cx.run.nodes {
         let plan = &node.plan;
         let shown = text::pad_to_width(plan.name.as_str(), name);
-        let id = if node.is_outside() { "new".to_owned() } else { plan.id.to_string() };
+        let unknown_id = if node.is_outside() { Some("new") } else { unknown_id };
+        let id = unknown_id.map_or_else(|| plan.id.to_string(), str::to_owned);
         writer.line(format!("   {id:<16}   {shown}   {:<27}   … :2379", plan.address.peer_url()));
     }
     let is_removed = |name: &MemberName| {
         cx.run.changes.rows().iter().any(|c| c.change.removes.as_deref() == Some(name.as_str()))
     };
     for voter in cx.run.changes.voters().iter().map(|voter| &voter.name) {
-        if cx.run.node(voter).is_none() && !is_removed(voter) {
+        if cx.run.node(voter).is_none() && !is_removed(voter) && unknown_id.is_none() {
             let shown = text::pad_to_width(voter.as_str(), name);
             writer.line(format!(
                 "   {:<16}   {shown}   stays until you remove it",
@@ -269,7 +289,10 @@ fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
         }
     }
     let Some(started) = &cx.run.started else { return };
-    let cluster = format!("   cluster {}", started.cluster_id);
+    let cluster = match unknown_id {
+        Some(id) => format!("   cluster ID: {id}"),
+        None => format!("   cluster {}", started.cluster_id),
+    };
     let mut line = Line::from(text::pad_to_width(&cluster, 35));
     let total = cx.run.nodes.len();
     line.push_span("preflight: ");
@@ -278,7 +301,7 @@ fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     writer.line(line);
 }
 
-/// The sidebar: what saving the plan is for, and how to undo a run.
+/// The sidebar: what saving the plan is for, and how to start over.
 pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
     if page.is_short(cx) {
         return vec![
@@ -295,7 +318,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
     let plan = cx.run.plan.clone().unwrap_or_default();
     let mut lines = warnings::paragraphs(&cx.run.findings);
     lines.extend(kubernetes::refusal(cx.version()));
-    if cx.can_save_plan() {
+    if cx.can_save_plan() && !cx.run.has_nothing_to_do() {
         lines.extend([
             "Save the plan writes".to_owned(),
             format!("  {name}/cluster.toml"),
@@ -313,6 +336,10 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
                 .to_owned(),
         );
     }
+    // A script and a reset make sense only for the first setup.
+    if cx.run.has_existing_cluster() {
+        return lines;
+    }
     lines.extend([
         String::new(),
         "The same plan as a shell script:".to_owned(),
@@ -323,7 +350,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
             .to_owned(),
         String::new(),
         format!(
-            "To undo: `quorate reset {name}` moves data and files aside, and keeps the packages."
+            "To start over: `quorate reset {name}` moves data and files aside, and keeps the packages."
         ),
     ]);
     lines

@@ -236,7 +236,7 @@ const OWN_SERVERS_HELP: [&str; 4] = [
     "Their addresses, and SSH access; quorate uses your SSH config and agent.",
     "Root access, directly or with sudo. Debian or Ubuntu with systemd.",
     "Certificates: your own, or quorate creates them.",
-    "To undo: `quorate reset` moves data and files aside, and keeps the packages.",
+    "To start over: `quorate reset` moves data and files aside, and keeps the packages.",
 ];
 const IMPORT_HELP: [&str; 2] = [
     "The address of one member that is up, whatever built the cluster.",

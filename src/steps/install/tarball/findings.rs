@@ -38,6 +38,9 @@ fn check_archive(
     if let Some(path) = &facts.obstacles.read_only_release {
         return Some(found("release-folder/read-only", Some(name), &[("path", path)]));
     }
+    if let Some(path) = &facts.obstacles.noexec_release {
+        return Some(found("release-folder/noexec", Some(name), &[("path", path)]));
+    }
     let closed = ["/opt", RELEASES_DIR].into_iter().find_map(|path| {
         facts.file_modes.get(path).filter(|mode| *mode & 0o011 == 0).map(|mode| (path, mode))
     });

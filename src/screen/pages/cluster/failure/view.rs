@@ -6,6 +6,7 @@ use ratatui::{style::Style, text::Line};
 use super::{FailureAction, FailurePanel, move_aside_nodes};
 use crate::{
     event::Step,
+    findings::Fix,
     screen::{
         Context, live,
         operations::{self, COMPACT},
@@ -24,7 +25,7 @@ const MAX_DIFFERENCE_LINES: usize = 2;
 pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let problem = page.problem(cx);
     writer.blank();
-    let message = problem.as_ref().map_or(headline(cx), |f| f.message.as_str());
+    let message = &problem.as_ref().map_or_else(|| headline(cx), |f| f.message.clone());
     let symbol = if problem.is_some() { theme.error() } else { theme.warning() };
     if let Some(status) = live::if_unhealthy(cx) {
         // The impact on the cluster comes first.
@@ -77,7 +78,7 @@ fn describe_problem(
     let safe_to_leave = if cx.run.is_restore() && cx.run.went {
         "Safe to leave? The cluster may be down until you run the restore again.".to_owned()
     } else {
-        format!("Safe to leave? Yes. `quorate up {}` continues from here.", cx.cluster_arg())
+        format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))
     };
     let safe_to_leave = text::wrap(&safe_to_leave, cells, "   ", "   ");
     let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
@@ -139,6 +140,14 @@ fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> 
                 _ => "these nodes".to_owned(),
             };
             (format!("Move aside on {place}"), "renames it; shows the plan first")
+        }
+        FailureAction::LeaveOut => {
+            let fixes = cx.run.fixes();
+            let gone = fixes.iter().flat_map(Fix::gone);
+            let gone: Vec<_> =
+                gone.filter(|name| !cx.request.consents.gone.contains(name)).collect();
+            let members = if let [one] = gone.as_slice() { one } else { "these members" };
+            (format!("Continue without {members}"), "only if off for good; shows the plan")
         }
         FailureAction::TakeOver => ("Take the members over".to_owned(), "shows the plan first"),
         FailureAction::Restore => ("Restore a backup".to_owned(), "later writes are lost"),

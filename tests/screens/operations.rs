@@ -1,0 +1,136 @@
+//! A plan and its result say only what is true for their operation.
+
+use std::sync::Arc;
+
+use crossterm::event::KeyCode;
+use quorate::{
+    event::{Ended, Observation, RunEvent},
+    findings::{Fix, found},
+    record::{Detail, Entry, Record},
+    screen::{Effect, Exit, Model, Msg, RunCommand, update},
+    steps::{Consents, Operation, OperationKind, Request},
+};
+
+use super::{
+    FOREIGN_DATA, NO_PACKAGES, ROLLED_BACK, draw, edits::enter, key, model_at, ui_text, words,
+};
+
+const RESTORE: &str = include_str!("../stored-by-ca5c682/restore.ndjson");
+
+pub(super) fn emit(model: &mut Model, entry: impl Into<Entry>) {
+    let record = Record::new(model.run.ms, entry);
+    update(model, Msg::Run(Box::new(record)));
+}
+
+/// The review of an existing cluster that matches its file.
+fn empty_plan() -> Model {
+    let mut model = model_at(NO_PACKAGES, 0);
+    let voters = model.run.nodes.iter().map(|node| node.plan.name.clone());
+    let voters = voters.map(|name| serde_json::json!({ "name": name, "status": "serving" }));
+    let voters = serde_json::from_value(voters.collect()).expect("voters");
+    let event = RunEvent::Seen { what: Observation::Changes { changes: Vec::new() } };
+    emit(&mut model, Entry::new(event, Detail::Changes { remaining: Vec::new(), voters }));
+    emit(&mut model, RunEvent::Ready);
+    model.capabilities.rerun = true;
+    model
+}
+
+fn review_of(log: &str) -> Model {
+    let lines = log.lines().take_while(|line| !line.contains(r#""is":"went""#));
+    model_at(&lines.collect::<Vec<_>>().join("\n"), u64::MAX)
+}
+
+fn large_text(model: &Model) -> String {
+    words(&draw(model, 120, 40).backend().to_string())
+}
+
+#[test]
+fn an_empty_plan_has_nothing_to_do_and_never_suggests_a_reset() {
+    let mut model = empty_plan();
+    let review = large_text(&model);
+    assert!(review.contains("Nothing to do") && !review.contains("reset"), "{review}");
+    assert!(enter(&mut model).iter().any(|effect| matches!(effect, Effect::Send(RunCommand::Go))));
+    emit(&mut model, RunEvent::Went);
+    emit(&mut model, RunEvent::Judged { ended: Ended::Stopped });
+    let stopped = large_text(&model);
+    assert!(stopped.contains("You stopped") && !stopped.contains("Undo"), "{stopped}");
+}
+
+#[test]
+fn a_plan_is_headed_by_its_operation() {
+    for (kind, heading) in [
+        (OperationKind::Restart, "The members restart, one at a time"),
+        (OperationKind::Replace, "The member is replaced"),
+        (OperationKind::Recover, "recovered from its newest data"),
+        (OperationKind::Defragment, "defragmented, one at a time"),
+    ] {
+        let mut model = review_of(ROLLED_BACK);
+        model.run.operation = Some(kind);
+        let review = large_text(&model);
+        assert!(review.contains(heading) && !review.contains("reset"), "{review}");
+    }
+}
+
+#[test]
+fn the_plan_of_a_restore_shows_its_snapshot_and_no_old_id() {
+    let model = review_of(RESTORE);
+    let (review, started) = (large_text(&model), model.run.started.as_ref().expect("a run"));
+    assert!(review.contains("snapshot: revision") && !review.contains("unchanged"), "{review}");
+    let members = model.run.nodes.iter().map(|node| node.plan.id.to_string());
+    for id in members.chain([started.cluster_id.to_string()]) {
+        assert!(!review.contains(&id), "{review}");
+    }
+}
+
+#[test]
+fn a_finished_restore_names_its_revision_and_warns_no_longer() {
+    let mut model = Model::default();
+    for line in RESTORE.lines() {
+        let record: Record = serde_json::from_str(line).expect("a record");
+        match &record.event {
+            RunEvent::Found { finding } if finding.id == "restore-loses-writes" => {
+                model.run.operation = Some(OperationKind::Restore);
+                emit(&mut model, found(&finding.id, None, &[("revision", &5817)]));
+            }
+            _ => drop(update(&mut model, Msg::Run(Box::new(record)))),
+        }
+    }
+    let result = large_text(&model);
+    assert!(result.contains("Restored revision 5817.") && !result.contains("is lost"), "{result}");
+}
+
+#[test]
+fn a_stopped_operation_is_continued_by_its_own_command() {
+    for (kind, operation, command) in [
+        (OperationKind::Restart, Operation::Restart { before_unix: 0 }, "restart icc-etcd"),
+        (OperationKind::Recover, Operation::Recover, "recover icc-etcd"),
+        (
+            OperationKind::Replace,
+            Operation::Replace("icc-etcd-2".parse().expect("a name")),
+            "replace icc-etcd-2 icc-etcd",
+        ),
+    ] {
+        let mut model = empty_plan();
+        (model.run.operation, model.request) = (Some(kind), Arc::new(operation.into()));
+        emit(&mut model, RunEvent::Judged { ended: Ended::Stopped });
+        let page = words(&ui_text(&model));
+        assert!(page.contains(&format!("quorate {command}")), "{page}");
+        assert!(!page.contains("quorate up"), "{page}");
+    }
+}
+
+#[test]
+fn going_on_without_a_machine_is_offered_but_never_first() {
+    let mut model = model_at(FOREIGN_DATA, 0);
+    model.capabilities.rerun = true;
+    let gone = vec!["icc-etcd-3".to_owned()];
+    let values = ["missing", "count", "all", "quorum", "name"].map(|name| (name, &1 as _));
+    let refusal = found("members-unread", None, &values);
+    emit(&mut model, refusal.with_fix(Fix::RecoverWithout { gone: gone.clone() }));
+    emit(&mut model, RunEvent::Judged { ended: Ended::Refused });
+    assert!(ui_text(&model).contains("  Continue without icc-etcd-3"), "{}", ui_text(&model));
+    key(&mut model, KeyCode::Down);
+    assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
+    let consents = Consents { gone, ..Consents::default() };
+    assert_eq!(*model.request, Request { operation: Operation::Recover, consents });
+}
