@@ -5,6 +5,7 @@ pub mod activity;
 pub mod changes;
 pub mod cluster;
 mod legacy;
+mod operation;
 mod sightings;
 #[cfg(test)]
 mod tests;

@@ -49,14 +49,17 @@ fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
         ),
         // "Healthy" requires a test value that was written and read back.
         (Intent::Up, _) if matches!(state.read_by, Some((_, true))) => {
-            let state = if count == 1 { "is up" } else { "are up and agree" };
-            format!("{name} is healthy: {} {state}.", all(count, "member"))
+            let restored = state.restore_result();
+            let predicate = if count == 1 { "is up" } else { "are up and agree" };
+            format!("{restored}{name} is healthy: {} {predicate}.", all(count, "member"))
         }
         (_, Ended::Well) if count == 1 => {
-            format!("{name} is up: the member has the right ID and is the leader.")
+            let restored = state.restore_result();
+            format!("{restored}{name} is up: the member has the right ID and is the leader.")
         }
         (_, Ended::Well) => format!(
-            "{name} is up: {} have the right IDs and agree on one leader.",
+            "{}{name} is up: {} have the right IDs and agree on one leader.",
+            state.restore_result(),
             all(count, "member")
         ),
         (_, Ended::WithFindings) => format!("{name} is up, but needs attention."),

@@ -14,6 +14,7 @@ use crate::{
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{diffs, layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
     },
+    script::layout,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,6 +37,8 @@ pub enum ReviewAction {
     RunAll,
     /// Explain each step, and wait before it runs.
     Guided,
+    /// Run an empty plan, which only verifies the cluster.
+    Verify,
 }
 
 impl ReviewAction {
@@ -48,6 +51,7 @@ impl ReviewAction {
             Self::Save => "Save the plan",
             Self::RunAll => "Run all steps",
             Self::Guided => "Guided, step by step",
+            Self::Verify => "Verify the cluster",
         }
     }
 }
@@ -68,6 +72,9 @@ impl Review {
         if cx.request.operation.snapshot().is_some() {
             return vec![ReviewAction::Cancel, ReviewAction::RunAll];
         }
+        if cx.run.has_nothing_to_do() {
+            return vec![ReviewAction::Cancel, ReviewAction::Verify];
+        }
         let can_save = cx.can_save_plan() && !self.is_short(cx);
         let actions =
             [ReviewAction::Cancel, ReviewAction::Save, ReviewAction::RunAll, ReviewAction::Guided]
@@ -83,7 +90,8 @@ impl Review {
         let actions = self.actions(cx);
         let is_reset = cx.run.has_intent(Intent::Reset);
         let preferred = match (cx.practice(), cx.run.was_running) {
-            (true, false) => ReviewAction::Guided,
+            _ if cx.run.has_nothing_to_do() => ReviewAction::Verify,
+            (true, false) if !cx.run.is_restore() => ReviewAction::Guided,
             (false, _) if is_reset => ReviewAction::Cancel,
             _ => ReviewAction::RunAll,
         };
@@ -101,6 +109,7 @@ impl Review {
             ReviewAction::Save => "save",
             ReviewAction::RunAll => "run all",
             ReviewAction::Guided => "guided",
+            ReviewAction::Verify => "verify",
         }
     }
 
@@ -171,7 +180,7 @@ impl Page for Review {
                 ReviewAction::RunAll if cx.mode == RunMode::Live => {
                     cx.dialogs.push_front(Dialog::start_run());
                 }
-                ReviewAction::RunAll => return start_run(),
+                ReviewAction::RunAll | ReviewAction::Verify => return start_run(),
                 ReviewAction::Guided => {
                     return vec![Effect::Open(Destination::Page(PageId::Guided))];
                 }
@@ -195,12 +204,15 @@ impl Page for Review {
             ReviewAction::Save => {
                 "Enter saves the plan to a file and quits. Nothing has been changed.".to_owned()
             }
-            ReviewAction::RunAll if cx.mode == RunMode::Live => {
+            ReviewAction::RunAll if cx.mode == RunMode::Live || cx.run.is_restore() => {
                 "Enter asks once more, then runs all steps. Nothing has been changed.".to_owned()
             }
             ReviewAction::RunAll => {
                 "Runs all steps without waiting. q stops safely, and you can continue later."
                     .to_owned()
+            }
+            ReviewAction::Verify => {
+                "Checks every member, and writes a test value. No machine is changed.".to_owned()
             }
             ReviewAction::Guided => "Guided explains each step and waits for you.".to_owned(),
         }
@@ -233,11 +245,12 @@ impl Page for Review {
     }
 
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
-        match (cx.run.files.is_empty(), cx.run.changes.is_empty() && !self.is_short(cx)) {
-            (false, _) => Some(diffs::draw_settings),
-            (true, true) if cx.run.has_intent(Intent::Up) => Some(overview::draw),
-            (true, _) => None,
+        let mut settings = cx.run.files.iter().filter(|file| file.path == layout::ENV_FILE);
+        if settings.any(|file| file.counts() != (0, 0)) {
+            return Some(diffs::draw_settings);
         }
+        let is_setup = cx.run.has_intent(Intent::Up) && !cx.run.has_existing_cluster();
+        (is_setup && !self.is_short(cx)).then_some(overview::draw)
     }
 }
 

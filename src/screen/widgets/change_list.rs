@@ -35,7 +35,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let steps = steps(cx);
     let current = steps.iter().position(|(status, ..)| *status == StepStatus::Current);
     let position = current.map(|index| format!("step {} of {}", index + 1, steps.len()));
-    let title = if cx.run.is_restore() { "Restoring the cluster" } else { "Changing the cluster" };
+    let title = cx.run.operation_kind().progress_heading();
     let panel = Panel::new(title).active(true).summary(position.unwrap_or_default());
     let mut writer = panel.draw(theme, area, buf);
     let (mut lines, mut focus) = (Vec::new(), 0);

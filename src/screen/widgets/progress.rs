@@ -15,7 +15,8 @@ use super::{
 use crate::{
     event::Step,
     screen::Context,
-    training::lesson::Block,
+    steps::OperationKind,
+    training::lesson::{Block, Lesson, backups},
     view::cluster::{ClusterHealth, ClusterState},
 };
 
@@ -134,14 +135,14 @@ fn draw_details(
         writer.blank();
         prose::write(&mut writer, theme, &lesson::of(cx, Step::Members).background, &mut 0);
     } else {
-        lesson::sections(&lesson::of(cx, step), theme, &mut writer, true, 0);
+        lesson::sections(&lesson_of(cx, step), theme, &mut writer, true, 0);
     }
     writer.overflow_hint(theme.muted("… w: more"));
 }
 
 fn draw_short_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
     let purpose =
-        if is_rolling(cx, step) { ROLLING_CHANGE.into() } else { lesson::of(cx, step).purpose };
+        if is_rolling(cx, step) { ROLLING_CHANGE.into() } else { lesson_of(cx, step).purpose };
     let rows = usize::from(area.height.saturating_sub(FRAME_ROWS));
     let mut writer = Panel::new("Why").summary("w: more").draw(theme, area, buf);
     for line in lesson::first_sentences(&purpose, theme, writer.width(), rows) {
@@ -149,8 +150,15 @@ fn draw_short_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &
     }
 }
 
+fn is_rebuild(cx: &Context) -> bool {
+    matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover)
+}
+
+/// A restore goes through the steps of a setup, but for other reasons.
+fn lesson_of(cx: &Context, step: Step) -> Lesson<'static> {
+    if is_rebuild(cx) { backups() } else { lesson::of(cx, step) }
+}
+
 fn is_rolling(cx: &Context, step: Step) -> bool {
-    !cx.run.changes.is_empty()
-        && !cx.run.is_restore()
-        && !matches!(step, Step::Members | Step::Verify)
+    !cx.run.changes.is_empty() && !is_rebuild(cx) && !matches!(step, Step::Members | Step::Verify)
 }

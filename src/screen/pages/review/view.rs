@@ -4,10 +4,7 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     cluster::{MemberName, kubeadm},
-    event::{
-        Intent, Step,
-        words::{number, plan_heading},
-    },
+    event::{Intent, Step, words::number},
     screen::{
         Context, Overlay, kubernetes,
         pages::review::{Review, preflight_warnings},
@@ -17,6 +14,7 @@ use crate::{
         },
     },
     script::layout,
+    steps::OperationKind,
     units,
 };
 
@@ -53,12 +51,13 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let total = cx.run.nodes.len();
     let heading = match total {
-        _ if !cx.run.changes.is_empty() => plan_heading(cx.run.is_restore()).to_string(),
+        _ if cx.run.has_nothing_to_do() => "Nothing to do".to_owned(),
+        _ if !cx.run.changes.is_empty() => cx.run.operation_kind().plan_heading().to_owned(),
         1 => "On the one machine".to_owned(),
         _ => format!("On each of the {} machines", number(total)),
     };
     let number = cx.run.plan.as_ref().map(|plan| format!("plan {plan}")).unwrap_or_default();
-    let panel = Panel::new(heading.trim_end_matches(':')).subtitle(number).active(true);
+    let panel = Panel::new(heading).subtitle(number).active(true);
     // The frame and the menu take three rows.
     let (width, max_rows) =
         (writer.width().saturating_sub(4), writer.rows_left().saturating_sub(3));
@@ -72,12 +71,19 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     };
     inner.lines(lines);
     let (Some(spare), Some(started)) = (spare, &cx.run.started) else { return };
+    let (title, id) = match unknown_id(cx) {
+        Some(id) => ("The cluster you will get", format!("ID: {id}")),
+        None if cx.run.has_nothing_to_do() => {
+            ("The cluster as it is", started.cluster_id.to_string())
+        }
+        None => ("The cluster you will get, IDs included", started.cluster_id.to_string()),
+    };
     let summary = vec![
-        format!("cluster {} · preflight: ", started.cluster_id).into(),
+        format!("cluster {id} · preflight: ").into(),
         theme.ok(),
         format!(" {total} of {total}").into(),
     ];
-    let panel = Panel::new("The cluster you will get, IDs included").summary(summary);
+    let panel = Panel::new(title).summary(summary);
     let mut inner = panel.joined(spare == 0).fill(theme, writer, 1);
     inner.lines(members);
 }
@@ -91,20 +97,26 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
         format!("{deleted} is deleted. Anything in the way is renamed, with the date added.");
     let warnings = preflight_warnings(cx);
     let mut lines = Vec::new();
-    if cx.run.changes.is_empty() {
+    if cx.run.has_nothing_to_do() {
+        lines.push("quorate has found nothing that it would change on any machine.".into());
+    } else if cx.run.changes.is_empty() && !cx.run.has_existing_cluster() {
         for (label, text) in step_changes(cx) {
             lines.extend(hanging(theme.muted(format!("{label:<14}")), &text, width));
         }
     } else {
-        // A restore is never rolled back.
-        let note: Vec<_> = wrap(ROLLBACK_NOTE).filter(|_| !cx.run.is_restore()).collect();
+        let is_rolling = !replaces_ids(cx) && cx.run.operation_kind() != OperationKind::Defragment;
+        let is_rolling = is_rolling && !cx.run.changes.is_empty();
+        let mut note: Vec<_> = wrap(ROLLBACK_NOTE).filter(|_| is_rolling).collect();
+        for line in cx.run.restore_cost().iter().flat_map(|cost| &cost.evidence) {
+            note.extend(hanging("    ".into(), line, width));
+        }
         let warning_rows = warnings::lines(&warnings, "", theme, (width, max_rows / 2)).len();
         let rows = max_rows.saturating_sub(note.len() + warning_rows + 1);
         lines.extend(numbered_changes(cx, theme, width, rows).into_iter().chain(note));
     }
     let rows = max_rows.saturating_sub(lines.len());
     lines.extend(warnings::lines(&warnings, "", theme, (width, rows)));
-    if lines.len() + wrap(&deleted).count() <= max_rows {
+    if !cx.run.has_nothing_to_do() && lines.len() + wrap(&deleted).count() <= max_rows {
         lines.extend(wrap(&deleted));
     }
     lines
@@ -160,9 +172,6 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
     let total = cx.run.nodes.len();
     let stopped: Vec<_> = surveys().filter(|s| !s.runs()).map(|s| s.node.as_str()).collect();
     let start = match (stopped.as_slice(), total - stopped.len()) {
-        _ if cx.request.operation.restart_before().is_some() => {
-            format!("will restart on all {}, one at a time", number(total))
-        }
         ([], 1..) => "already running; will restart only for changed settings".to_owned(),
         ([one], 1..) => format!("will start on {one}; running on the others"),
         ([one, other], 1..) => {
@@ -237,6 +246,19 @@ fn describe_settings(cx: &Context) -> String {
     }
 }
 
+/// Whether the plan builds a new cluster from old data, whose IDs cannot be told beforehand.
+fn replaces_ids(cx: &Context) -> bool {
+    let is_rebuild =
+        matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover);
+    is_rebuild && !cx.run.changes.is_empty()
+}
+
+/// What to show for an ID that cannot be told beforehand. A recovery keeps the survivor's only if
+/// its etcd cannot raise the revision.
+fn unknown_id(cx: &Context) -> Option<&'static str> {
+    replaces_ids(cx).then(|| if cx.run.is_restore() { "new" } else { "not known yet" })
+}
+
 /// The cluster after the run, with its IDs and peer URLs.
 fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let plans = || cx.run.nodes.iter().map(|node| &node.plan);
@@ -253,21 +275,22 @@ fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>>
     let mut lines = vec![theme.muted(head).into()];
     for node in &cx.run.nodes {
         let (plan, address) = (&node.plan, node.plan.address);
-        let id = if node.is_outside() { "new".to_owned() } else { plan.id.to_string() };
+        let unknown_id = if node.is_outside() { Some("new") } else { unknown_id(cx) };
+        let id = unknown_id.map_or_else(|| plan.id.to_string(), str::to_owned);
         lines.push(row(&id, plan.name.as_str(), &address.peer_url(), &address.client_url()));
     }
     let is_removed = |name: &MemberName| {
         cx.run.changes.rows().iter().any(|c| c.change.removes.as_deref() == Some(name.as_str()))
     };
     for voter in cx.run.changes.voters().iter().map(|voter| &voter.name) {
-        if cx.run.node(voter).is_none() && !is_removed(voter) {
+        if cx.run.node(voter).is_none() && !is_removed(voter) && !replaces_ids(cx) {
             lines.push(row("not in the file", voter.as_str(), "stays until you remove it", ""));
         }
     }
     lines
 }
 
-/// The sidebar: what saving the plan is for, and how to undo a run.
+/// The sidebar: what saving the plan is for, and how to start over.
 pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
     if page.is_short(cx) {
         return vec![
@@ -308,6 +331,10 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
                 .to_owned(),
         );
     }
+    // A script and a reset make sense only for the first setup.
+    if cx.run.has_existing_cluster() {
+        return lines;
+    }
     lines.extend([
         String::new(),
         "The same plan as a shell script:".to_owned(),
@@ -318,7 +345,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
             .to_owned(),
         String::new(),
         format!(
-            "To undo: `quorate reset {name}` moves data and files aside, and keeps the packages."
+            "To start over: `quorate reset {name}` moves data and files aside, and keeps the packages."
         ),
     ]);
     lines
