@@ -233,7 +233,7 @@ fn the_readmes_picture_is_that_of_the_recorded_run() {
     assert!(kept.contains("animation:q0 30.000s"));
     // Without the animation, the first variant of each row is visible.
     let still: String = kept.lines().filter(|line| line.contains("translate(0 0)")).collect();
-    for words in ["certs", "install", "quorum", "5 of 5 up"] {
+    for words in ["Certs", "Install", "Cluster", "5 of 5 up"] {
         assert!(still.contains(words), "{words} in {still}");
     }
 }

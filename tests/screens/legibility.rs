@@ -187,6 +187,8 @@ fn every_member_can_be_told_from_the_others() {
 #[test]
 fn no_color_and_ascii_lose_no_information() {
     let words = |screen: &str| -> BTreeSet<String> {
+        // The list that replaces the picture leaves out the prefix that all names share.
+        let screen = screen.replace(LONG_PREFIX, "");
         screen.split(|c: char| !c.is_ascii_alphanumeric()).map(str::to_owned).collect()
     };
     for (name, mut model) in states() {

@@ -313,7 +313,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
         lines.push(String::new());
     }
     lines.extend(kubernetes::refusal(cx.version().filter(|_| !cx.practice())));
-    if cx.can_save_plan() {
+    if cx.can_save_plan() && !cx.run.has_nothing_to_do() {
         lines.extend([
             "Save the plan writes".to_owned(),
             format!("  {name}/cluster.toml"),
