@@ -13,7 +13,8 @@ use crate::{
         input::{key_hints::KeyHint, keymap::Command},
         navigation::breadcrumbs,
         widgets::{
-            layout::Parts, lesson, row_writer::RowWriter, step_panels::manual_watch, theme::Theme,
+            layout::Parts, lesson, quorum, row_writer::RowWriter, step_panels::manual_watch,
+            theme::Theme,
         },
     },
 };
@@ -251,7 +252,11 @@ impl Page for Guided {
                 format!("Step {position} of {steps}. Done and checked on all {nodes} nodes.")
             }
             _ if self.is_running(cx) => {
-                format!("Step {position} of {steps}, running. {done} of {total} done.")
+                let meaning = if step == Step::Start { quorum::meaning(&cx.cluster()) } else { "" };
+                let status =
+                    format!("Step {position} of {steps}, running. {done} of {total} done.");
+                let full = format!("{status} {meaning}");
+                if meaning.is_empty() || full.len() > 78 { status } else { full }
             }
             0 => format!("Step {position} of {steps}. Nothing happens until you press Enter."),
             done => {

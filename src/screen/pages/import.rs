@@ -4,12 +4,12 @@ use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use crate::screen::{
-    BottomPane, Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
+    Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
     importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
     input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
     widgets::{
-        buttons::choice, layout::Parts, overview, panel::Panel, questions, row_writer::RowWriter,
-        sidebar, theme::Theme,
+        buttons::choice, layout::Parts, panel::Panel, questions, row_writer::RowWriter, sidebar,
+        theme::Theme,
     },
 };
 
@@ -204,9 +204,5 @@ impl Page for Import {
         };
         let steps = ["Login", "Keys", "Open"].into_iter().enumerate();
         steps.map(|(index, name)| (StepStatus::for_index(index, current), name)).collect()
-    }
-
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(overview::draw)
     }
 }

@@ -38,7 +38,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
         lines.extend(title.into_iter().chain(output));
     }
     lines.extend(member_lines(node, theme, width));
+    // The first row never has the rest of a title that has scrolled out of view.
+    let is_continued =
+        |line: &&Line<'_>| line.spans.first().is_some_and(|span| span.content == " ");
     let hidden = lines.len().saturating_sub(rows);
+    let hidden = hidden + lines.iter().skip(hidden).take_while(is_continued).count();
     let pending = node.tasks.iter().filter(|task| !is_current(task) && task.outcome.is_none());
     let pending = pending.flat_map(|task| task_lines(task, theme, width));
     writer.lines(lines.into_iter().skip(hidden).chain(pending).take(rows));
@@ -108,6 +112,7 @@ fn task_lines(task: &TaskState, theme: &Theme, width: usize) -> Vec<Line<'static
     let (symbol, style, note) = match &task.outcome {
         _ if task.running => (theme.running(), theme.strong, String::new()),
         None => (theme.muted("·"), theme.dim, String::new()),
+        Some((TaskOutcome::Changed, ..100)) => (theme.ok(), theme.plain, String::new()),
         Some((TaskOutcome::Changed, took_ms)) => {
             (theme.ok(), theme.plain, units::seconds(*took_ms))
         }

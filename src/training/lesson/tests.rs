@@ -13,6 +13,19 @@ fn all() -> impl Iterator<Item = (Step, Lesson<'static>)> {
     Step::BOOTSTRAP.into_iter().chain([Step::Reset]).map(|step| (step, lesson(step)))
 }
 
+#[test]
+fn the_lesson_for_a_release_quotes_its_scripts() {
+    let scripts = [
+        include_str!("../../steps/install/tarball/scripts/verify.sh"),
+        include_str!("../../steps/install/tarball/link_current.sh"),
+    ];
+    let lesson = lesson_for(Step::Install, true);
+    assert!(!code(&lesson.commands).is_empty());
+    for line in code(&lesson.commands) {
+        assert!(scripts.concat().contains(line.trim_end_matches([' ', '…'])), "{line}");
+    }
+}
+
 fn code<'a>(blocks: &[Block<'a>]) -> Vec<&'a str> {
     let code = blocks.iter().filter_map(|block| match block {
         Block::Code(lines) => Some(lines.lines()),
