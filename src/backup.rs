@@ -19,7 +19,7 @@ pub use self::{
     metadata::Metadata,
     nodes::Nodes,
     rehearse::{Rehearsal, rehearse},
-    snapshot_file::open,
+    snapshot_file::{is_database, open},
     store::default_dir,
     take::{Backup, fetch, take},
 };

@@ -32,7 +32,7 @@ use crate::{
     cluster::{Cluster, ClusterId, Digest, MemberName},
     event::observation::KnownMember,
     plan::{self, Observed, Plan, Rules, Situation},
-    steps::{ExistingCluster, Request, SurveyedNode},
+    steps::{ExistingCluster, Request, SurveyedNode, backup::v2::V2Api},
     survey::records::{FileVersion, RestoreRecord},
 };
 
@@ -76,6 +76,7 @@ pub struct Assessment {
     pub restored: Option<RestoreRecord>,
     /// Every ID that the file's cluster is known to have had.
     pub lineage: Vec<ClusterId>,
+    pub v2_api: V2Api,
     pub now_unix: i64,
 }
 
@@ -105,6 +106,7 @@ impl Assessment {
             observed: observer.observe(),
             request: observer.request(),
             lineage: observer.lineage(),
+            v2_api: V2Api::of_cluster(all.values()),
             restored,
             now_unix: inputs.now_unix,
             existing,

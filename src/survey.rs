@@ -25,6 +25,9 @@ use crate::{
 /// Defines the shell function `connect HOST PORT`.
 pub(crate) const CONNECT: &str = include_str!("survey/connect.sh");
 
+/// Defines the shell function `await_crash`.
+const AWAIT_CRASH: &str = include_str!("survey/await_crash.sh");
+
 /// Builds the survey script for `member`. Its output parses into [`Facts`].
 #[must_use]
 pub fn script(cluster: &Cluster, member: &Member) -> Script {
@@ -67,6 +70,7 @@ fn build(own: &str, peers: &[String], data_dir: &str) -> Script {
         .var("backup_ledger", layout::BACKUP_LEDGER)
         .var("key_list", settings::KEY_LIST_PREFIX)
         .var("unit_header", layout::UNIT_HEADER)
+        .include(AWAIT_CRASH)
         .include(route::FUNCTION)
         .include(settings::READ_SETTINGS)
         .include(wal::HAS_NO_DATA)

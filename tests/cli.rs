@@ -183,3 +183,15 @@ fn a_report_saved_in_windows_1252_is_verified() {
     fs::write(dir.path().join("report.md"), report).unwrap();
     quorate(&dir, "report --verify report.md").assert().success();
 }
+
+#[test]
+fn restore_names_the_right_order_of_swapped_arguments() {
+    let dir = cluster_folder();
+    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stored-backup/practice.db");
+    fs::copy(sample, dir.path().join("saved")).unwrap();
+    for file in ["saved", "icc-etcd-1:/var/backups/etcd/a.db"] {
+        let run = quorate(&dir, &format!("restore cluster.toml {file}")).assert().code(2);
+        let error = String::from_utf8_lossy(&run.get_output().stderr).into_owned();
+        assert!(error.contains(&format!("quorate restore {file} cluster.toml")), "{error}");
+    }
+}

@@ -26,6 +26,7 @@ use quorate::{
         backup::{
             restore, save, schedule,
             snapshot::{Snapshot, SnapshotContent},
+            status::Scope,
         },
         install::{
             peer_copy::{self, Deb, MissingItem, PeerCopy},
@@ -206,7 +207,10 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
     scripts.add("query", [local_etcd::query_remote(facts, etcd, &[member.address])]);
     scripts.add("query", facts.process.iter().map(|p| local_etcd::query_local(facts, p)));
     scripts.add("trial", tarball::trial_download(cluster, member, facts, inputs));
-    scripts.add("backup", [save::stream(cluster, etcd, facts), save::list(cluster, etcd)]);
+    scripts.add(
+        "backup",
+        [save::stream(cluster, etcd, facts), save::list(cluster, etcd, member, Scope::All)],
+    );
     scripts.add("backup", [save::read_revision(cluster, etcd, facts)]);
     scripts.add("rehearsal", restore::rehearsal(cluster, facts, &snapshot(), 1));
 }

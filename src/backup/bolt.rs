@@ -3,6 +3,8 @@
 //! The format is bbolt's (`internal/common/{meta,page}.go`): a B+tree of buckets, each a B+tree of
 //! keys. Every function returns `None` for a malformed file.
 
+mod check;
+
 use std::{fs::File, os::unix::fs::FileExt};
 
 const MAGIC: u64 = 0xED0C_DAED;
@@ -34,10 +36,16 @@ pub(super) struct Entry {
 }
 
 impl<'a> Database<'a> {
-    /// Uses the newer of the two meta pages.
+    pub(super) fn has_magic(file: &File) -> bool {
+        number(file, 16, 4) == Some(MAGIC)
+    }
+
+    /// Uses the newer of the two meta pages, or like bbolt the other one if that write was torn.
     pub(super) fn open(file: &'a File) -> Option<Self> {
-        let page_bytes = number(file, 24, 4).filter(|_| number(file, 16, 4) == Some(MAGIC))?;
-        let meta = [0, page_bytes].into_iter().max_by_key(|page| number(file, page + 64, 8))?;
+        let page_bytes =
+            number(file, 24, 4).filter(|bytes| Self::has_magic(file) && *bytes >= 512)?;
+        let metas = [0, page_bytes].into_iter().filter(|page| is_valid_meta(file, *page));
+        let meta = metas.max_by_key(|page| number(file, page + 64, 8))?;
         let offset = |field: u64| number(file, meta + field, 8)?.checked_mul(page_bytes);
         Some(Self { file, page_bytes, root: Bucket(offset(32)?), bytes: offset(56)? })
     }
@@ -100,6 +108,14 @@ impl<'a> Database<'a> {
         let key = read(self.file, key_offset, key_bytes)?;
         Some(Entry { key, value_offset: key_offset + key_bytes, value_bytes: field(3)? })
     }
+}
+
+/// A meta page ends with the 64-bit FNV-1a hash of its 56 bytes of fields.
+fn is_valid_meta(file: &File, page: u64) -> bool {
+    let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01B3);
+    read(file, page + HEADER_BYTES, 56).is_some_and(|fields| {
+        number(file, page + 72, 8) == Some(fields.iter().fold(0xCBF2_9CE4_8422_2325, step))
+    })
 }
 
 fn read(file: &File, offset: u64, len: u64) -> Option<Vec<u8>> {

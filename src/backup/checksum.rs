@@ -21,17 +21,42 @@ impl Verifier {
         let hash = self.hash.finish();
         (self.tail == hash).then(|| Digest::from_hash(hash))
     }
+
+    /// Returns the SHA-256 of a file that has no checksum.
+    pub(super) fn finish_without_checksum(mut self) -> Digest {
+        self.hash.update(&self.tail);
+        Digest::from_hash(self.hash.finish())
+    }
 }
 
 impl Write for Verifier {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.tail.extend_from_slice(bytes);
-        let content = self.tail.len().saturating_sub(CHECKSUM_BYTES);
-        self.hash.update(self.tail.drain(..content).as_slice());
+        let (body, end) = bytes.split_at(bytes.len().saturating_sub(CHECKSUM_BYTES));
+        let passed = (self.tail.len() + end.len()).saturating_sub(CHECKSUM_BYTES);
+        self.hash.update(self.tail.drain(..passed).as_slice());
+        self.hash.update(body);
+        self.tail.extend_from_slice(end);
         Ok(bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_size_of_the_pieces_does_not_matter() {
+        let mut bytes: Vec<u8> = (0..200).collect();
+        let expected = Digest::of(&bytes);
+        bytes.extend(openssl::sha::sha256(&bytes));
+        for size in 1..=bytes.len() {
+            let mut verifier = Verifier::default();
+            bytes.chunks(size).for_each(|piece| verifier.write_all(piece).unwrap());
+            assert_eq!(verifier.finish().as_ref(), Some(&expected), "{size}");
+        }
     }
 }

@@ -1,8 +1,9 @@
 //! The JSON file beside a backup. A stored format: add fields, but never rename them.
 
 use std::{
-    fs::File,
+    fs::{self, File},
     io::{self, Read},
+    os::unix::fs::MetadataExt,
     path::Path,
 };
 
@@ -30,6 +31,11 @@ pub struct Metadata {
     pub bytes: u64,
     /// The checksum at the end of the snapshot, which covers the rest of the file.
     pub sha256: Digest,
+    /// The member served the v2 API, whose keys are in no snapshot.
+    #[serde(default)]
+    pub lacks_v2_keys: bool,
+    /// The file's change time when it was verified. While that stays the same, so does the content.
+    pub verified_ctime_ns: Option<i64>,
     #[serde(flatten)]
     pub content: SnapshotContent,
 }
@@ -39,4 +45,9 @@ impl Metadata {
         let file = File::open(snapshot.with_extension("json")).ok()?;
         serde_json::from_reader(io::BufReader::new(file).take(MAX_METADATA_BYTES)).ok()
     }
+}
+
+/// A file's change time, which unlike its modification time cannot be set.
+pub(super) fn changed_ns(stat: &fs::Metadata) -> i64 {
+    stat.ctime().saturating_mul(1_000_000_000).saturating_add(stat.ctime_nsec())
 }

@@ -7,7 +7,7 @@ use crate::{
     cluster::{EtcdVersion, MemberName},
     event::words::count,
     ssh::{Cancel, Upload},
-    steps::backup::{restore, snapshot::Snapshot},
+    steps::backup::{restore, snapshot::Snapshot, v2::V2Api},
     survey::Facts,
 };
 
@@ -18,17 +18,20 @@ pub struct Rehearsal {
     pub revision: u64,
     /// `None` if the snapshot has authentication enabled.
     pub keys: Option<u64>,
+    /// The cluster serves the v2 API, whose keys are in no snapshot.
+    pub lacks_v2_keys: bool,
 }
 
 impl Rehearsal {
     #[must_use]
     pub fn summary(&self) -> String {
-        let Self { node, revision, keys } = self;
+        let Self { node, revision, keys, lacks_v2_keys } = self;
         let result = keys.and_then(|keys| usize::try_from(keys).ok()).map_or_else(
             || "started. Authentication is on, so the keys were read offline".to_owned(),
             |keys| format!("served {} at revision {revision}", count(keys, "key")),
         );
-        format!("The backup restores: a scratch etcd on {node} {result}.")
+        let limit = if *lacks_v2_keys { ", without the keys of the v2 API" } else { "" };
+        format!("The backup restores{limit}: a scratch etcd on {node} {result}.")
     }
 }
 
@@ -64,9 +67,10 @@ pub fn rehearse(
     let number = |label| output.lines().find_map(|line| line.strip_prefix(label)?.parse().ok());
     let (keys, expected) = (number("keys "), snapshot.content.revision);
     match number("revision ") {
-        // Expired leases can raise the revision. Read offline, it can miss a compacted deletion.
-        Some(revision) if revision >= expected || keys.is_none() => {
-            Ok(Rehearsal { node: node.member.name.clone(), revision, keys })
+        // Expired leases can raise the revision.
+        Some(revision) if revision >= expected => {
+            let lacks_v2_keys = V2Api::of(&facts, &nodes.etcd).is_on();
+            Ok(Rehearsal { node: node.member.name.clone(), revision, keys, lacks_v2_keys })
         }
         _ => Err(node.error(&format!("the scratch etcd does not serve revision {expected}"))),
     }

@@ -19,7 +19,7 @@ use crate::{
     cluster::{Digest, MemberId},
     sanitize,
     script::LocalFile,
-    steps::backup::snapshot::{Alarm, Snapshot, SnapshotContent, SnapshotMember},
+    steps::backup::snapshot::{Alarm, Snapshot, SnapshotContent, SnapshotMember, is_database_copy},
 };
 
 /// The first bytes of files that users pass instead of a snapshot, with advice.
@@ -32,7 +32,7 @@ const OTHER_FORMATS: [(&[u8], &str); 6] = [
     (b"{", "is JSON; name the .db file beside it"),
 ];
 
-/// Verifies any snapshot that `etcdctl snapshot save` made.
+/// Verifies any snapshot that `etcdctl snapshot save` made, or a copy of `member/snap/db`.
 ///
 /// # Errors
 /// If the file is unreadable, damaged, or not a snapshot.
@@ -64,6 +64,12 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
     })
 }
 
+/// Whether the file begins like a snapshot or a database.
+#[must_use]
+pub fn is_database(path: &Path) -> bool {
+    path.is_file() && File::open(path).is_ok_and(|file| Database::has_magic(&file))
+}
+
 /// Judges a file whose bytes have passed through `verifier`. The error follows the file's name.
 pub(super) fn inspect(
     file: &File,
@@ -71,14 +77,25 @@ pub(super) fn inspect(
     verifier: Verifier,
 ) -> Result<(Digest, SnapshotContent), String> {
     let database = database(file, bytes)?;
-    let digest =
-        verifier.finish().ok_or("is damaged: it does not match its SHA-256; use another backup")?;
+    let digest = if is_database_copy(bytes) {
+        database.check_pages().map_err(|page| {
+            format!("is damaged: page {page} of its database is invalid; use another member's copy, or a backup")
+        })?;
+        verifier.finish_without_checksum()
+    } else {
+        verifier.finish().ok_or("is damaged: it does not match its SHA-256; use another backup")?
+    };
     Ok((digest, content(&database).ok_or("has no readable etcd database; use another backup")?))
 }
 
 /// The checks that need no pass over the whole file.
 fn database(file: &File, bytes: u64) -> Result<Database<'_>, String> {
     let Some(database) = Database::open(file) else {
+        if Database::has_magic(file) {
+            return Err(
+                "is damaged: its database has no valid meta page; use another backup".to_owned()
+            );
+        }
         let mut head = [0; 16];
         let _ = file.read_at(&mut head, 0);
         let advice = OTHER_FORMATS
@@ -87,10 +104,8 @@ fn database(file: &File, bytes: u64) -> Result<Database<'_>, String> {
             .map(|(_, advice)| *advice);
         return Err(advice.unwrap_or("is not an etcd snapshot; use a file from `quorate backup` or `etcdctl snapshot save`").to_owned());
     };
-    let expected = database.bytes.saturating_add(CHECKSUM_BYTES as u64);
-    if bytes >= database.bytes && bytes.is_multiple_of(512) {
-        return Err("has no checksum, like a copy of member/snap/db; use `quorate backup`, which also works while etcd is stopped".to_owned());
-    }
+    let checksum = if is_database_copy(bytes) { 0 } else { CHECKSUM_BYTES as u64 };
+    let expected = database.bytes.saturating_add(checksum);
     if bytes < expected {
         return Err(format!(
             "is truncated: it has {bytes} of {expected} bytes; copy it again, or use another backup"
@@ -180,13 +195,51 @@ mod tests {
             (&b""[..], "is not an etcd snapshot"),
             (b"\x1f\x8b\x08", "gzip"),
             (b"age-encryption.org/v1", "decrypt it"),
-            (&good[..good.len() - CHECKSUM_BYTES], "has no checksum"),
             (&good[..good.len() - 1], "is truncated"),
             (&good[..8192], "is truncated"),
         ] {
             let error = open_bytes(bytes).unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
+    }
+
+    fn database_copy() -> Vec<u8> {
+        let mut bytes = fs::read(SAMPLE).unwrap();
+        bytes.truncate(bytes.len() - CHECKSUM_BYTES);
+        bytes
+    }
+
+    #[test]
+    fn a_copy_of_the_database_opens_like_its_snapshot() {
+        let snapshot = open(SAMPLE.as_ref()).unwrap();
+        let mut bytes = database_copy();
+        let copy = open_bytes(&bytes).unwrap();
+        assert_eq!((copy.file.digest, &copy.content), (snapshot.file.digest, &snapshot.content));
+        // etcd grows its file ahead of the data.
+        bytes.resize(1 << 20, 0);
+        assert_eq!(open_bytes(&bytes).unwrap().content, snapshot.content);
+    }
+
+    #[test]
+    fn a_copy_with_a_lost_page_is_refused_or_unaffected() {
+        let (good, expected) = (database_copy(), open(SAMPLE.as_ref()).unwrap().content);
+        let results = (2..good.len() / 4096).map(|page| {
+            let mut bytes = good.clone();
+            bytes[page * 4096..][..4096].fill(0);
+            open_bytes(&bytes).map(|copy| assert_eq!(copy.content, expected))
+        });
+        let errors: Vec<_> = results.filter_map(Result::err).collect();
+        assert!(!errors.is_empty());
+        assert!(errors.iter().all(|error| error.contains("is damaged: page")), "{errors:?}");
+    }
+
+    #[test]
+    fn a_copy_needs_a_meta_page_that_matches_its_checksum() {
+        let mut bytes = database_copy();
+        for page in [0, 4096] {
+            bytes[page + 64] ^= 1;
+        }
+        assert!(open_bytes(&bytes).unwrap_err().contains("is damaged"));
     }
 
     proptest! {
@@ -200,11 +253,11 @@ mod tests {
         /// Anyone can append a matching checksum.
         #[test]
         fn a_crafted_database_causes_no_panic(edits in prop::collection::vec((0..5_usize, 0..96_usize, any::<u8>()), 1..12)) {
-            let mut bytes = fs::read(SAMPLE).unwrap();
-            bytes.truncate(bytes.len() - CHECKSUM_BYTES);
+            let mut bytes = database_copy();
             for (page, offset, value) in edits {
                 bytes[page * 4096 + offset] = value;
             }
+            drop(open_bytes(&bytes));
             bytes.extend(openssl::sha::sha256(&bytes));
             drop(open_bytes(&bytes));
         }

@@ -7,14 +7,21 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use rustix::fs::{Advice, fadvise};
 use tempfile::NamedTempFile;
 
-use super::{checksum::Verifier, error::BackupError, metadata::Metadata, snapshot_file};
+use super::{
+    checksum::Verifier,
+    error::BackupError,
+    metadata::{Metadata, changed_ns},
+    snapshot_file,
+};
 use crate::{
     atomic_file, cluster::Digest, pki::gitignore, steps::backup::snapshot::SnapshotContent,
 };
 
 const PARTIAL_PREFIX: &str = ".quorate-partial-";
+const WRITEBACK_BYTES: u64 = 8 << 20;
 
 #[must_use]
 pub fn default_dir(cluster_file: &Path) -> PathBuf {
@@ -56,7 +63,12 @@ impl PartialFile {
     }
 
     pub(super) fn append(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
+        let before = self.bytes;
         self.bytes += bytes.len() as u64;
+        if before / WRITEBACK_BYTES != self.bytes / WRITEBACK_BYTES {
+            // This starts the writes that the final sync would wait for, and frees the finished pages.
+            let _ = fadvise(self.file.get_ref(), 0, None, Advice::DontNeed);
+        }
         self.verifier
             .write_all(bytes)
             .and_then(|()| self.file.write_all(bytes))
@@ -66,14 +78,14 @@ impl PartialFile {
     /// Verifies the snapshot, and names it after its metadata. Never replaces a file.
     pub(super) fn keep(
         self,
-        describe: impl FnOnce(Digest, SnapshotContent) -> Metadata,
+        describe: impl FnOnce(Digest, SnapshotContent) -> Result<Metadata, BackupError>,
     ) -> Result<(PathBuf, Metadata), BackupError> {
         let io_error = BackupError::io(&self.dir);
         let file = self.file.into_inner().map_err(|error| io_error(error.into_error()))?;
         let (digest, content) =
             snapshot_file::inspect(file.as_file(), self.bytes, self.verifier)
                 .map_err(|problem| BackupError::Invalid { path: "the snapshot".into(), problem })?;
-        let metadata = describe(digest, content);
+        let mut metadata = describe(digest, content)?;
         let time = jiff::Timestamp::from_second(metadata.taken_unix)
             .map_err(|e| io_error(io::Error::other(e)))?;
         let stem = format!("{}_{}", metadata.cluster, time.strftime("%Y%m%dT%H%M%SZ"));
@@ -82,9 +94,10 @@ impl PartialFile {
             number += 1;
             path.set_file_name(format!("{stem}_{number}.db"));
         }
-        let json = serde_json::to_string_pretty(&metadata).map_err(|e| io_error(e.into()))? + "\n";
         file.as_file().sync_all().map_err(&io_error)?;
         atomic_file::persist_new(file, &path).map_err(&io_error)?;
+        metadata.verified_ctime_ns = fs::metadata(&path).ok().as_ref().map(changed_ns);
+        let json = serde_json::to_string_pretty(&metadata).map_err(|e| io_error(e.into()))? + "\n";
         atomic_file::write_with_mode(&path.with_extension("json"), json.as_bytes(), 0o600)
             .map_err(&io_error)?;
         Ok((path, metadata))

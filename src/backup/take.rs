@@ -21,7 +21,12 @@ use crate::{
     script::Script,
     steps::{
         ExistingCluster,
-        backup::{save, snapshot::Alarm, status::BackupEntry},
+        backup::{
+            save,
+            snapshot::{Alarm, is_database_copy},
+            status::BackupEntry,
+            v2::{self, V2Api},
+        },
     },
     survey::Facts,
 };
@@ -53,7 +58,10 @@ impl Backup {
             Alarm::NoSpace => "The database is full (NOSPACE). The backup is complete.",
             Alarm::Corrupt => "The alarm CORRUPT is set, so this backup may have wrong values.",
         });
-        no_quorum.into_iter().chain(alarms)
+        no_quorum
+            .into_iter()
+            .chain(alarms)
+            .chain(self.metadata.lacks_v2_keys.then_some(v2::WARNING))
     }
 }
 
@@ -158,19 +166,26 @@ fn keep(
     taken_unix: i64,
     facts: Option<&Facts>,
 ) -> Result<Backup, BackupError> {
-    let bytes = file.bytes;
-    let (path, metadata) = file.keep(|sha256, content| Metadata {
-        format: FORMAT,
-        cluster: nodes.cluster.name.clone(),
-        cluster_id: facts.and_then(Facts::owner).map(|(_, id)| id),
-        node: member.name.clone(),
-        etcd_version: facts
-            .and_then(|f| f.running.as_ref().map_or(f.installed, |etcd| etcd.version)),
-        taken_unix,
-        quorum: facts.map(has_quorum),
-        bytes,
-        sha256,
-        content,
+    let (bytes, is_copy) = (file.bytes, is_database_copy(file.bytes));
+    let (path, metadata) = file.keep(|sha256, content| {
+        if is_copy && facts.is_some() {
+            return Err(BackupError::node(&member.name, &"the snapshot has no checksum"));
+        }
+        Ok(Metadata {
+            format: FORMAT,
+            cluster: nodes.cluster.name.clone(),
+            cluster_id: facts.and_then(Facts::owner).map(|(_, id)| id),
+            node: member.name.clone(),
+            etcd_version: facts
+                .and_then(|f| f.running.as_ref().map_or(f.installed, |etcd| etcd.version)),
+            taken_unix,
+            quorum: facts.map(has_quorum).or(is_copy.then_some(false)),
+            bytes,
+            sha256,
+            lacks_v2_keys: facts.is_some_and(|facts| V2Api::of(facts, &nodes.etcd).is_on()),
+            verified_ctime_ns: None,
+            content,
+        })
     })?;
     Ok(Backup { path, metadata })
 }

@@ -254,6 +254,7 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
                 node.certificate = CertificateState::Current;
             }
         }
+        Action::StartAlone => node.data = node.data.map(|data| Data { damaged: false, ..data }),
         Action::MoveAside => (node.data, node.unit) = (None, Unit::Stopped),
         Action::Install => {
             install(node, change);

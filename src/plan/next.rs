@@ -132,18 +132,22 @@ fn start_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Change {
 }
 
 /// The node with the newest data, of those that could continue alone. Learners and removed members have no
-/// vote, and a member without any write may only just have joined.
+/// vote, and a member without any write may only just have joined. Data that etcd refuses is the
+/// last resort, if its database is readable.
 fn newest_survivor(situation: Situation<'_>) -> Result<NodeIndex, Reason> {
     let members = situation.last_known_members();
     let listed = |data: &Data| members.iter().find(|member| member.id == data.member);
     let could = |data: &Data| {
-        situation.is_accepted(data)
+        (situation.is_accepted(data) || data.revision.is_some())
             && data.revision != Some(1)
             && !listed(data).is_some_and(|own| own.learner)
     };
     let left =
         situation.nodes().filter_map(|(index, node)| Some((index, node.data.filter(could)?)));
-    let left: Vec<_> = left.collect();
+    let mut left: Vec<_> = left.collect();
+    if left.iter().any(|(_, data)| situation.is_accepted(data)) {
+        left.retain(|(_, data)| situation.is_accepted(data));
+    }
     let unknown = left.iter().find(|(_, data)| data.revision.is_none());
     if let Some((index, _)) = unknown.filter(|_| left.len() > 1) {
         return Err(Reason::UnknownRevision(*index));

@@ -8,7 +8,7 @@ use crate::{
     findings::{Diagnosis, found},
     plan::{CaStage, Change, ChangeKind, Plan, Trust, formatter::PlanFormatter},
     record::change::{Cost, Difference, PlannedChange, Subject},
-    steps::{NodeInputs, SurveyedNode, configure::env_file},
+    steps::{NodeInputs, SurveyedNode, backup::v2::V2Api, configure::env_file},
     survey::{Facts, settings},
 };
 
@@ -165,12 +165,11 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
     {
         let key = if plan.has(ChangeKind::BackUp) { "no-way-back" } else { "no-way-back/denied" };
         costs.push(found(key, None, &[("version", &old), ("name", &cluster.name)]));
+        costs.extend(
+            (assessment.v2_api == V2Api::OnByDefault).then(|| found("v2-api-ends", None, &[])),
+        );
     }
-    let rewinds = |change: &Change| {
-        matches!(change.kind, ChangeKind::ContinueAlone | ChangeKind::Restore)
-            && !restore::bumps_revision(assessment, change)
-    };
-    costs.extend(plan.changes.iter().any(rewinds).then(|| found("restart-clients", None, &[])));
+    costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
     costs.extend(plan.has(ChangeKind::Compact).then(|| found("history-discarded", None, &[])));
     costs
 }

@@ -16,7 +16,9 @@ use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
     event::observation::KnownMember,
     findings::{Diagnosis, Fix, found},
-    plan::{ChangeKind, MemberEntry, NodeIndex, Plan, Reason, voters},
+    plan::{
+        self, ChangeKind, MemberEntry, NodeIndex, Plan, Reason, ResolvedRequest, Situation, voters,
+    },
     script::quote,
     steps::{ExistingCluster, Role, SurveyedNode},
     survey::Facts,
@@ -350,10 +352,9 @@ fn lost_quorum(
     let (cluster, nodes) = (inputs.cluster, &assessment.observed.nodes);
     let observer = Observer { inputs, surveys, existing: assessment.existing.as_deref() };
     let members = assessment.situation().last_known_members();
-    let has_data = |member: &&MemberEntry| {
-        let mut data = nodes.iter().flatten().filter_map(|node| node.data);
-        data.any(|data| data.member == member.id && !data.damaged)
-    };
+    let data = || nodes.iter().flatten().filter_map(|node| node.data);
+    let has_data =
+        |member: &&MemberEntry| data().any(|data| data.member == member.id && !data.damaged);
     let (with, without): (Vec<_>, Vec<_>) =
         members.iter().filter(|m| !m.learner).partition(has_data);
     let is_unread = |member: &&MemberEntry| {
@@ -375,11 +376,29 @@ fn lost_quorum(
         };
         members.iter().map(name).collect::<Vec<_>>()
     };
-    let (id, missing) = match survivor {
-        Some(_) => ("newest-data-left", &without),
-        None if unread.is_empty() => ("lost-quorum", &without),
-        None => ("members-unread", &unread),
+    let damaged: Vec<_> = without
+        .iter()
+        .copied()
+        .filter(|member| data().any(|data| data.member == member.id))
+        .collect();
+    let salvages = survivor.is_some_and(|index| restore::is_damaged(assessment, index));
+    let request = ResolvedRequest { recover: true, ..assessment.request.clone() };
+    let cannot_recover = || {
+        let plan = plan::plan(Situation { request: &request, ..assessment.situation() });
+        plan.refusal() == Some(Reason::QuorumDataLost)
     };
+    let (id, missing) = match survivor {
+        Some(_) if salvages => ("recovery-from-database", &without),
+        Some(_) => ("newest-data-left", &without),
+        None if !unread.is_empty() => ("members-unread", &unread),
+        None if damaged.is_empty() && cannot_recover() => ("quorum-data-lost", &without),
+        None if damaged.is_empty() => ("lost-quorum", &without),
+        None if cannot_recover() => ("too-many-damaged/unreadable", &damaged),
+        None => ("too-many-damaged", &damaged),
+    };
+    let evidence = surveys.iter().filter(|_| survivor.is_none()).filter_map(|(name, node)| {
+        Some(format!("{name}: {}", damage(name, &node.facts)?.evidence.first()?))
+    });
     let diagnosis = found(
         id,
         survivor.and_then(|index| cluster.members.get(index)).map(|member| &member.name),
@@ -393,7 +412,7 @@ fn lost_quorum(
         ],
     );
     if survivor.is_some() || unread.is_empty() {
-        return diagnosis;
+        return Diagnosis { evidence: evidence.collect(), ..diagnosis };
     }
     let gone = [inputs.request.consents.gone.clone(), names(&unread)].concat();
     diagnosis.with_fix(Fix::RecoverWithout { gone })

@@ -10,13 +10,13 @@ use crate::{
     cluster::{Cluster, ClusterId, EtcdVersion, Identity, MemberName},
     event::{observation::KnownMember, words::list},
     findings::{Diagnosis, Fix, found},
-    plan::{Change, ChangeKind},
+    plan::{Change, ChangeKind, NodeIndex},
     script::{layout::MIN_FREE_KIB, quote},
     steps::{
         SurveyedNode,
         backup::{
             record::highest_revision,
-            snapshot::{Alarm, Snapshot, SnapshotMember},
+            snapshot::{Alarm, Snapshot, SnapshotMember, is_database_copy},
         },
     },
     survey::records::RestoreRecord,
@@ -26,12 +26,49 @@ use crate::{
 type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
 /// Whether every node of a restore or recovery is known to have an etcd that can bump the revision.
-pub(super) fn bumps_revision(assessment: &Assessment, change: &Change) -> bool {
+fn can_bump_revision(assessment: &Assessment, change: &Change) -> bool {
     let version = |index: &usize| {
         let node = assessment.observed.nodes.get(*index)?.as_ref()?;
         change.version.or(node.installed_version).or(node.candidate_version)
     };
     change.nodes.iter().all(|index| version(index).is_some_and(EtcdVersion::can_bump_revision))
+}
+
+/// Whether a recovery continues with data that etcd refuses, by restoring its database.
+pub(super) fn salvages(assessment: &Assessment, change: &Change) -> bool {
+    change.kind == ChangeKind::ContinueAlone
+        && change.nodes.iter().any(|index| is_damaged(assessment, *index))
+}
+
+pub(super) fn is_damaged(assessment: &Assessment, index: NodeIndex) -> bool {
+    let data = assessment.observed.nodes.get(index).and_then(|node| node.as_ref()?.data);
+    data.is_some_and(|data| data.damaged)
+}
+
+/// Whether a change restores a database. A recovery does without, if that would drop v2 keys.
+fn restores(assessment: &Assessment, change: &Change) -> bool {
+    let bumps = can_bump_revision(assessment, change) && !assessment.v2_api.is_on();
+    change.kind == ChangeKind::Restore
+        || change.kind == ChangeKind::ContinueAlone && (bumps || salvages(assessment, change))
+}
+
+/// What a restore or recovery costs the clients.
+pub(super) fn costs(assessment: &Assessment, change: &Change) -> Vec<Diagnosis> {
+    if !matches!(change.kind, ChangeKind::ContinueAlone | ChangeKind::Restore) {
+        return Vec::new();
+    }
+    let (can_bump, restores) =
+        (can_bump_revision(assessment, change), restores(assessment, change));
+    let costs = [
+        (restores && assessment.v2_api.is_on(), "v2-keys-lost"),
+        (!can_bump, "restart-clients"),
+        (can_bump && !restores, "restart-clients/v2"),
+    ];
+    costs
+        .into_iter()
+        .filter(|(applies, _)| *applies)
+        .map(|(_, key)| found(key, None, &[]))
+        .collect()
 }
 
 /// The record that a change leaves on its nodes.
@@ -41,17 +78,16 @@ pub(super) fn record(
     surveys: &Surveys,
     change: &Change,
 ) -> Option<RestoreRecord> {
+    let snapshot = surveys.values().find_map(|node| node.inputs.request.operation.snapshot());
     let new = || {
         let members: Vec<_> = change.nodes.iter().filter_map(|n| cluster.members.get(*n)).collect();
-        RestoreRecord::new(&members, surveys, &assessment.lineage, assessment.now_unix)
+        RestoreRecord::new(&members, surveys, &assessment.lineage, snapshot, assessment.now_unix)
     };
     match change.kind {
         ChangeKind::Restore => {
-            let snapshot =
-                surveys.values().find_map(|node| node.inputs.request.operation.snapshot())?;
-            Some(RestoreRecord { pending: Some(snapshot.file.digest.clone()), ..new()? })
+            Some(RestoreRecord { pending: Some(snapshot?.file.digest.clone()), ..new()? })
         }
-        ChangeKind::ContinueAlone if bumps_revision(assessment, change) => {
+        ChangeKind::ContinueAlone if restores(assessment, change) => {
             let nodes = &assessment.observed.nodes;
             let kept = nodes.get(*change.nodes.first()?)?.as_ref()?.data?.revision;
             let data = nodes.iter().flatten().filter_map(|node| node.data);
@@ -89,6 +125,7 @@ pub(super) fn findings(
     if snapshot.content.alarms.contains(&Alarm::Corrupt) {
         findings.push(found("snapshot-corrupt", None, &[]));
     }
+    findings.extend(is_database_copy(bytes).then(|| found("database-copy", None, &[])));
     findings.extend(left_behind(observer));
     findings
 }
@@ -141,7 +178,8 @@ fn loss(
                     .as_ref()
                     .is_none_or(|r| (r.revision <= revision) == (r.revision <= now)) =>
         {
-            format!("cluster: revision {now}; writes to be lost: {}", now - revision)
+            let v2 = if assessment.v2_api.is_on() { ", and all keys of the v2 API" } else { "" };
+            format!("cluster: revision {now}; writes to be lost: {}{v2}", now - revision)
         }
         Some(now) => format!("cluster: revision {now}"),
         None if surveys.values().all(|node| node.facts.data.is_none()) => {

@@ -37,6 +37,7 @@ pub fn assignments(
         old_cas: old_cas.iter().copied().collect(),
         file: is_last.then(|| assessment.file.clone()),
         restore: restore::record(cluster, assessment, surveys, change),
+        salvages: restore::salvages(assessment, change),
         run_unix: Some(assessment.now_unix),
         ..Assignment::new(change, actions)
     };

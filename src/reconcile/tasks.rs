@@ -116,7 +116,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::Start => {
             start::tasks(node).into_iter().chain(restart_member::finish(node.facts)).collect()
         }
-        Action::StartAlone => vec![recover::force_new_cluster(node, assignment.restore.as_ref())],
+        Action::StartAlone => vec![recover::force_new_cluster(node, assignment)],
         Action::Switch => {
             vec![start::reload_units(node.facts), restart_member::task(assignment, node)]
         }

@@ -24,6 +24,8 @@ pub struct Assignment {
     pub file: Option<FileVersion>,
     /// Set if the change restores data.
     pub restore: Option<RestoreRecord>,
+    /// etcd refuses the node's data, so a recovery continues with only its database.
+    pub salvages: bool,
     /// When the run started.
     pub run_unix: Option<i64>,
 }
@@ -41,6 +43,7 @@ impl Assignment {
             request: None,
             file: None,
             restore: None,
+            salvages: false,
             run_unix: None,
         }
     }

@@ -7,3 +7,4 @@ pub mod schedule;
 pub(super) mod shell;
 pub mod snapshot;
 pub mod status;
+pub mod v2;

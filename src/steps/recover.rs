@@ -1,7 +1,7 @@
 //! Disaster recovery: the member with the newest data continues alone.
 
 use super::{
-    NodeContext,
+    Assignment, NodeContext,
     backup::{restore, save, shell},
     configure::env_file,
     install::tarball,
@@ -11,15 +11,17 @@ use super::{
 use crate::{
     event::Step,
     script::{Script, Task, layout::client_pair},
-    survey::{inspect, records::RestoreRecord, response::DENIALS},
+    survey::{inspect, response::DENIALS},
 };
 
 /// Turns a member into a single-member cluster that keeps its data. `--force-new-cluster` must not
 /// apply to later starts, when others may have joined, so etcd runs once in a transient unit.
 ///
 /// A normal start comes first, to detect that there is a quorum after all or the member was
-/// removed. With a `record`, the revision is bumped too.
-pub(crate) fn force_new_cluster(node: &NodeContext<'_>, record: Option<&RestoreRecord>) -> Task {
+/// removed. With a restore record, the revision is bumped too. Data that etcd refuses is only
+/// restored.
+pub(crate) fn force_new_cluster(node: &NodeContext<'_>, assignment: &Assignment) -> Task {
+    let (record, can_start) = (assignment.restore.as_ref(), !assignment.salvages);
     let read = Query::Read.etcdctl(node.member.address, client_pair(&node.inputs.etcd));
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
     let can_read = Script::builder().line(format!(
@@ -29,17 +31,22 @@ pub(crate) fn force_new_cluster(node: &NodeContext<'_>, record: Option<&RestoreR
     let probe =
         can_read.clone().line("can_read || { echo 'it waits for members that are gone'; exit 1; }");
     let mut change = can_read
-        .var("program", tarball::executable(node))
-        .flag("bumps_revision", record.is_some())
+        .flag("restores", record.is_some())
         .include(READ_UNIT)
         .include(shell::for_member(node, save::FAILURE))
-        .include(include_str!("recover/try_normal_start.sh"))
+        .line("systemctl daemon-reload")
+        .include_if(can_start, include_str!("recover/try_normal_start.sh"))
         .line(format!("backup={}", save::path(node, "before-recover")))
-        .include(include_str!("recover/force_new_cluster.sh"));
+        .include(include_str!("recover/back_up.sh"));
+    if can_start {
+        change = change
+            .var("program", tarball::executable(node))
+            .include(include_str!("recover/force_new_cluster.sh"));
+    }
     if let Some(record) = record {
         change = change
             .include(restore::functions(node, record, &env_file::own_entry(node.member)))
-            .include(include_str!("recover/bump_revision.sh"))
+            .include(include_str!("recover/restore_own_data.sh"))
             .include(restore::exchange(node, record));
     }
     let timeout = restart_guard::TIMEOUT + 4 * inspect::read_timeout(node.facts);

@@ -21,6 +21,9 @@ use crate::{
 
 const STEP: Step = Step::Reset;
 
+/// Defines the shell function `remove_dir`. `dir` under `[backup]` can name any directory.
+pub(super) const REMOVE_DIR: &str = include_str!("reset/remove_dir.sh");
+
 /// Returns the tasks in reverse setup order. The settings are removed before the data. Otherwise,
 /// an interrupted reset would look like a member that has lost its data.
 #[must_use]
@@ -90,6 +93,6 @@ fn remove_packages() -> Task {
 
 fn remove_state_dir() -> Task {
     let probe = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");
-    let change = file_functions().line(r#"finish && rm -r "$state""#);
+    let change = file_functions().include(REMOVE_DIR).line(r#"finish && remove_dir "$state""#);
     Task::new(Step::Reset, "state", "Remove quorate's notes", Script::new(probe), change.build())
 }

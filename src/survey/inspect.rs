@@ -17,6 +17,9 @@ use crate::{
 /// Defines the shell functions `start_log`, `fatal` and `why_ended`.
 pub const FATAL: &str = concat!(include_str!("start_log.sh"), include_str!("fatal.sh"));
 
+/// Defines the shell functions `last_key_revision` and `revision_in`.
+pub const REVISION: &str = include_str!("revision.sh");
+
 /// The certificate files that are read: the setting that names each, and where quorate puts it.
 pub const PEER_CA: (&str, &str) = ("ETCD_PEER_TRUSTED_CA_FILE", CA);
 pub const PEER_CERT: (&str, &str) = ("ETCD_PEER_CERT_FILE", CERT);
@@ -92,7 +95,11 @@ pub fn script(
         let program = layout::program_path(facts.upstream, "etcd");
         calls.push(format!("flags {program} {}", flags(etcd.settings.iter())));
     }
-    let functions = Script::builder().include(FATAL).include(include_str!("inspect.sh"));
+    let functions = Script::builder()
+        .include(FATAL)
+        .include(REVISION)
+        .include(super::AWAIT_CRASH)
+        .include(include_str!("inspect.sh"));
     calls.iter().fold(functions, ScriptBuilder::line).build().with_timeout(4 * timeout)
 }
 

@@ -18,13 +18,15 @@ stopped_data() {
     [ -x "$ctl" ] && break
   done
   status=$(ETCDCTL_API=3 timeout "$2" "$ctl" snapshot status "$db" -w json 2>&1)
-  echo "$status" | sed -n -e 's/^{"hash.*"revision":\([0-9]*\).*/revision \1/p' -e 's/^Error: /failure /p'
+  echo "$status" | revision_in "$db" | sed 's/^/revision /'
+  echo "$status" | sed -n 's/^Error: /failure /p'
   echo "$status" | fatal | sed 's/^/failure /'
   timeout "$2" grep -aoz 'clusterVersion3\.[0-9]\.0' "$db" | tr '\0' '\n' | sed 's/^clusterVersion/data-version /' | sort -u
 }
 
 # last_failure DIR: why etcd ended, unless someone has changed its data since.
 last_failure() {
+  await_crash
   ended=$(TZ=UTC systemctl show etcd -p ExecMainExitTimestamp --value)
   [ -n "$ended" ] && ended=$(date -d "$ended" +%s) || return 0
   [ -z "$(find "$1/member" -newerct "@$((ended + 1))" -print -quit)" ] || return 0

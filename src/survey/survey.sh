@@ -2,7 +2,12 @@
 echo "survey 1"
 echo "clock $(date +%s.%N)"
 main=0 state=unknown files=
-for line in $(systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,NeedDaemonReload,DropInPaths,EnvironmentFiles); do
+show_unit() {
+  systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,NeedDaemonReload,DropInPaths,EnvironmentFiles
+}
+properties=$(show_unit)
+case $properties in *ActiveState=activating*) ! await_crash || properties=$(show_unit) ;; esac
+for line in $properties; do
   case $line in
     EnvironmentFiles=*) files="$files ${line#*=}"; continue ;;
     MainPID=*) main=${line#MainPID=} ;;
@@ -130,6 +135,7 @@ if [ $# -gt 0 ]; then
     # Another unit may have started it.
     [ "$comm" != etcd ] || main=$pid
   done
+  [ "$state" != activating ] || await_crash
 fi
 set -- /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
   /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem /etc/profile.d/etcdctl.sh

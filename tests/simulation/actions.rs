@@ -159,6 +159,10 @@ impl RoundRunner<'_> {
             Action::Defragment => {
                 return others_answer(world, node) && defragment::run(world, node);
             }
+            Action::StartAlone if assignment.salvages => {
+                restore::salvage(world, node, assignment);
+                return world.machines[node].is_running();
+            }
             Action::StartAlone => {
                 world.start(node);
                 if world.machines[node].is_running() && world.machines[node].leader.is_none() {

@@ -190,6 +190,20 @@ pub(crate) fn continue_alone(world: &mut World, node: MachineIndex, assignment: 
     world.start(node);
 }
 
+/// Restores the database of a member whose log etcd refuses.
+pub(crate) fn salvage(world: &mut World, node: MachineIndex, assignment: &Assignment) {
+    let survivor = world.machines[node];
+    let (Some(record), Some(kept)) = (&assignment.restore, survivor.disk) else {
+        return world.fail("23: a damaged member continues without a restore");
+    };
+    world.restores.replaced.insert(kept.cluster, kept.revision);
+    install(world, node, record, &[survivor.address], kept);
+    // The operator has agreed to the loss of the writes that this database lacks.
+    (world.disturbed, world.lost) = (true, 0);
+    world.acknowledged &= kept.writes;
+    world.start(node);
+}
+
 /// Stops etcd, and gives the node `data` as a member of the record's cluster.
 fn install(
     world: &mut World,

@@ -96,7 +96,7 @@ fn print_list(global: &GlobalArgs, status: &BackupStatus) -> Result<Exit> {
     } else {
         writeln!(out, "{:>8}  {:>7}  FILE", "AGE", "SIZE")?;
         for backup in &status.backups {
-            let note = if backup.doubtful { "  (may be stale or damaged)" } else { "" };
+            let note = backup.caveat().map(|caveat| format!("  ({caveat})")).unwrap_or_default();
             let age = age(now.saturating_sub(backup.taken_unix));
             writeln!(out, "{age:>8}  {:>7}  {}{note}", bytes(backup.bytes), backup.location())?;
         }

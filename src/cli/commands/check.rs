@@ -41,11 +41,20 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
     let connector = Arc::new(plain_connector(global, &loaded, args.accept_new_host_keys));
     let mut reporter = Reporter::new(io::stdout(), global.output_options());
     let ended = run_engine(global, &loaded, config, Arc::clone(&connector), &mut reporter)?;
-    // The run itself has reported failed and overdue backups.
-    if !global.json && !global.quiet && ended != Ended::Stopped {
-        let now = jiff::Timestamp::now().as_second();
-        writeln!(io::stdout(), "\n{}", backups::status(&loaded, &connector).headline(now))?;
+    let mut exit = Exit::from(ended);
+    if ended != Ended::Stopped {
+        let backups = backups::status(&loaded, &connector);
+        if !global.json && !global.quiet {
+            writeln!(io::stdout(), "\n{}", backups.headline(jiff::Timestamp::now().as_second()))?;
+        }
+        // The run itself has reported failed and overdue backups.
+        for damage in backups.warnings.iter().filter(|warning| warning.id() == "backup-damaged") {
+            writeln!(io::stderr(), "! {}", damage.finding().says)?;
+            if exit == Exit::Success {
+                exit = Exit::NeedsAttention;
+            }
+        }
     }
     reporter.finish(ended, &terminal_table(reporter.state()))?;
-    Ok(ended.into())
+    Ok(exit)
 }

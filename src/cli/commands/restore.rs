@@ -14,7 +14,7 @@ use crate::{
     backup::{self, Nodes},
     cli::{
         args::{GlobalArgs, Target},
-        error::refusal_error,
+        error::{refusal_error, usage_error},
         support::{
             backups::{self, rehearse, with_progress_bar},
             find::LoadedCluster,
@@ -25,12 +25,13 @@ use crate::{
     cluster::{ClusterId, MemberName},
     exit::Exit,
     plain::lines::Paint,
+    script::quote,
     steps::{Consents, Operation, Request},
 };
 
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArgs {
-    /// A snapshot on this computer, or `NODE:/PATH` for one on a node
+    /// A snapshot or a copy of `member/snap/db` on this computer, or `NODE:/PATH` for one on a node
     pub file: String,
     #[command(flatten)]
     pub target: Target,
@@ -65,6 +66,7 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
         accept_older_file: args.accept_older_file,
         remove: Vec::new(),
     };
+    check_argument_order(args)?;
     let loaded = up::load(global, &args.target, &consents)?;
     let name = &loaded.cluster.name;
     if let Some(answer) = args.confirm.as_ref().filter(|answer| *answer != name.as_str()) {
@@ -92,6 +94,22 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
     config.approved = args.confirm.is_some();
     let connector = connector.with_login(loaded.cluster.login.clone());
     up::launch(global, &loaded, config, args.accept_new_host_keys, connector)
+}
+
+/// Every other command takes the cluster first.
+fn check_argument_order(args: &RestoreArgs) -> Result<()> {
+    let is_snapshot = |word: &&str| {
+        let path = parse_path(word);
+        backup::is_database(&path) || word.contains(":/") && !path.exists()
+    };
+    match args.target.cluster.as_deref().filter(is_snapshot) {
+        Some(file) => Err(usage_error(format!(
+            "the snapshot comes before the cluster: quorate restore {} {}",
+            quote(file),
+            quote(&args.file)
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// Returns the snapshot's path on this computer. One on a node is copied here first.

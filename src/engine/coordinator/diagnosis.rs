@@ -3,9 +3,10 @@
 use super::Coordinator;
 use crate::{
     diagnose::case::{Case, failed_task, needs_evidence},
-    engine::job::Job,
+    engine::{evaluate::Overview, job::Job},
     event::Intent,
-    findings::Diagnosis,
+    findings::{Diagnosis, Fix},
+    plan::Reason,
 };
 
 impl Coordinator {
@@ -45,6 +46,25 @@ impl Coordinator {
             plan: untried.map(|overview| &overview.plan),
             deferred: &deferred,
         };
-        case.explain(verdict)
+        self.without_refused_advice(case.explain(verdict))
+    }
+
+    /// Members can join again only a cluster that has a quorum of data. Without one, a single
+    /// finding names them all.
+    fn without_refused_advice(&self, mut causes: Vec<Diagnosis>) -> Vec<Diagnosis> {
+        let reason = Reason::QuorumDataLost;
+        let is_lost = |overview: &&Overview| {
+            overview.plan.blocker == Some(reason) || overview.plan.survivor().is_some()
+        };
+        let Some(overview) = self.overview.as_ref().filter(is_lost) else { return causes };
+        let count = causes.len();
+        causes
+            .retain(|cause| !cause.fixes().iter().any(|fix| matches!(fix, Fix::MoveAside { .. })));
+        let lost = overview.explain(&self.config, reason);
+        if causes.len() < count && self.state.findings.iter().all(|earlier| earlier.id != lost.id())
+        {
+            causes.insert(0, lost);
+        }
+        causes
     }
 }

@@ -68,6 +68,22 @@ fn v2_keys_prevent_the_upgrade_to_3_6() {
 }
 
 #[test]
+fn the_upgrade_to_3_4_warns_that_it_turns_the_v2_api_off() {
+    let warns = |mut world: World| {
+        let assessment = world.assess();
+        let costs = costs(&world.cluster, &assessment, &assessment.plan());
+        costs.iter().any(|cost| cost.id() == "v2-api-ends")
+    };
+    assert!(warns(upgrade("3.3.25", "3.4.45")));
+    assert!(!warns(upgrade("3.4.23", "3.5.36")));
+    let mut kept = upgrade("3.3.25", "3.4.45");
+    for node in kept.surveys.values_mut() {
+        Arc::make_mut(&mut node.inputs.etcd).settings.insert("enable-v2".into(), "true".into());
+    }
+    assert!(!warns(kept));
+}
+
+#[test]
 fn an_unfinished_upgrade_can_go_back_or_continue() {
     let mut world = upgrade("3.5.36", "3.5.36");
     install(&mut world, 2, "3.6.17");

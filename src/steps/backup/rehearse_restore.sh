@@ -1,7 +1,7 @@
 # Starts etcd on the restored snapshot, in a network of its own, and reads every key.
 trap 'rm -rf "$scratch"' EXIT
 trap exit HUP PIPE
-[ "$(checksum_in "$file")" = "$checksum" ] || fail 'the file changed after it was verified'
+require_upload "$file" "$checksum"
 unshare --net ip link set lo up 2>/dev/null || fail 'this node has no network namespaces, so a scratch etcd cannot be isolated'
 cd "$scratch" || exit 1
 output=$(snapshot_tool restore "$file" --data-dir data 2>&1) || fail "$(error_in "$output")"

@@ -47,7 +47,6 @@ pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot
         .include(functions(node, record, &node.cluster.initial_cluster()))
         .var("file", &upload)
         .var("checksum", &snapshot.file.digest)
-        .var("snapshot_revision", snapshot.content.revision)
         .include(include_str!("stage_restore.sh"));
     let change = change
         .build()

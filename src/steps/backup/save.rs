@@ -1,10 +1,10 @@
 //! Scripts that save a snapshot, and that list and read the backups on a node.
 
-use super::shell;
+use super::{shell, status::Scope};
 use crate::{
-    cluster::{Cluster, Etcd, backup::DEFAULT_DIR},
+    cluster::{Cluster, Etcd, Member, backup::DEFAULT_DIR},
     event::Step,
-    script::{Script, Task, move_aside::TIMESTAMP, quote},
+    script::{Script, Task, layout::BACKUP_LEDGER, move_aside::TIMESTAMP, quote},
     steps::NodeContext,
     survey::Facts,
 };
@@ -67,14 +67,21 @@ fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &s
         .with_timeout(shell::timeout(facts.db_bytes))
 }
 
-/// Prints a backup's modification time, size and path on each line.
+/// Verifies and prints a node's backups, for [`BackupEntry::parse_list`](super::status::BackupEntry::parse_list).
 #[must_use]
-pub fn list(cluster: &Cluster, etcd: &Etcd) -> Script {
-    Script::new(format!(
-        "stat -c '%Y %s %n' {}/{name}_*.db {DEFAULT_DIR}/{name}_*.db 2>/dev/null | sort -ru\n",
-        shell::backup_dir(etcd),
-        name = cluster.name,
-    ))
+pub fn list(cluster: &Cluster, etcd: &Etcd, member: &Member, scope: Scope) -> Script {
+    let (all, own) = (format!("{}_", cluster.name), format!("{}_{}_", cluster.name, member.name));
+    Script::builder()
+        .var("dir", shell::backup_dir(etcd))
+        .var("default_dir", DEFAULT_DIR)
+        .var("stem", if scope == Scope::All { &all } else { &own })
+        .var("own", own)
+        .var("ledger", BACKUP_LEDGER)
+        .flag("lists_all", scope == Scope::All)
+        .include(shell::VERIFY)
+        .include(include_str!("list.sh"))
+        .build()
+        .with_timeout(shell::timeout(Some(0)))
 }
 
 /// Prints one file in the format of [`list`].

@@ -6,7 +6,7 @@ use crate::{
     event::Step,
     script::{
         Script, Task,
-        layout::{BACKUP_SCRIPT as SCRIPT, STATE_DIR},
+        layout::{BACKUP_LEDGER, BACKUP_SCRIPT as SCRIPT, STATE_DIR},
         quote,
     },
     steps::{
@@ -67,6 +67,9 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
     });
     let change = Script::builder()
         .line(format!("systemd-analyze calendar {} || exit 1", quote(schedule)))
+        .var("script", SCRIPT)
+        .var("ledger", BACKUP_LEDGER)
+        .include(include_str!("start_ledger.sh"))
         .include(script)
         .line(format!("{SCRIPT} --reschedule"))
         .include(service)
@@ -77,29 +80,33 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
         .with_undo(remove(Step::Configure).change.text)
 }
 
+/// [`crate::survey::records::InstalledSchedule`] parses the variables at the top.
 fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
     format!(
         "#!/bin/sh\n# Backs up this node's etcd. quorate writes this file from [backup] in the cluster file.\n\
          umask 077\nexport LC_ALL=C\n\
-         schedule='{}' keep={} status_file={}\nprefix={}\nfile={}\nafter={}\n{}\n{}",
+         schedule='{}' keep={} status_file={}\nprefix={}\nfile={}\nafter={}\n\
+         ledger={BACKUP_LEDGER} gets_copy={}\n{}\n{}",
         policy.schedule,
         policy.keep,
         status_file(),
         save::prefix(node),
         save::path(node, "scheduled"),
         quote(after_command(policy).as_deref().unwrap_or(":")),
+        if after_command(policy) == policy.after { "''" } else { "yes" },
         // Both places, so that an upgrade does not change the script.
         shell::with_tools_in(node, "/opt/etcd/current:/usr/bin", ""),
         include_str!("scheduled.sh"),
     )
 }
 
-/// The `after` command as it runs. One that does not refer to its arguments gets one appended.
+/// The `after` command as it runs. One that does not name the backup gets a disposable copy as its
+/// last argument: `cp -t DIR` needs that, and `tee -a LOG` would damage the original.
 #[must_use]
 pub fn after_command(policy: &BackupPolicy) -> Option<String> {
     let command = policy.after.as_ref()?;
     let names_backup = ["$1", "${1", "$@"].iter().any(|word| command.contains(word));
-    Some(if names_backup { command.clone() } else { format!("{command} \"$1\"") })
+    Some(if names_backup { command.clone() } else { format!("{command} \"$backup_copy\"") })
 }
 
 /// Removes the timer. The backups stay.

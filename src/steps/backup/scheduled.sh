@@ -10,17 +10,70 @@ back_up() {
     esac
   done
   case $alarms in *CORRUPT*) fail 'the alarm CORRUPT is set' ;; esac
+  status=$(own_ctl endpoint status -w json 2>&1)
+  origin=$(echo "$status" | sed -n 's/.*"cluster_id":\([0-9]*\).*"revision":\([0-9]*\).*/\1 \2/p' | grep .) ||
+    fail "etcd does not report its revision: $(error_in "$status")"
   keep_backup save_snapshot "$file"
-  # The names sort by time. The new file stays even if the clock was set back.
-  printf '%s\n' "$prefix"*_scheduled.db | grep -vxF "$file" | sort -r | tail -n "+$keep" | xargs -r -d '\n' rm -f
+  { echo "$origin $file"; grep -svF " $file" "$ledger"; } | this_cluster | write_ledger
+}
+
+# The ledger has a line for each backup, newest first: cluster ID, revision and path.
+write_ledger() {
+  { mkdir -p "${ledger%/*}" && cat >"$ledger.new" && sync "$ledger.new" && mv -f "$ledger.new" "$ledger"; } ||
+    fail "$ledger cannot be written"
+}
+
+# Prints the ledger up to the first backup with another ID or a higher revision. That one and those
+# before it are from an earlier cluster. Adopted backups have '-' for both.
+this_cluster() {
+  read -r cluster newer path && echo "$cluster $newer $path"
+  while read -r id revision path; do
+    [ "$revision" != - ] || revision=$(revision_of "$path" </dev/null | grep .) || revision=$newer
+    case $id in - | "$cluster") ;; *) break ;; esac
+    [ "$revision" -le "$newer" ] || break
+    newer=$revision
+    echo "$cluster $revision $path"
+  done
+}
+
+# Prints the lines that remain. Damaged files are counted apart, so that they push out no good one.
+prune() {
+  intact=0 damaged=0
+  while read -r id revision path; do
+    count=0
+    case $path in "$prefix"*)
+      [ -e "$path" ] || continue
+      if is_intact "$path"; then intact=$((intact + 1)) count=$intact; else damaged=$((damaged + 1)) count=$damaged; fi ;;
+    esac
+    { [ "$count" -gt "$keep" ] && rm -f "$path" "$verdicts/${path##*/}"; } || echo "$id $revision $path"
+  done
+}
+
+# Sets $problem if the command fails. Its output may contain credentials, so it goes only to the journal.
+run_after() {
+  if [ -n "$gets_copy" ]; then
+    copies=${file%/*}/.copy-$(uname -n)
+    backup_copy=$copies/${file##*/}
+    rm -rf "$copies"
+    if ! output=$({ require_backup_space "${file%/*}" && mkdir "$copies" && cp -p --reflink=auto "$file" "$copies"; } 2>&1); then
+      rm -rf "$copies"
+      problem="the backup could not be copied for the command in 'after': $(error_in "$output")"
+      return
+    fi
+    export backup_copy
+  fi
+  sh -ec "$after" after "$file" || problem="the command in 'after' exited with status $?"
+  [ -z "$gets_copy" ] || rm -rf "$copies"
 }
 
 # record RESULT: `quorate status` reads this line.
 record() {
-  due=$(systemd-analyze calendar "$schedule" | sed -n 's/^ *\(Next elapse\|(in UTC)\): \(.* UTC\)$/\2/p' | tail -n 1)
+  # The second line is missing if the first is in UTC, whatever the zone is called.
+  due=$(systemd-analyze calendar "$schedule" |
+    sed -n 's/^ *\(Next elapse\|(in UTC)\): [^ ]* \([0-9-]* [0-9:]*\).*/\2/p' | tail -n 1)
   [ -n "$due" ] || fail "systemd finds no next time for the schedule '$schedule'"
   mkdir -p "${status_file%/*}"
-  printf '%s %s\n' "$(date -d "$due" +%s)" "$1" >"$status_file.new" && mv -f "$status_file.new" "$status_file"
+  printf '%s %s\n' "$(date -u -d "$due" +%s)" "$1" >"$status_file.new" && mv -f "$status_file.new" "$status_file"
 }
 
 if [ "${1:-}" = --reschedule ]; then
@@ -33,6 +86,13 @@ if ! log=$(back_up 2>&1); then
   exit 1
 fi
 echo "$log"
-# The command's output may contain credentials, so it goes only to the journal.
-sh -ec "$after" after "$file" || { record "failed the command in 'after' exited with status $?"; exit 1; }
+problem=
+run_after
+if [ ! -e "$file" ]; then
+  problem="the backup is gone after the command in 'after'"
+elif ! is_intact "$file"; then
+  problem="the backup is damaged after the command in 'after'"
+fi
+prune <"$ledger" | write_ledger
+[ -z "$problem" ] || { record "failed $problem"; fail "$problem"; }
 record ok

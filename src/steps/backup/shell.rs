@@ -10,8 +10,11 @@ use crate::{
         quote,
     },
     steps::NodeContext,
-    survey::{Facts, local_etcd},
+    survey::{Facts, inspect, local_etcd},
 };
+
+/// Defines the shell functions `checksum_in`, `matches_checksum` and `is_intact`.
+pub(super) const VERIFY: &str = include_str!("verify.sh");
 
 /// Enough to pass over a database several times, at the 3 MB/s of an overloaded machine.
 pub(in crate::steps) fn timeout(db_bytes: Option<u64>) -> Duration {
@@ -61,6 +64,8 @@ fn functions(data: &str, tools: &str, flags: &str, failure: &str) -> String {
         .line(format!("data={data} tools={tools} reserve_kib={MIN_FREE_KIB}"))
         .line(format!(r#"own_ctl() {{ tool etcdctl {flags} "$@"; }}"#))
         .line(format!(r#"fail() {{ echo "{failure}$*" >&2; exit 1; }}"#))
+        .include(inspect::REVISION)
+        .include(VERIFY)
         .include(include_str!("shell.sh"))
         .into()
 }

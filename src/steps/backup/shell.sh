@@ -31,8 +31,15 @@ require_backup_space() {
   require_space "$1" "$bytes"
 }
 
-# A snapshot is the database, followed by its SHA-256.
-checksum_in() { tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n'; }
+# append_checksum FILE HEX: the shell's own printf lacks \x.
+append_checksum() { env printf "$(echo "$2" | sed 's/../\\x&/g')" >>"$1" || fail "$1 cannot be written"; }
+
+# require_upload FILE CHECKSUM: etcd verifies the checksum when it restores. A copy of a database
+# consists of whole pages, and has none yet.
+require_upload() {
+  [ $(($(stat -c %s "$1") % 512)) != 0 ] || append_checksum "$1" "$2"
+  [ "$(checksum_in "$1")" = "$2" ] || fail 'the file changed after it was verified'
+}
 
 save_snapshot() {
   output=$(own_ctl --command-timeout 4h snapshot save "$1" 2>&1) || fail "$(error_in "$output")"
@@ -42,8 +49,7 @@ save_snapshot() {
 copy_database() {
   cp "$db" "$1" || fail "$db cannot be copied"
   cmp -s "$db" "$1" || fail 'the database changed while it was copied'
-  sum=$(sha256sum <"$1" | cut -c 1-64 | tr a-f A-F)
-  echo "$sum" | basenc --base16 -d >>"$1" || fail "$1 cannot be written"
+  append_checksum "$1" "$(sha256sum <"$1" | cut -c 1-64)"
 }
 
 # keep_backup save_snapshot|copy_database FILE: the file gets its name only once it is verified.
@@ -55,11 +61,10 @@ keep_backup() {
   (
     trap 'rm -f "$partial" "$partial.part"' EXIT
     "$1" "$partial"
-    [ "$(head -c -32 "$partial" | sha256sum | cut -c 1-64)" = "$(checksum_in "$partial")" ] ||
-      fail 'the snapshot does not match its checksum'
+    matches_checksum "$partial" || fail 'the snapshot does not match its checksum'
     chmod 0600 "$partial" && sync "$partial" && mv -f "$partial" "$2" && sync "${2%/*}"
   ) || exit 1
   echo "Saved $2"
 }
 
-revision_of() { snapshot_tool status "$1" -w json 2>/dev/null | sed -n 's/^{"hash.*"revision":\([0-9]*\).*/\1/p'; }
+revision_of() { snapshot_tool status "$1" -w json 2>/dev/null | revision_in "$1"; }

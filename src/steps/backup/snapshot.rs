@@ -11,12 +11,19 @@ use crate::{
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snapshot {
-    /// The digest is the checksum at the end of the file.
+    /// The digest is that of the database: in a snapshot, the checksum at the end of the file.
     pub file: LocalFile,
     pub content: SnapshotContent,
     /// Known only from the metadata file beside the snapshot, like `taken_unix`.
     pub cluster: Option<ClusterId>,
     pub taken_unix: Option<i64>,
+}
+
+/// Whether a file of this size lacks a snapshot's checksum, as `member/snap/db` does. A database
+/// consists of whole pages, and etcd tells the two apart in the same way.
+#[must_use]
+pub fn is_database_copy(bytes: u64) -> bool {
+    bytes > 0 && bytes.is_multiple_of(512)
 }
 
 /// The state that is stored in a snapshot's database.

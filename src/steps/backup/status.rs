@@ -1,5 +1,7 @@
 //! Which backups exist, and whether the scheduled ones work.
 
+use std::fmt::Display;
+
 use serde::Serialize;
 
 use crate::{
@@ -30,6 +32,14 @@ impl TimerState {
     }
 }
 
+/// Which backups are verified and listed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    All,
+    /// In each place, the newest good one, and any that are newer.
+    Latest,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct BackupEntry {
     /// `None`: the file is on this computer.
@@ -37,25 +47,72 @@ pub struct BackupEntry {
     pub path: String,
     pub taken_unix: i64,
     pub bytes: u64,
-    /// The snapshot was taken without a quorum or under a CORRUPT alarm, or its size has changed.
+    /// The snapshot was taken without a quorum or under a CORRUPT alarm, or is damaged.
     pub doubtful: bool,
+    /// The file does not match its checksum.
+    pub damaged: bool,
+    /// The backup is known to be from before a reset, a restore or the member's replacement.
+    pub earlier_cluster: bool,
 }
 
 impl BackupEntry {
-    /// Parses a line of [`super::save::list`].
+    /// Parses the output of [`super::save::list`].
+    #[must_use]
+    pub fn parse_list(node: &MemberName, output: &str) -> Vec<Self> {
+        let mut entries: Vec<Self> = Vec::new();
+        for line in output.lines() {
+            match (line, entries.last_mut()) {
+                ("damaged", Some(entry)) => (entry.damaged, entry.doubtful) = (true, true),
+                ("earlier", Some(entry)) => entry.earlier_cluster = true,
+                _ => entries.extend(Self::parse(node, line)),
+            }
+        }
+        entries
+    }
+
+    /// Parses a file's modification time, size and path.
     #[must_use]
     pub fn parse(node: &MemberName, line: &str) -> Option<Self> {
         let mut fields = line.splitn(3, ' ');
         let (taken_unix, bytes) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
         let path = fields.next()?.to_owned();
         let doubtful = path.ends_with("_before-recover.db");
-        Some(Self { node: Some(node.clone()), path, taken_unix, bytes, doubtful })
+        let node = Some(node.clone());
+        Some(Self {
+            node,
+            path,
+            taken_unix,
+            bytes,
+            doubtful,
+            damaged: false,
+            earlier_cluster: false,
+        })
+    }
+
+    /// The warning for a place whose newest backup is this one.
+    #[must_use]
+    pub fn damage_warning(&self) -> Option<Diagnosis> {
+        let values: [(_, &dyn Display); 2] = [("place", &self.place()), ("path", &self.path)];
+        self.damaged.then(|| found("backup-damaged", self.node.as_ref(), &values))
+    }
+
+    /// Why this is no ordinary backup of the current cluster.
+    #[must_use]
+    pub fn caveat(&self) -> Option<&'static str> {
+        let caveats = [
+            (self.damaged, "damaged"),
+            (self.doubtful, "may be stale"),
+            (self.earlier_cluster, "earlier cluster"),
+        ];
+        caveats.into_iter().find_map(|(applies, caveat)| applies.then_some(caveat))
     }
 
     /// The backup's age and place: `3 h ago, on icc-etcd-2`.
     #[must_use]
     pub fn describe(&self, now_unix: i64) -> String {
-        format!("{} ago, on {}", age(now_unix.saturating_sub(self.taken_unix)), self.place())
+        let origin = if self.earlier_cluster { ", of an earlier cluster" } else { "" };
+        let age = age(now_unix.saturating_sub(self.taken_unix));
+        format!("{age} ago, on {}{origin}", self.place())
     }
 
     #[must_use]
@@ -105,7 +162,7 @@ impl BackupStatus {
     #[must_use]
     pub fn headline(&self, now_unix: i64) -> String {
         let known = self.last_good().map_or_else(
-            || "No backup found".to_owned(),
+            || format!("No {}backup found", if self.backups.is_empty() { "" } else { "good " }),
             |backup| format!("Last backup: {}", backup.describe(now_unix)),
         );
         match self.unreachable.len() {
@@ -136,15 +193,16 @@ mod tests {
     #[test]
     fn the_headline_skips_doubtful_backups_and_admits_what_is_unknown() {
         let node: MemberName = "n1".parse().unwrap();
-        let lines = ["9000 5 /b/c_before-recover.db", "0 5 /b/c_scheduled.db"];
+        let lines =
+            "9000 5 /b/c_before-recover.db\n8000 5 /b/d.db\ndamaged\n0 5 /b/e.db\nearlier\n";
         let status = BackupStatus {
-            backups: lines.map(|line| BackupEntry::parse(&node, line).unwrap()).into(),
+            backups: BackupEntry::parse_list(&node, lines),
             warnings: Vec::new(),
             unreachable: vec![(node, String::new())],
         };
         assert_eq!(
             status.headline(10_800),
-            "Last backup: 3 h ago, on n1; 1 node could not be asked."
+            "Last backup: 3 h ago, on n1, of an earlier cluster; 1 node could not be asked."
         );
     }
 }

@@ -256,8 +256,10 @@ pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
         .clone()
         .var("releases", RELEASES_DIR)
         .include(include_str!("tarball/probe_no_releases.sh"));
-    let change =
-        variables.include(unlink_script()).include(include_str!("tarball/remove_releases.sh"));
+    let change = variables
+        .include(unlink_script())
+        .include(crate::steps::reset::REMOVE_DIR)
+        .include(include_str!("tarball/remove_releases.sh"));
     let title = "Remove the upstream release";
     let release = Task::new(Step::Reset, "upstream", title, probe.build(), change.build());
     vec![unit::reset(node.cluster), release]

@@ -1,6 +1,3 @@
-lock_database
-keep_backup copy_database "$backup"
-[ -z "$bumps_revision" ] || require_backup_space "$data"
 systemd-run --quiet --collect --unit=quorate-alone --service-type=notify --uid=etcd \
   -p EnvironmentFile=/etc/default/etcd -p RuntimeMaxSec=60 "$program" --force-new-cluster ||
   { journalctl -u quorate-alone -n 5 -o cat --no-pager; exit 1; }

@@ -1,4 +1,3 @@
-systemctl daemon-reload
 systemctl start --no-block etcd
 for _ in $(seq 50); do
   read_unit
@@ -8,5 +7,3 @@ for _ in $(seq 50); do
     *) echo "etcd has stopped: it was removed from the cluster, or cannot start"; exit 1 ;;
   esac
 done
-trap '' HUP PIPE
-systemctl stop etcd

@@ -2,13 +2,14 @@
 
 use std::{env, fs, path::Path, process::Command, time::Duration};
 
+use quorate::ssh::https::Request;
 use tempfile::TempDir;
 
 use crate::machines::support::{
     background::BackgroundRun,
     backup::{Backup, assert_watch_is_compacted},
     lab::{Lab, NODES, program, wait_until},
-    releases::{VERSION, releases},
+    releases::{PREVIOUS, VERSION, releases},
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
 };
@@ -37,6 +38,61 @@ pub(crate) fn fresh_disks_get_every_key_with_a_release(lab: &Lab) {
     let (restore, revision) = restore_on_fresh_disks(&cluster);
     assert!(!restore.output().contains("API servers"), "{}", restore.output());
     assert_watch_is_compacted(&cluster, revision);
+    assert_lua_can_print(cluster.revision());
+}
+
+/// Lua prints numbers as `%.14g`, and APISIX sends the result as the start of its watch.
+#[track_caller]
+fn assert_lua_can_print(revision: u64) {
+    assert!(revision.to_string().len() <= 14, "{revision}");
+}
+
+pub(crate) fn a_copy_of_the_database_restores_and_the_revision_only_goes_up(lab: &Lab) {
+    let cluster = Scenario::release(lab, 1, VERSION);
+    let backup = Backup::take(&cluster, &[]);
+    cluster.run(&backup.restore_command()).assert_exit(0);
+    assert_lua_can_print(cluster.revision());
+
+    // The compaction removes the last keys, so the database's revision is far above theirs.
+    lab.run_on(N1, "etcdctl put gone 1; etcdctl del gone\n");
+    lab.run_on(N1, &format!("etcdctl compact --physical {}\n", cluster.revision()));
+    let copy = "systemctl stop etcd; cat /var/lib/etcd/member/snap/db; systemctl start etcd\n";
+    let dir = TempDir::new().expect("a folder");
+    let file = dir.path().join("db").display().to_string();
+    fs::write(&file, lab.try_run_on(N1, copy).stdout).expect("a file");
+    Backup::write_later_key(&cluster);
+    let revision = cluster.revision();
+    lab.run_on(N1, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+
+    cluster.run(&["restore", &file, "--rehearse"]).assert_exit(0);
+    cluster.refuses(&["restore", &file]).assert_prints("the latest writes may be missing");
+    cluster.run(&["restore", &file, "--confirm", "practice"]).assert_exit(0);
+    backup.assert_restored(&cluster);
+    assert_watch_is_compacted(&cluster, revision);
+    assert_lua_can_print(cluster.revision());
+}
+
+pub(crate) fn v2_keys_survive_recover_and_a_restore_says_that_they_are_lost(lab: &Lab) {
+    let mut cluster = Scenario::file_only(lab, 3);
+    (cluster.version, cluster.settings) = (Some(PREVIOUS), "enable-v2 = true");
+    cluster.run(&["up"]).assert_exit(0);
+    let v2 = |method, path: &str| {
+        cluster.send(N1, &Request { method, path: format!("/v2/keys/{path}"), body: None })
+    };
+    v2("PUT", "x?value=kept").expect("a v2 key");
+    lab.run_on(N1, "etcdctl put k v\n");
+
+    cluster.on(&[N2, N3], "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+    let recover = cluster.run(&["recover"]);
+    recover.assert_exit(0);
+    assert_eq!(v2("GET", "x").expect("the v2 key")["node"]["value"], "kept");
+    recover.assert_prints("restart all Kubernetes API servers");
+
+    let backup = cluster.run(&["backup", "--rehearse"]);
+    backup.assert_exit(0).assert_prints("a snapshot has none of its keys");
+    backup.assert_prints("restores, without the keys of the v2 API");
+    let path = backup.stdout.split_whitespace().find(|word| word.contains(".db")).expect("a path");
+    cluster.refuses(&["restore", path]).assert_prints("All keys of the v2 API are lost");
 }
 
 /// Returns the restore's output, and the last revision before the disks were lost.

@@ -31,7 +31,12 @@ pub(crate) fn a_backup_is_private_and_works_without_a_quorum(lab: &Lab) {
     lab.run_on(N3, "systemctl stop etcd\n");
     cluster.await_serving(&[N1, N2]);
     Backup::write_later_key(&cluster);
+    // After this, N1's last stored key is older than N3's.
+    lab.run_on(N1, "etcdctl del '' --from-key\n");
+    lab.run_on(N1, &format!("etcdctl compact --physical {}\n", cluster.revision()));
     let newest = format!("revision {} from {N1}", cluster.revision());
+    // Ubuntu 20.04 has no basenc.
+    lab.run_on(N1, "rm /usr/bin/basenc\n");
     for node in [N2, N1] {
         lab.run_on(node, "systemctl stop etcd\n");
         let run = cluster.run(&["backup", "--rehearse"]);

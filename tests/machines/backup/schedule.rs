@@ -80,6 +80,122 @@ pub(crate) fn nodes_back_up_by_themselves_and_a_failure_is_reported(lab: &Lab) {
     cluster.run(&restore).assert_exit(0);
 }
 
+pub(crate) fn no_after_command_destroys_a_backup_unannounced(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    let mut back_up_with = |after: &str| {
+        cluster.backup = Some(format!("schedule = 'yearly'\nkeep = 1\nafter = '{after}'"));
+        cluster.run(&["up"]).assert_exit(0);
+        back_up(&cluster, N1);
+        (cluster.run(&["status"]), intact_backups(lab))
+    };
+    let mut good = Vec::new();
+    for after in ["echo done | tee -a /var/log/off.log", "rm -f /run/pending", "cp -t /srv"] {
+        let (status, intact) = back_up_with(after);
+        assert!(intact.len() == 1 && intact != good, "{after}: {intact:?}");
+        status.assert_exit(0);
+        good = intact;
+    }
+    lab.run_on(N1, &format!("cmp /srv/{0} {DIR}/{0}\n", good[0]));
+    assert_eq!(lab.run_on(N1, &format!("ls -A {DIR}\n")).trim(), good[0], "no copy is left");
+    for (after, problem) in [(r#"echo >>"$1""#, "is damaged"), (r#"rm "$1""#, "is gone")] {
+        let (status, intact) = back_up_with(after);
+        status.assert_exit(4).assert_prints(problem);
+        assert_eq!(intact, good, "the last good backup stays");
+    }
+
+    // Damage at any later time, which keeps the size and the modification time.
+    let (status, intact) = back_up_with(": $1");
+    status.assert_exit(0).assert_prints("Last backup");
+    lab.run_on(
+        N1,
+        &format!(
+            "set -e; f={DIR}/{}; touch -r $f /run/then\n\
+             echo damage | dd of=$f bs=1 seek=9000 conv=notrunc; touch -r /run/then $f\n",
+            intact[0]
+        ),
+    );
+    for command in ["status", "check"] {
+        let run = cluster.run(&[command]);
+        run.assert_exit(4).assert_prints("No good backup found").assert_prints("is damaged");
+    }
+    assert_eq!(cluster.run(&["backup", "--list"]).stdout.matches("(damaged)").count(), 2);
+
+    // systemd prints no time in UTC for a zone that is at GMT all year.
+    lab.run_on(N1, "TZ=GMT0 /usr/local/sbin/quorate-backup --reschedule\n");
+}
+
+pub(crate) fn retention_keeps_the_backups_of_an_earlier_cluster(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    let write = |count: u32| lab.run_on(N1, &format!("seq {count} | xargs -n 1 etcdctl put k\n"));
+    cluster.backup = Some("schedule = 'yearly'\nkeep = 2".to_owned());
+    cluster.run(&["up"]).assert_exit(0);
+    write(3);
+    back_up(&cluster, N1);
+    back_up(&cluster, N1);
+    let old = intact_backups(lab);
+    // `dir` can be anywhere, even in a directory that `reset` removes.
+    lab.run_on(N2, &format!("touch /var/lib/quorate-node/{}\n", old[0]));
+
+    cluster.run(&["reset", "--confirm", "practice"]).assert_exit(0);
+    cluster.run(&["up"]).assert_exit(0);
+    // The new cluster has the same ID, and now a higher revision.
+    write(9);
+    for _ in 0..3 {
+        back_up(&cluster, N1);
+    }
+    let all = intact_backups(lab);
+    assert_eq!((all.len(), &all[..2]), (4, &old[..]), "{all:?}");
+    lab.run_on(N2, &format!("ls /var/lib/quorate-node.*/{}\n", old[0]));
+    let list = cluster.run(&["backup", "--list"]).stdout;
+    assert_eq!(list.matches("(earlier cluster)").count(), 2, "{list}");
+
+    // A restore changes the ID.
+    let restore = ["restore", &format!("{N1}:{DIR}/{}", all[3]), "--confirm", "practice"];
+    cluster.run(&restore).assert_exit(0);
+    back_up(&cluster, N1);
+    assert_eq!(intact_backups(lab)[..4], all);
+}
+
+pub(crate) fn the_backups_of_a_timer_without_a_ledger_are_adopted(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    cluster.backup = Some("schedule = 'yearly'\nkeep = 3".to_owned());
+    cluster.run(&["up"]).assert_exit(0);
+    back_up(&cluster, N1);
+    back_up(&cluster, N1);
+    // The oldest file has the highest revision, so it is from an earlier cluster.
+    let earlier = format!("practice_{N1}_19990101T000000Z_scheduled.db");
+    lab.run_on(
+        N1,
+        &format!(
+            "set -e; etcdctl put k v; etcdctl snapshot save {DIR}/{earlier}\n\
+             sed -i '/^ledger=/d' /usr/local/sbin/quorate-backup; rm /var/lib/quorate-node/backup-ledger\n"
+        ),
+    );
+    let before = intact_backups(lab);
+    cluster.backup = Some("schedule = 'yearly'\nkeep = 2".to_owned());
+    cluster.run(&["up"]).assert_exit(0);
+    back_up(&cluster, N1);
+    let after = intact_backups(lab);
+    assert_eq!((after.len(), &after[0], &after[1]), (3, &earlier, &before[2]), "{before:?}");
+}
+
+/// Runs the timer's service in a new second, since the time is the backup's name.
+fn back_up(cluster: &Scenario<'_>, node: &str) {
+    let script = "now=$(date +%s); while [ $(date +%s) = $now ]; do sleep 0.1; done\n\
+                  systemctl reset-failed; systemctl start quorate-backup || :\n";
+    cluster.lab().run_on(node, script);
+}
+
+/// The names of the files on the first node that match their checksums, oldest first.
+fn intact_backups(lab: &Lab) -> Vec<String> {
+    let names = lab.run_on(N1, &format!("ls {DIR}\n"));
+    let is_intact = |name: &&str| {
+        let bytes = lab.try_run_on(N1, &format!("cat {DIR}/{name}\n")).stdout;
+        bytes.split_last_chunk().is_some_and(|(data, sum)| openssl::sha::sha256(data) == *sum)
+    };
+    names.lines().filter(is_intact).map(str::to_owned).collect()
+}
+
 fn run(command: &mut Command) -> Vec<u8> {
     let output = command.output().expect("the program starts");
     assert!(output.status.success(), "{command:?}: {output:?}");

@@ -68,10 +68,7 @@ fn row(page: &Backups, entry: &BackupEntry, now_unix: i64, theme: &Theme) -> Lin
         age(now_unix.saturating_sub(entry.taken_unix)),
         units::bytes(entry.bytes),
         text::pad_to_width(entry.place(), PLACE_WIDTH),
-        text::pad_to_width(
-            if entry.doubtful { "may be stale" } else { entry.occasion() },
-            NOTE_WIDTH
-        ),
+        text::pad_to_width(entry.caveat().unwrap_or(entry.occasion()), NOTE_WIDTH),
     );
     let (pointer, _) = theme.pointer(is_selected);
     let mut line = Line::from(vec![pointer, cells.into()]);

@@ -1,3 +1,3 @@
 rm -rf "$new" "$pin"
-for f in "$releases"/*/"$marker"; do [ ! -e "$f" ] || rm -r "${f%/*}"; done
+for f in "$releases"/*/"$marker"; do [ ! -e "$f" ] || { rm "$f" && remove_dir "${f%/*}"; }; done
 [ ! -d "$releases" ] || rmdir --ignore-fail-on-non-empty "$releases"

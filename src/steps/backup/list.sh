@@ -1,0 +1,11 @@
+# Prints each backup, newest first: modification time, size and path. A line with a remark may follow.
+stat -c '%Y %s %n' "$dir/$stem"*.db "$default_dir/$stem"*.db 2>/dev/null | sort -ru | while read -r time bytes path; do
+  intact=yes
+  is_intact "$path" || intact=
+  # Retention may have deleted it meanwhile.
+  [ -e "$path" ] || continue
+  echo "$time $bytes $path"
+  case $path in */"$own"*_scheduled.db) [ ! -e "$ledger" ] || grep -qF " $path" "$ledger" || echo earlier ;; esac
+  [ -n "$intact" ] || echo damaged
+  case $path in *_before-recover.db) ;; *) [ -z "$intact" ] || [ -n "$lists_all" ] || break ;; esac
+done
