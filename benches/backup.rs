@@ -1,7 +1,8 @@
-//! Compares `quorate backup` with `etcdctl snapshot save` plus `scp`, and measures quorate's memory.
+//! Compares `quorate backup` with `etcdctl snapshot save` piped over `ssh`, and measures quorate's memory.
 //!
-//! Run `cargo bench --bench backup` as root; it needs GNU time and 15 GB of disk space. At each size,
-//! the two alternate for `ROUNDS` (5) rounds. With `-- --assert`, it fails if a limit is exceeded.
+//! Run `cargo bench --bench backup` as root; it needs GNU time, and 15 times the database in disk space.
+//! At each of `SIZES_MB` (300; a list with commas), the two take turns for `ROUNDS` (7) rounds.
+//! With `-- --assert`, it fails if a limit is exceeded.
 #![expect(clippy::print_stdout, reason = "the results go to stdout")]
 
 #[path = "terminal/table.rs"]
@@ -23,7 +24,9 @@ use self::table::Row;
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
-const SIZES_MB: [u32; 2] = [100, 1000];
+/// etcdctl cannot write to its standard output.
+const SAVE_BY_HAND: &str = "f=/var/tmp/copy.db; \
+    etcdctl --command-timeout 1h snapshot save $f >&2 && cat $f && rm $f";
 
 fn main() -> Result<()> {
     let network = env::var("QUORATE_TEST_NETWORK").unwrap_or("50".to_owned());
@@ -42,11 +45,12 @@ fn main() -> Result<()> {
 }
 
 fn measure(lab: &Lab<'_>) -> Result<Vec<Row>> {
-    let rounds: usize = env::var("ROUNDS").map_or(Ok(5), |n| n.parse())?;
+    let rounds: usize = env::var("ROUNDS").map_or(Ok(7), |n| n.parse())?;
     let copy = lab.dir.join("copy.db");
     lab.quorate(&["up", "--yes"])?;
     let (mut rows, mut filled_mb) = (Vec::new(), 0);
-    for size_mb in SIZES_MB {
+    for size_mb in env::var("SIZES_MB").unwrap_or("300".to_owned()).split(',') {
+        let size_mb: u32 = size_mb.parse()?;
         lab.run_on_node(&format!(
             "for n in $(seq {} {size_mb}); do\n\
              head -c 1000000 /dev/urandom | etcdctl --command-timeout 1m put key-$n || exit 1\n\
@@ -54,34 +58,23 @@ fn measure(lab: &Lab<'_>) -> Result<Vec<Row>> {
             filled_mb + 1
         ))?;
         filled_mb = size_mb;
-        let (mut times, mut backup_mb) = ([Vec::new(), Vec::new()], 0.0_f64);
+        let (mut times, mut backup_mb) = (Vec::new(), 0.0_f64);
         for _ in 0..rounds {
-            let started_at = Instant::now();
-            lab.run_on_node("etcdctl --command-timeout 1h snapshot save /var/tmp/copy.db")?;
-            run(lab
-                .openssh("scp")
-                .arg(format!("root@{}:/var/tmp/copy.db", lab.address))
-                .arg(&copy))?;
-            times[0].push(started_at.elapsed());
-            lab.run_on_node("rm /var/tmp/copy.db && sync")?;
-
-            let started_at = Instant::now();
-            backup_mb = backup_mb.max(lab.quorate(&["backup"])?);
-            times[1].push(started_at.elapsed());
+            let file = fs::File::create(&copy)?;
+            let by_hand = timed(|| run(lab.ssh(SAVE_BY_HAND).stdout(file)))?;
+            let backup =
+                timed(|| lab.quorate(&["backup"]).map(|mb| backup_mb = backup_mb.max(mb)))?;
+            println!("{size_mb} MB: etcdctl over ssh takes {by_hand:.2} s, quorate {backup:.2} s.");
+            times.push((by_hand, backup));
             fs::remove_dir_all(lab.dir.join("backups"))?;
         }
-        let [by_hand, backup] = times.map(|mut times| {
-            times.sort_unstable();
-            times.get(times.len() / 2).map_or(f64::NAN, std::time::Duration::as_secs_f64)
-        });
-        println!("{size_mb} MB: etcdctl and scp take {by_hand:.2} s, quorate {backup:.2} s.");
         let restore_mb =
             lab.quorate(&["restore", &copy.to_string_lossy(), "--confirm", "practice"])?;
         rows.extend([
             Row(
                 format!("{size_mb} MB: time of `backup`, as a multiple"),
-                backup / by_hand,
-                1.2,
+                median(times.iter().map(|(by_hand, backup)| backup / by_hand)),
+                1.0,
                 "",
             ),
             Row(format!("{size_mb} MB: memory of `backup`"), backup_mb, 50.0, "MB"),
@@ -89,6 +82,20 @@ fn measure(lab: &Lab<'_>) -> Result<Vec<Row>> {
         ]);
     }
     Ok(rows)
+}
+
+fn median(values: impl Iterator<Item = f64>) -> f64 {
+    let mut values: Vec<_> = values.collect();
+    values.sort_by(f64::total_cmp);
+    values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
+}
+
+/// Times `work` in seconds. What ran before must not still be writing to the disk.
+fn timed(work: impl FnOnce() -> Result<()>) -> Result<f64> {
+    run(&mut Command::new("sync"))?;
+    let started_at = Instant::now();
+    work()?;
+    Ok(started_at.elapsed().as_secs_f64())
 }
 
 struct Lab<'a> {
@@ -108,16 +115,16 @@ impl Lab<'_> {
         Ok(fs::read_to_string(report)?.trim().parse::<f64>()? * 1024.0 / 1e6)
     }
 
-    fn openssh(&self, program: &str) -> Command {
+    fn ssh(&self, script: &str) -> Command {
         let known_hosts = format!("UserKnownHostsFile={}", self.dir.join("known_hosts").display());
-        let mut command = Command::new(program);
+        let mut command = Command::new("ssh");
         command.args(["-q", "-F", "none", "-o", "BatchMode=yes", "-o", &known_hosts, "-i"]);
-        command.arg(self.dir.join("id_ed25519"));
+        command.arg(self.dir.join("id_ed25519")).arg(format!("root@{}", self.address)).arg(script);
         command
     }
 
     fn run_on_node(&self, script: &str) -> Result<()> {
-        run(self.openssh("ssh").arg(format!("root@{}", self.address)).arg(script))
+        run(&mut self.ssh(script))
     }
 }
 

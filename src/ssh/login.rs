@@ -275,7 +275,8 @@ impl SshRoute<'_> {
         for direction in [MethodType::CryptCs, MethodType::CryptSc] {
             let mut ciphers = session.supported_algs(direction).map_err(|e| failed(&e))?;
             // CPUs accelerate AES, while libssh2 implements ChaCha20 only in plain C.
-            ciphers.sort_by_key(|cipher| !cipher.contains("-gcm@"));
+            // It passes AES to OpenSSL in single blocks, which slows GCM down more than CTR.
+            ciphers.sort_by_key(|cipher| (cipher != &"aes128-ctr", !cipher.contains("-gcm@")));
             session.method_pref(direction, &ciphers.join(",")).map_err(|e| failed(&e))?;
         }
         let local = |e: std::io::Error| ConnectError::Local(e.to_string());

@@ -5,7 +5,7 @@ exec 3<"$file.part"
 save_snapshot "$file" &
 while kill -0 $! 2>/dev/null; do
   cat <&3 || exit 1
-  sleep 0.01
+  sleep 0.05
 done
 wait $! || exit 1
 exec 8>&-
