@@ -60,10 +60,7 @@ fn row(page: &Backups, entry: &BackupEntry, now_unix: i64, theme: &Theme) -> Lin
         age(now_unix.saturating_sub(entry.taken_unix)),
         units::bytes(entry.bytes),
         text::pad_to_width(&text::fit_end(entry.place(), PLACE_WIDTH), PLACE_WIDTH),
-        text::pad_to_width(
-            if entry.doubtful { "may be stale" } else { entry.occasion() },
-            NOTE_WIDTH
-        ),
+        text::pad_to_width(entry.caveat().unwrap_or(entry.occasion()), NOTE_WIDTH),
     );
     let (pointer, style) = theme.pointer(is_selected);
     let mut line = Line::from(vec![pointer, Span::styled(cells, style)]);
