@@ -21,7 +21,7 @@ mod pattern;
 
 pub use self::{
     catalog::{Explanation, Tag, explain, has_tag, ids, nearest},
-    diagnosis::{Diagnosis, Lead, Wording, found},
+    diagnosis::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Lead, Wording, found},
     fix::Fix,
     journal::{journal, scan_terminal},
 };

@@ -18,7 +18,10 @@ pub use self::{
 use crate::{
     cluster::{Cluster, Etcd, Member},
     event::observation::KnownMember,
-    survey::{Facts, facts::RunningEtcd},
+    survey::{
+        Facts,
+        {facts::RunningEtcd, records::FileVersion},
+    },
 };
 
 /// A running cluster, described as its cluster file.
@@ -34,6 +37,8 @@ pub struct Discovery {
     pub needs_takeover: bool,
     /// What the file leaves out or could not confirm, one sentence each.
     pub notes: Vec<String>,
+    /// The last file with which quorate has changed the nodes, if it ever has.
+    applied: Option<FileVersion>,
     /// PEM, by file name.
     certificates: BTreeMap<String, Vec<u8>>,
     /// The keys that belong to the certificates. They are still on the nodes.

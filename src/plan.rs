@@ -19,6 +19,7 @@ mod restore;
 mod rules;
 mod situation;
 mod state;
+mod stop;
 mod version;
 
 pub use self::{
@@ -28,7 +29,7 @@ pub use self::{
     observed::{
         Access, CertificateState, Data, InitialState, InstallSource, Lock, MemberEntry,
         MemberLocation, MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest,
-        RestoreProgress, RestoreRequest, Settings, Space, Trust, Unit,
+        RestoreProgress, RestoreRequest, Scope, Settings, Space, Trust, Unit,
     },
     reason::Reason,
     reconciler::{Decision, Reconciler, Round},

@@ -1,7 +1,10 @@
 //! Connects the planner to the nodes: facts become an observation, and planned actions become tasks.
 
 pub mod address;
+mod advice;
+mod approval;
 mod describe;
+mod differences;
 mod divergence;
 mod existing;
 mod file_version;
@@ -15,11 +18,14 @@ mod restore;
 mod round;
 mod takeover;
 mod tasks;
+mod unfinished;
 
 use std::{collections::BTreeMap, sync::Arc};
 
 pub use self::{
-    describe::{costs, describe, summary},
+    advice::Advice,
+    approval::Approval,
+    describe::{costs, deferred, describe, summary},
     divergence::outvoted,
     findings::{LocalNames, findings, reason},
     observe::addresses_to_query,
@@ -27,13 +33,15 @@ pub use self::{
     round::assignments,
     takeover::obstacle_in as takeover_obstacle,
     tasks::{assigned_tasks, probes, tasks},
+    unfinished::{unfinished_restore, unfinished_upgrade},
 };
 use crate::{
     cluster::{Cluster, ClusterId, Digest, MemberName},
     event::observation::KnownMember,
     plan::{self, Observed, Plan, Rules, Situation},
+    record::change::Difference,
     steps::{ExistingCluster, Request, SurveyedNode, backup::v2::V2Api},
-    survey::records::{FileVersion, RestoreRecord},
+    survey::records::{FileVersion, ReplacedValue, RestoreRecord},
 };
 
 /// The content of `cluster.lock`.
@@ -53,6 +61,8 @@ pub struct Inputs<'a> {
     pub cluster: &'a Cluster,
     pub request: &'a Request,
     pub known: Option<&'a KnownCluster>,
+    /// Whether the cluster has a lock at all. Practice clusters have none, and no copies either.
+    pub keeps_lock: bool,
     /// See [`FileVersion::digest`].
     pub digest: &'a Digest,
     pub rules: Rules,
@@ -72,6 +82,12 @@ pub struct Assessment {
     pub known: Option<KnownCluster>,
     /// The version that a node records once it has been changed with this file.
     pub file: FileVersion,
+    /// The replaced values that a node records with it.
+    pub replaced: Vec<ReplacedValue>,
+    /// The values in which the cluster differs from its file.
+    pub differences: Vec<Difference>,
+    /// Those of them that another copy of the file has made, and this one would undo.
+    pub undone: Vec<Difference>,
     /// The cluster's last restore.
     pub restored: Option<RestoreRecord>,
     /// Every ID that the file's cluster is known to have had.
@@ -95,15 +111,26 @@ impl Assessment {
         let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
         let serving =
             existing.as_ref().and_then(|existing| existing::serving_member(all, existing.id));
+        let differences =
+            existing.iter().flat_map(|e| differences::of_cluster(inputs.cluster, e, all));
+        let differences: Vec<_> = differences.collect();
+        let undone = file_version::undone(inputs, all, &differences);
+        let observation = observer.observe(!undone.is_empty());
+        // A folder that would undo something has not caught up.
+        let seen = if observation.older_file {
+            inputs.known.and_then(|known| known.file.clone())
+        } else {
+            Some(FileVersion::with_newest_serial(inputs.digest, all))
+        };
         let known = serving.map(|etcd| KnownCluster {
             cluster: etcd.cluster,
             members: etcd.members.clone(),
             index: Some(etcd.index),
-            file: Some(FileVersion::with_newest_serial(inputs.digest, all)),
+            file: seen,
         });
-        let file = FileVersion::next(inputs.digest, all);
+        let (file, replaced) = file_version::next_record(inputs.digest, all, &differences);
         Self {
-            observed: observer.observe(),
+            observed: observation,
             request: observer.request(),
             lineage: observer.lineage(),
             v2_api: V2Api::of_cluster(all.values()),
@@ -113,7 +140,17 @@ impl Assessment {
             rules: inputs.rules,
             known,
             file,
+            replaced,
+            differences,
+            undone,
         }
+    }
+
+    /// The new content for `cluster.lock`, unless a restore is unfinished. Until then, the old
+    /// cluster ID in the lock tells `status` to ask the nodes.
+    #[must_use]
+    pub fn new_lock(&self) -> Option<&KnownCluster> {
+        self.known.as_ref().filter(|_| self.observed.restore.is_none())
     }
 
     #[must_use]

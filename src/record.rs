@@ -52,6 +52,12 @@ pub enum Detail {
         remaining: Vec<PlannedChange>,
         voters: Vec<Voter>,
     },
+    /// With [`RunEvent::StopAsked`], if stopping right away would leave the cluster worse off.
+    FinishingFirst,
+    /// With the verdict of a run that did not finish: the command that continues it.
+    Unfinished {
+        command: String,
+    },
     /// A poll after the verdict, if its result differs from the previous one.
     StatusPolled(Status),
     Exercise(ExerciseEvent),

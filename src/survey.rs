@@ -1,5 +1,6 @@
 //! The read-only script that collects a node's current state.
 
+mod data_dir;
 pub mod facts;
 pub mod inspect;
 pub mod local_etcd;

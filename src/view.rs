@@ -29,6 +29,10 @@ pub struct RunView {
     /// `None` if an older log does not reveal it.
     pub operation: Option<OperationKind>,
     pub changes: Changes,
+    /// The user has asked to stop, at a point where the run has to continue for a while.
+    pub is_finishing_first: bool,
+    /// The command that continues an unfinished run. `None` in older logs.
+    pub continue_with: Option<String>,
     /// etcd was already running before this run, so its steps cannot be undone.
     pub was_running: bool,
     /// The slowest disk's average flush time in microseconds, and its node.
@@ -117,6 +121,8 @@ impl RunView {
             (Detail::Changes { remaining, voters }, _) => {
                 self.changes.update(ms, remaining, voters);
             }
+            (Detail::FinishingFirst, _) => self.is_finishing_first = true,
+            (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),
             (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
             (Detail::Exercise(event), _) => self.exercise_events.push((ms, event.clone())),
         }

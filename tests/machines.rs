@@ -39,17 +39,22 @@ mod machines {
     pub(crate) mod reconcile {
         pub(crate) mod campaign;
         pub(crate) mod changes;
+        pub(crate) mod data_dir;
         pub(crate) mod data_safety;
         pub(crate) mod existing;
         pub(crate) mod membership;
         pub(crate) mod model_conformance;
+        pub(crate) mod operations;
         pub(crate) mod outage;
+        pub(crate) mod polite_stop;
         pub(crate) mod recover;
         pub(crate) mod repair;
         pub(crate) mod rollback;
         pub(crate) mod small_clusters;
+        pub(crate) mod stale_copy;
         pub(crate) mod takeover;
         pub(crate) mod upgrade;
+        pub(crate) mod whole_plan;
     }
 
     pub(crate) mod safety {

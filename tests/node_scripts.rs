@@ -38,7 +38,7 @@ use quorate::{
     },
     survey::{
         self, Facts,
-        facts::Data,
+        facts::{Data, OtherDataDir},
         inspect, local_etcd,
         obstacles::LocalUnit,
         process::Process,
@@ -58,7 +58,7 @@ const LEGACY: [&str; 3] = [
     include_str!("../src/render/shell_script/verify.sh"),
 ];
 
-const CHANGE_KINDS: [ChangeKind; 25] = {
+const CHANGE_KINDS: [ChangeKind; 26] = {
     use ChangeKind as Kind;
     [
         Kind::SetUp,
@@ -74,6 +74,7 @@ const CHANGE_KINDS: [ChangeKind; 25] = {
         Kind::Remove,
         Kind::MoveAddress,
         Kind::Restart,
+        Kind::MoveData,
         Kind::Upgrade,
         Kind::TakeOver,
         Kind::Repair,
@@ -162,6 +163,9 @@ fn machines(etcd: &Arc<Etcd>, operation: &Operation) -> [SurveyedNode; 3] {
     (busy.has_apt_lists, busy.dpkg_broken, busy.has_state_dir) = (false, true, true);
     (busy.data, busy.obstacles.unit) = (Some(Data::Unknown), Some(LocalUnit::Foreign));
     (busy.disk, busy.apt_cache_kib) = (Some((0, "ext4".to_owned())), 1 << 20);
+    busy.leftovers.push("/var/lib/etcd/aside.restoring".to_owned());
+    let (dir, data) = ("/old".into(), Data::Unknown);
+    busy.previous_data_dir = Some(OtherDataDir { dir, data, db_bytes: None, copy_kib: None });
     let mut nodes = [fresh, member, busy].map(|facts| SurveyedNode::new(facts, etcd));
     for node in &mut nodes[1..] {
         node.inputs.request = Arc::new(operation.clone().into());
@@ -197,6 +201,7 @@ fn add_changes(scripts: &mut Scripts, node: &NodeContext<'_>) {
         members::remove(&host, MemberId(1), MemberId(2), "b"),
         members::update_peer_url(&host, MemberId(2), "b", &member.address.peer_url()),
         members::disarm(&host),
+        members::disable(member.clone(), MemberId(2), ClusterId(1)),
     ]);
 }
 

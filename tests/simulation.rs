@@ -85,6 +85,11 @@ fn a_defragmentation_frees_a_full_database_and_keeps_the_quorum() {
 }
 
 #[test]
+fn operations_stops_and_stale_copies_keep_the_rules_of_the_plan() {
+    assert_histories_pass(&["there are new certificates"], Ending::DayTwo, sample(0..600));
+}
+
+#[test]
 fn recover_continues_after_most_disks_are_lost() {
     assert_histories_pass(&["is emptied"; 3], Ending::Up, sample(0..300));
 }
@@ -114,6 +119,18 @@ fn rare_histories_end_well() {
         assert_histories_pass(&[], Ending::Restore, seed..seed + 1);
     }
     assert_histories_pass(&["new CA"], Ending::Restore, 1220..1221);
+    assert_histories_pass(&[], Ending::Up, 4716..4717);
+}
+
+/// Each shows one of the limits in `docs/existing-clusters.md`.
+#[test]
+fn at_the_documented_limits_the_cluster_stays_down_but_loses_no_write() {
+    // The second is a first setup that loses a machine and gets another CA. In the others, a disk is
+    // lost while all addresses change.
+    for seed in [4862, 5070, 12052, 18637] {
+        let failure = history::run(seed, &[], Ending::Up, Rules::ALL, false).unwrap_err();
+        assert_eq!(failure.message, "17: not repaired, although a quorum has its data", "{seed}");
+    }
 }
 
 /// Events that show why a rule is needed, and a seed with which they do.

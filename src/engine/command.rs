@@ -54,9 +54,9 @@ pub enum RunCommand {
     /// Log what the front end did or saw after the verdict: an injected fault, or a poll.
     Record(Vec<Entry>),
     Drill(DrillStep),
-    /// Stop after the current change, and end the run.
+    /// Stop as soon as that is safe, and end the run.
     Leave,
-    /// Stop after the current change.
+    /// Stop at the first point where the cluster is no worse off than before.
     Stop {
         /// Interrupt the current change instead of waiting for it.
         at_once: bool,

@@ -7,6 +7,7 @@ mod drill;
 mod output;
 mod reconcile;
 mod remedy;
+mod stop;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -19,7 +20,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use self::output::OutputBatcher;
+use self::{output::OutputBatcher, stop::StopRequest};
 use super::{
     config::RunConfig,
     connector::Connector,
@@ -70,6 +71,7 @@ pub(super) struct Coordinator {
     verdict: Option<Ended>,
     /// The user has left the run.
     leaving: bool,
+    stop: StopRequest,
     /// Nodes that are being changed. A run that stops waits only for these.
     changing: BTreeSet<MemberName>,
     /// Cancels uploads.
@@ -105,6 +107,7 @@ impl Coordinator {
             next_check: None,
             verdict: None,
             leaving: false,
+            stop: StopRequest::None,
             changing: BTreeSet::new(),
             stopping: Cancel::default(),
             reconciler: None,
@@ -152,7 +155,8 @@ impl Coordinator {
             let due = self.outputs.take_due(Instant::now());
             self.emit_all(due);
             self.check_again(Instant::now());
-            let should_stop = self.state.stopping || (self.leaving && self.verdict.is_none());
+            self.honor_pending_stop();
+            let should_stop = self.stop == StopRequest::Honored;
             if should_stop {
                 self.stopping.cancel();
             }
@@ -165,7 +169,7 @@ impl Coordinator {
             monitor.cancel();
         }
         let ended = self.verdict.unwrap_or(Ended::Incomplete);
-        self.emit(RunEvent::RunEnded { ended });
+        self.emit(self.with_continuation(RunEvent::RunEnded { ended }, ended));
         for (jobs, thread) in std::mem::take(&mut self.workers).into_values() {
             drop(jobs);
             let _ = thread.join();
@@ -179,7 +183,7 @@ impl Coordinator {
             let ended = self.evaluate();
             self.verdict = Some(ended);
             if self.config.keep_open && !self.leaving {
-                self.emit(RunEvent::Judged { ended });
+                self.emit(self.with_continuation(RunEvent::Judged { ended }, ended));
             }
         }
         !self.config.keep_open || (self.leaving && self.drill.is_none())
@@ -244,6 +248,7 @@ impl Coordinator {
     /// Dispatches all runnable jobs. Returns `true` if no work remains.
     fn dispatch_jobs(&mut self) -> bool {
         loop {
+            self.honor_pending_stop();
             self.evaluate_surveys();
             let next = schedule(&self.config, &self.run);
             if next.is_empty() {
@@ -412,12 +417,22 @@ impl Coordinator {
     }
 
     fn evaluate(&mut self) -> Ended {
-        let (findings, ended) = super::evaluate::after_run(&self.config, &self.run, &self.state);
+        let is_stopped = self.state.stopping && self.stop == StopRequest::Honored;
+        let (findings, ended) =
+            super::evaluate::after_run(&self.config, &self.run, &self.state, is_stopped);
         let summary = self.summary().filter(|_| ended == Ended::Incomplete);
         for finding in self.explain(findings).into_iter().chain(summary) {
             self.emit(finding);
         }
         ended
+    }
+
+    /// Adds the command that continues the run to the event with its verdict.
+    fn with_continuation(&self, event: RunEvent, ended: Ended) -> Entry {
+        if !self.config.is_mutating() || ended == Ended::Well {
+            return event.into();
+        }
+        Entry::new(event, Detail::Unfinished { command: self.advice().command() })
     }
 
     fn emit_all(&mut self, entries: impl IntoIterator<Item = impl Into<Entry>>) {
@@ -428,6 +443,10 @@ impl Coordinator {
 
     fn emit(&mut self, entry: impl Into<Entry>) {
         let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let mut entry = entry.into();
+        if let Some(Detail::Diagnosis(diagnosis)) = entry.detail.as_deref() {
+            entry = self.advice().adapt(diagnosis.clone()).into();
+        }
         let record = Record::new(ms, entry);
         self.update_lock(&record.event);
         self.state.apply(&record);

@@ -13,10 +13,10 @@ use crate::{
     },
     event::{Ended, Intent, MemberPlan, Observation, RunEvent, Severity, StepOutcome},
     findings::{self, Diagnosis, Tag},
-    plan::{ChangeKind, Plan, Reason, Rules},
+    plan::{ChangeKind, Plan, Reason, Rules, Scope},
     reconcile::{self, Assessment, Inputs, KnownCluster},
     render::plan_text::{Basis, PlanText, review::differences},
-    steps::{self, NodeContext, SurveyedNode, preflight, verify},
+    steps::{self, NodeContext, OperationKind, SurveyedNode, preflight, verify},
     survey::records::FileVersion,
     view::RunView,
 };
@@ -97,6 +97,7 @@ fn inputs<'a>(
         cluster: &config.cluster,
         request: &config.request,
         known,
+        keeps_lock: config.lock.is_some(),
         digest,
         rules: Rules::ALL,
         now_unix: config.started_unix,
@@ -135,15 +136,15 @@ pub fn before_run(
         Intent::Up | Intent::Check => {}
     }
     let nodes = || NodeContext::all(&config.cluster, config.vault.node_files(), surveys);
-    found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
-    found.extend(reconcile::preflight(nodes()));
-    found.extend(certificates::check(config, &bundles, surveys));
-    found.extend(steps::install::tarball::findings(
-        &config.cluster,
-        config.vault.node_files(),
-        surveys,
-    ));
-    found.extend(steps::check_across_nodes(&config.cluster, surveys));
+    // What keeps the file from being applied does not matter to a defragmentation.
+    if assessment.request.scope != Scope::Database {
+        let (cluster, files) = (&config.cluster, config.vault.node_files());
+        found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
+        found.extend(reconcile::preflight(nodes()));
+        found.extend(certificates::check(config, &bundles, surveys));
+        found.extend(steps::install::tarball::findings(cluster, files, surveys));
+        found.extend(steps::check_across_nodes(cluster, surveys));
+    }
     // A missed restore explains why the node's data looks foreign.
     let missed = found.iter().filter(|f| f.id() == "missed-restore");
     let missed: Vec<_> = missed.map(|f| f.node.clone()).collect();
@@ -232,6 +233,7 @@ pub fn after_run(
     config: &RunConfig,
     run: &RunProgress,
     state: &RunView,
+    is_stopped: bool,
 ) -> (Vec<Diagnosis>, Ended) {
     let verified = run.nodes.values().any(|progress| progress.verified);
     let mut found = if verified { verify::findings(state) } else { Vec::new() };
@@ -247,8 +249,9 @@ pub fn after_run(
     }
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();
-    let participants =
-        run.nodes.iter().filter(|(name, _)| config.is_mutating() || !run.is_outside(name));
+    let adds_members =
+        config.is_mutating() && config.request.operation.kind() != OperationKind::Defragment;
+    let participants = run.nodes.iter().filter(|(name, _)| adds_members || !run.is_outside(name));
     let completed = participants.map(|(_, progress)| progress).all(|progress| {
         last.and_then(|step| progress.ended.get(step))
             .is_some_and(|o| is_success(config.intent, *o))
@@ -262,7 +265,8 @@ pub fn after_run(
         state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
     let has_warnings =
         found.iter().chain(&state.diagnoses()).any(|f| !f.has_tag(Tag::Informational));
-    let differs = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Differs));
+    let mut outcomes = run.nodes.values().flat_map(|node| node.ended.values());
+    let differs = !run.defers_changes && outcomes.any(|outcome| *outcome == StepOutcome::Differs);
     if differs && run.reconciles() && agree && completed {
         found.push(findings::found(
             "unplanned-difference",
@@ -283,7 +287,7 @@ pub fn after_run(
             Ended::Well
         }
         Intent::Reset if completed => Ended::Well,
-        Intent::Up | Intent::Reset if stopped || state.stopping => Ended::Stopped,
+        Intent::Up | Intent::Reset if stopped || is_stopped => Ended::Stopped,
         Intent::Up | Intent::Reset => Ended::Incomplete,
         Intent::Check | Intent::Members if stopped => Ended::Stopped,
         Intent::Check | Intent::Members if !verified || !completed || !agree => Ended::Incomplete,

@@ -67,10 +67,11 @@ pub(super) fn survey_after(
         }
     })?;
     let output = answers.pop().map(|a| a.stdout).unwrap_or_default();
-    Ok((
-        answers.pop(),
-        Facts::parse(&output, clock_received_ms).map(|facts| SurveyedNode::new(facts, etcd)),
-    ))
+    let surveyed = Facts::parse(&output, clock_received_ms).map(|mut facts| {
+        facts.find_previous_data_dir(cluster);
+        SurveyedNode::new(facts, etcd)
+    });
+    Ok((answers.pop(), surveyed))
 }
 
 /// Checks whether a node can download the etcd release, if it needs to.

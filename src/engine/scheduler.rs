@@ -158,17 +158,18 @@ fn verify(
     if config.intent != Intent::Up || run.nodes.values().any(NodeProgress::failed) {
         return Some(NextAction::EndStep(StepOutcome::Unchanged));
     }
+    let members = config.cluster.members.iter().filter(|member| !run.is_outside(&member.name));
+    let members: Vec<_> = members.collect();
     match run.write_check {
         WriteCheck::Pending if run.stopping => Some(NextAction::EndStep(StepOutcome::Stopped)),
         WriteCheck::Pending => {
-            let first = config.cluster.members.first()?;
+            let first = members.first()?;
             let write = Job::Verify(VerifyCheck::Write(config.nonce.clone()));
             (first.name == *name).then_some(NextAction::Job(write))
         }
         WriteCheck::Write => None,
         WriteCheck::Read => {
             // If possible, read through neither the writer nor its neighbor.
-            let members = &config.cluster.members;
             let reader = members.get(members.len().saturating_sub(2).max(1)).or(members.first())?;
             let read = Job::Verify(VerifyCheck::Read(config.nonce.clone()));
             (reader.name == *name).then_some(NextAction::Job(read))

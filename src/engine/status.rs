@@ -26,11 +26,14 @@ use crate::{
             RequestError,
             client::{identity_for, query_as_client},
         },
+        exec::run_one,
         vault::Vault,
     },
     event::observation::MemberSeen,
+    script::{Script, layout::STATE_DIR},
     ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, network::Network},
     status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Status},
+    survey::records::RestoreRecord,
 };
 
 /// The timeout for connecting, and for each response.
@@ -153,6 +156,36 @@ impl StatusReader {
         let answers = host.run(&[call], &mut |_, _, _| {}).ok()?;
         self.hosts().insert(member.name.clone(), host);
         down_cause(&member.name, &Evidence::parse(&self.cluster, member, &answers.first()?.stdout))
+    }
+
+    /// Whether the nodes of the members that `ask` selects have recorded a restore that is not
+    /// finished. Nodes that take longer than `wait` are left out.
+    pub fn has_unfinished_restore(
+        self: &Arc<Self>,
+        status: &Status,
+        wait: Duration,
+        ask: impl Fn(&MemberStatus) -> bool,
+    ) -> bool {
+        let (done, answers) = channel();
+        let pairs = self.cluster.members.iter().zip(&status.members);
+        for (member, _) in pairs.filter(|(_, member_status)| ask(member_status)) {
+            let (reader, member, done) = (Arc::clone(self), member.clone(), done.clone());
+            // A thread that cannot start is like a node that does not answer.
+            let _ = thread::Builder::new().name("restore".to_owned()).spawn(move || {
+                let _ = done.send(reader.last_restore(&member));
+            });
+        }
+        drop(done);
+        let deadline = Instant::now() + wait;
+        let next = || answers.recv_timeout(deadline.saturating_duration_since(Instant::now())).ok();
+        let records = std::iter::from_fn(next).flatten();
+        let latest = records.max_by_key(|record| (record.serial, record.pending.is_none()));
+        latest.is_some_and(|record| record.pending.is_some())
+    }
+
+    fn last_restore(&self, member: &Member) -> Option<RestoreRecord> {
+        let script = Script::new(format!("cat {STATE_DIR}/restored 2>/dev/null\n"));
+        serde_json::from_str(&run_one(self.take_host(member).ok()?.as_mut(), &script).ok()?).ok()
     }
 
     /// Polls all members, without diagnosing those that are down.

@@ -1,6 +1,7 @@
 //! One thread per node, which owns the connection and runs one job at a time. A panic in a job
 //! fails only that node.
 
+mod former_member;
 mod node_lock;
 mod peer_copy;
 mod progress;
@@ -318,9 +319,10 @@ impl Worker {
     }
 
     fn probe(&mut self, tasks: &[Task]) -> Result<JobResult, HostError> {
+        let tasks: Vec<_> = tasks.iter().filter(|task| task.former_member.is_none()).collect();
         // The survey may have just run the same probes.
         let recent = |task: &Task| self.probes.as_ref()?.recent_output(task);
-        let recent: Vec<_> = tasks.iter().map(recent).collect();
+        let recent: Vec<_> = tasks.iter().copied().map(recent).collect();
         let uncached = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
         let scripts: Vec<_> = uncached.map(|(task, _)| &task.probe).collect();
         let fresh =
@@ -354,6 +356,9 @@ impl Worker {
     }
 
     fn apply(&mut self, task: &Task) -> Result<JobResult, HostError> {
+        if let Some(former) = &task.former_member {
+            return Ok(self.apply_on_former_member(task, former));
+        }
         // A drill can follow a check, which has locked nothing.
         self.lock.required |= task.id.step == Step::Drill;
         if let Some(conflict) = self.ensure_locked()? {

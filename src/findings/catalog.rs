@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::LazyLock};
 
 use serde::Deserialize;
 
-use super::{fix::FixKind, pattern};
+use super::{AGAIN_VALUE, CONSENTING_VALUE, Fix, fix::FixKind, pattern};
 use crate::event::Severity;
 
 /// A catalog entry. Its messages may contain `{captures}`.
@@ -133,6 +133,9 @@ pub fn explain(id: &str) -> Option<Explanation> {
     let mut entry = entry(id)?.clone();
     let mut values = vec![("node".to_owned(), "a node".to_owned())];
     values.push(("subject".to_owned(), "a node".to_owned()));
+    values.extend(
+        [AGAIN_VALUE, CONSENTING_VALUE].map(|name| (name.to_owned(), Fix::Up.command(None))),
+    );
     let fix = entry.fixes.first().map(|kind| kind.for_node(None).command(None));
     values.extend(fix.map(|command| ("fix".to_owned(), command)));
     for text in [&mut entry.says, &mut entry.cause, &mut entry.means, &mut entry.remedy] {
@@ -226,7 +229,7 @@ pub(crate) mod tests {
             let Templates { says, cause, remedy, .. } = lookup(&key, true).unwrap();
             let names = [says, cause, remedy].into_iter().flat_map(pattern::names);
             let values = names
-                .filter(|name| !["node", "fix"].contains(name))
+                .filter(|name| !["node", "fix", AGAIN_VALUE, CONSENTING_VALUE].contains(name))
                 .map(|name| (name.to_owned(), "1".to_owned()));
             Diagnosis::new(&key, Some(node), values.collect(), Wording::Report)
         };

@@ -16,6 +16,10 @@ use crate::{
 
 /// The value that names the cluster in a fix's command, if the entry has no `{name}` for it.
 pub const CLUSTER_VALUE: &str = "cluster_name";
+/// The value with the command that continues the run. It defaults to `quorate up`.
+pub const AGAIN_VALUE: &str = "again";
+/// The same, or `quorate up` if that command has no flags for consents. A remedy appends one.
+pub const CONSENTING_VALUE: &str = "consenting";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diagnosis {
@@ -213,7 +217,14 @@ impl Diagnosis {
         let cluster = self.value(CLUSTER_VALUE).or(name);
         let mut values = self.values.clone();
         values.extend(self.node.as_ref().map(|node| ("node".to_owned(), node.to_string())));
-        values.extend(self.named_fixes.first().map(|fix| ("fix".to_owned(), fix.command(cluster))));
+        for name in [AGAIN_VALUE, CONSENTING_VALUE].into_iter().filter(|n| self.value(n).is_none())
+        {
+            values.push((name.to_owned(), Fix::Up.command(cluster)));
+        }
+        values.extend(self.named_fixes.first().map(|fix| {
+            let added = self.value(CONSENTING_VALUE).and_then(|command| fix.added_to(command));
+            ("fix".to_owned(), added.unwrap_or_else(|| fix.command(cluster)))
+        }));
         values
     }
 }

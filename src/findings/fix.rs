@@ -100,6 +100,12 @@ impl Fix {
             }
         }
     }
+
+    /// The command line, if the fix is a consent that has to be added to the run's own `command`.
+    pub(super) fn added_to(&self, command: &str) -> Option<String> {
+        let (Self::TakeOver { nodes } | Self::MoveAside { nodes }) = self else { return None };
+        Some(format!("{command}{}", repeat_flag("--move-aside", nodes)))
+    }
 }
 
 fn repeat_flag(flag: &str, nodes: &[impl ToString]) -> String {

@@ -75,6 +75,9 @@ pub(super) fn describe(
         needs_takeover: all_facts().any(Facts::is_foreign),
         notes: member_notes(&running, &nodes),
         running,
+        applied: all_facts()
+            .filter_map(|facts| facts.applied.clone())
+            .max_by_key(|file| file.serial),
         certificates: BTreeMap::new(),
         keys: Vec::new(),
     };
@@ -95,7 +98,11 @@ fn tls_paths(cert: &str, key: &str) -> TlsPaths {
 
 fn data_dir(facts: &Facts) -> PathBuf {
     let named = || setting(facts, "ETCD_DATA_DIR").unwrap_or(file::DATA_DIR).into();
-    facts.elsewhere.as_ref().map_or_else(named, |other| other.dir.clone())
+    facts
+        .previous_data_dir
+        .as_ref()
+        .or(facts.elsewhere.as_ref())
+        .map_or_else(named, |other| other.dir.clone())
 }
 
 fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {

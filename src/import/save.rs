@@ -61,6 +61,9 @@ pub fn save(
         let members = found.running.members.iter().cloned().map(LockedMember::from).collect();
         let mut lock = ClusterLock::new(found.running.cluster, members);
         lock.index = Some(found.running.index);
+        // The file describes the nodes as they are, so it has seen every earlier run.
+        (lock.serial, lock.digest) =
+            found.applied.as_ref().map(|file| (file.serial, file.digest.to_string())).unzip();
         cluster_lock::write(file, Some(&lock)).map_err(failed(&lock_path))?;
     }
     atomic_file::write(file, text.as_bytes()).map_err(failed(file))

@@ -143,11 +143,18 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
             let (title, cost) = (remedy.title(), remedy.cost());
             vec![format!("    option    {title} ({cost}); run `quorate up` without --plain")]
         }
-        RunEvent::StopAsked { at_once: false } if state.went => {
-            vec!["Stopping after the current changes. Press Ctrl-C again to stop now.".to_owned()]
-        }
+        RunEvent::StopAsked { at_once: false } if state.went => vec![format_stop(state)],
         _ => Vec::new(),
     }
+}
+
+fn format_stop(state: &RunView) -> String {
+    let answer = if state.is_finishing_first {
+        "Finishing first, because stopping here would leave the cluster worse off"
+    } else {
+        "Stopping after the current changes"
+    };
+    format!("{answer}. Press Ctrl-C again to stop now.")
 }
 
 /// Announces the current change, with the members that are up before it.

@@ -274,13 +274,14 @@ fn describe_unfinished(
         let _ = writeln!(out, "  changed   {}", describe_changes(state));
     }
     let verb = if started.intent == Intent::Reset { "reset" } else { "up" };
-    let _ = if state.is_restore() {
-        write!(out, "  continue  the same `quorate restore` again")
-    } else {
-        // Until then, the same command would fail in the same way.
-        let after = if problems.is_empty() { "" } else { "once that is fixed: " };
-        write!(out, "  continue  {after}quorate {verb} {}", started.cluster)
+    let command = match &state.continue_with {
+        Some(command) => command.clone(),
+        None if state.is_restore() => "the same `quorate restore` again".to_owned(),
+        None => format!("quorate {verb} {}", started.cluster),
     };
+    // Until then, the same command would fail in the same way.
+    let after = if problems.is_empty() { "" } else { "once that is fixed: " };
+    let _ = write!(out, "  continue  {after}{command}");
     out
 }
 

@@ -20,6 +20,8 @@ pub enum CaStage {
     /// Trust only the new CA.
     #[default]
     OnlyNew,
+    /// The rotation has to wait for `up`, so the node keeps its certificate files.
+    Keep,
 }
 
 /// The stage that all members have to reach next.

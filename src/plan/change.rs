@@ -47,6 +47,8 @@ pub enum ChangeKind {
     /// Restart a member to apply changed settings.
     Restart,
     Upgrade,
+    /// Restart a member with its data in another directory.
+    MoveData,
     /// Move a member that someone else set up to quorate's unit and files.
     TakeOver,
     /// Fix differences that need no restart, and delete files that a switch has made obsolete.
@@ -113,6 +115,8 @@ pub enum Action {
     UpdateToPlaceholder,
     /// Install or remove the timer for scheduled backups.
     ScheduleBackups,
+    /// Delete the copies of the data that an interrupted restore or move has left.
+    RemoveLeftovers,
     SaveSnapshot,
     /// Make the target version's tools available, without affecting a running etcd.
     InstallTools,
@@ -177,10 +181,10 @@ impl ChangeKind {
         use Action::{
             AddLearner, AddSecondAddress, AddVoter, Compact, ConfigureEtcdctl, Defragment, Disarm,
             Download, Enable, FinishRestore, Install, InstallTools, MarkJoined, MoveAside, Promote,
-            Rehearse, Remove, ReplaceData, RollBack, SaveSnapshot, ScheduleBackups, SetPermissions,
-            StageRestore, Start, StartAlone, Switch, UpdateAddress, UpdateToPlaceholder,
-            WriteBootstrapSettings, WriteCaFiles, WriteCertificates, WriteJoinSettings,
-            WriteMemberSettings,
+            Rehearse, Remove, RemoveLeftovers, ReplaceData, RollBack, SaveSnapshot,
+            ScheduleBackups, SetPermissions, StageRestore, Start, StartAlone, Switch,
+            UpdateAddress, UpdateToPlaceholder, WriteBootstrapSettings, WriteCaFiles,
+            WriteCertificates, WriteJoinSettings, WriteMemberSettings,
         };
         const PREPARE_JOIN: &[Action] = &[
             WriteCaFiles,
@@ -220,7 +224,7 @@ impl ChangeKind {
             ]],
             Self::Repair => &[&[
                 WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, WriteMemberSettings,
-                ScheduleBackups, Enable,
+                ScheduleBackups, RemoveLeftovers, Enable,
             ]],
             Self::RenewCertificates => &[&[WriteCertificates]],
             Self::ProtectVotes => &[&[MarkJoined]],
@@ -235,6 +239,8 @@ impl ChangeKind {
             Self::FreeAddress => &[&[UpdateToPlaceholder]],
             Self::Restart => &[RESTART],
             Self::Upgrade => &[&[Download], &[SetPermissions, Rehearse, Switch]],
+            // The backup script has the data's path.
+            Self::MoveData => &[&[SetPermissions, Rehearse, Switch], &[ScheduleBackups]],
             Self::TakeOver => &[&[Download], &[WriteCaFiles, WriteCertificates, Rehearse, Switch]],
             Self::Disarm => &[&[Disarm]],
             Self::BackUp => &[&[SaveSnapshot]],

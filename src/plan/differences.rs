@@ -7,7 +7,7 @@ use super::{
     guard,
     observed::{
         CertificateState, InitialState, InstallSource, MemberEntry, MemberLocation, Node,
-        NodeIndex, Space, Trust,
+        NodeIndex, Scope, Space, Trust,
     },
     reason::Reason,
     restore,
@@ -35,10 +35,12 @@ const DIFFERENCES: [Difference; 16] = [
     changed_certificates,
     changed_settings,
     changed_versions,
-    defragmentation,
     nospace_alarm,
     changed_files,
+    changed_data_dir,
 ];
+
+const DATABASE_ONLY: [Difference; 2] = [defragmentation, nospace_alarm];
 
 /// The first safe change, and the reasons that block the other candidates.
 #[derive(Default)]
@@ -78,7 +80,11 @@ pub(super) fn next(
     members: &[MemberEntry],
 ) -> Result<Option<Change>, Reason> {
     let mut next = NextChange::default();
-    for difference in DIFFERENCES {
+    let differences: &[_] = match situation.request.scope {
+        Scope::WholeFile | Scope::Members => &DIFFERENCES,
+        Scope::Database => &DATABASE_ONLY,
+    };
+    for difference in differences {
         difference(situation, members, &mut next);
         if next.change.is_some() {
             return Ok(next.change);
@@ -287,16 +293,20 @@ fn changed_settings(situation: Situation<'_>, members: &[MemberEntry], next: &mu
     for (index, node) in leader_last(situation, members) {
         if !node.settings.up_to_date
             && node.install_source != InstallSource::Foreign
-            && !needs_upgrade(situation, node)
+            && !upgrades(situation, node)
         {
             next.offer(situation, Change::for_nodes(ChangeKind::Restart, vec![index]));
         }
     }
 }
 
+fn upgrades(situation: Situation<'_>, node: &Node) -> bool {
+    situation.request.scope == Scope::WholeFile && needs_upgrade(situation, node)
+}
+
 fn changed_versions(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for (index, node) in leader_last(situation, members) {
-        if node.install_source == InstallSource::Foreign || !needs_upgrade(situation, node) {
+        if node.install_source == InstallSource::Foreign || !upgrades(situation, node) {
             continue;
         }
         let upgrade = Change::for_nodes(ChangeKind::Upgrade, vec![index])
@@ -325,11 +335,11 @@ fn defragmentation(situation: Situation<'_>, members: &[MemberEntry], next: &mut
 
 /// The alarm is cleared only once all members run with the larger quota.
 fn nospace_alarm(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
+    let has_final_quota = situation.request.scope == Scope::Database
+        || leader_last(situation, members).all(|(_, node)| node.settings.up_to_date);
     match situation.observed.space {
         Space::Enough => {}
-        Space::StaleAlarm
-            if leader_last(situation, members).all(|(_, node)| node.settings.up_to_date) =>
-        {
+        Space::StaleAlarm if has_final_quota => {
             next.offer(situation, Change::for_nodes(ChangeKind::Disarm, Vec::new()));
         }
         Space::Full | Space::StaleAlarm => next.obstacle(Reason::NoSpace),
@@ -339,7 +349,7 @@ fn nospace_alarm(situation: Situation<'_>, members: &[MemberEntry], next: &mut N
 /// Repairs only members whose running settings match the file, since those are known to work.
 fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     let nodes = leader_last(situation, members).filter(|(_, node)| {
-        node.needs_repair
+        (node.needs_repair || node.needs_housekeeping)
             && node.old_address.is_none()
             && node.settings.up_to_date
             && node.install_source != InstallSource::Foreign
@@ -349,6 +359,16 @@ fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut N
     nodes.sort_unstable();
     if !nodes.is_empty() {
         next.offer(situation, Change::for_nodes(ChangeKind::Repair, nodes));
+    }
+}
+
+/// Comes last, so that the data directory is the only thing that such a restart changes.
+fn changed_data_dir(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
+    for (index, node) in leader_last(situation, members) {
+        let is_settled = node.settings.up_to_date && !node.needs_repair;
+        if node.moves_data && is_settled && situation.request.scope == Scope::WholeFile {
+            next.offer(situation, Change::for_nodes(ChangeKind::MoveData, vec![index]));
+        }
     }
 }
 

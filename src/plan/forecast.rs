@@ -8,7 +8,7 @@ use super::{
     next::next,
     observed::{
         CertificateState, Data, InitialState, InstallSource, MemberEntry, MemberLocation,
-        MemberReport, Node, NodeIndex, Observed, Settings, Space, Trust, Unit,
+        MemberReport, Node, NodeIndex, Observed, Scope, Settings, Space, Trust, Unit,
     },
     reason::Reason,
     reconciler::is_redundant,
@@ -60,8 +60,7 @@ pub fn plan(situation: Situation<'_>) -> Plan {
                 return Plan { changes: vec![change], blocker: None };
             }
             Ok(Some(change)) if change.kind == ChangeKind::Restore => {
-                let finish = Change::for_nodes(ChangeKind::FinishRestore, change.nodes.clone());
-                return Plan { changes: vec![change, finish], blocker: None };
+                return Plan { changes: whole_restore(now, change), blocker: None };
             }
             Ok(Some(change)) if changes.len() < MAX_CHANGES => {
                 expected = Some(Forecast::after(now, &change));
@@ -72,10 +71,23 @@ pub fn plan(situation: Situation<'_>) -> Plan {
                 if reason.rejects_file() {
                     changes = changes.into_iter().take_while(restores_service).collect();
                 }
+                // A compaction cannot be undone, and frees no space by itself.
+                let defragments = changes.iter().any(|c| c.kind == ChangeKind::Defragment);
+                if situation.request.scope == Scope::Database && !defragments {
+                    changes.clear();
+                }
                 return Plan { changes, blocker: Some(reason) };
             }
         }
     }
+}
+
+/// A restore replaces every member, so what follows it does not depend on the cluster's state.
+fn whole_restore(situation: Situation<'_>, restore: Change) -> Vec<Change> {
+    let finish = Change::for_nodes(ChangeKind::FinishRestore, restore.nodes.clone());
+    let untidy = situation.nodes().filter(|(_, node)| node.needs_housekeeping);
+    let repair = Change::for_nodes(ChangeKind::Repair, untidy.map(|(index, _)| index).collect());
+    [restore, finish, repair].into_iter().filter(|change| !change.nodes.is_empty()).collect()
 }
 
 /// Whether a change is worth making even though the rest of the file is refused.
@@ -244,6 +256,7 @@ impl Forecast<'_> {
 
 fn change_node(node: &mut Node, action: Action, change: &Change) {
     match action {
+        Action::WriteCaFiles | Action::WriteCertificates if change.ca_stage == CaStage::Keep => {}
         Action::WriteCaFiles if change.kind != ChangeKind::Repair => {
             let only_new = change.ca_stage == CaStage::OnlyNew;
             node.trust = if only_new { Trust::New } else { Trust::Both };
@@ -255,7 +268,8 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
             }
         }
         Action::StartAlone => node.data = node.data.map(|data| Data { damaged: false, ..data }),
-        Action::MoveAside => (node.data, node.unit) = (None, Unit::Stopped),
+        Action::MoveAside => (node.data, node.unit, node.moves_data) = (None, Unit::Stopped, false),
+        Action::ScheduleBackups => node.needs_housekeeping = false,
         Action::Install => {
             install(node, change);
             node.needs_repair = false;
@@ -274,6 +288,7 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
             let before = node.install_source;
             install(node, change);
             node.needs_repair |= node.install_source != before;
+            node.moves_data &= change.kind != ChangeKind::MoveData;
             for action in [Action::WriteCaFiles, Action::WriteMemberSettings, Action::Start] {
                 change_node(node, action, change);
             }

@@ -57,6 +57,7 @@ impl<'a> PlanFormatter<'a> {
             ChangeKind::MoveAddress => format!("Move {nodes} to its new address"),
             ChangeKind::Restart => format!("Restart {nodes}"),
             ChangeKind::Upgrade => format!("Upgrade {nodes}"),
+            ChangeKind::MoveData => format!("Restart {nodes}, and move its data"),
             ChangeKind::TakeOver => format!("Take over {nodes}, with its data and settings"),
             ChangeKind::Repair => format!("Update {nodes} without a restart"),
             ChangeKind::Disarm => "Let clients write again, as there is space".to_owned(),

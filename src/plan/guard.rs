@@ -3,7 +3,7 @@
 use super::{
     ca_rotation::accepts_newcomers,
     change::{Action, Change, ChangeKind},
-    observed::{Access, MemberEntry, MemberLocation, NodeIndex, Space},
+    observed::{Access, MemberEntry, MemberLocation, NodeIndex, Space, Trust},
     reason::Reason,
     restore,
     rules::Rule,
@@ -18,8 +18,18 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
         ChangeKind::StopOldCluster | ChangeKind::FinishRestore => return Ok(()),
         _ => {}
     }
+    // A member that leaves its node has to join there again.
+    let awaits_mount = |index: &&NodeIndex| situation.node(**index).is_some_and(|n| n.awaits_mount);
+    if (change.kind.joins() || change.kind == ChangeKind::Remove)
+        && let Some(index) = change.nodes.iter().find(awaits_mount)
+    {
+        return Err(Reason::NotMounted(*index));
+    }
     if change.kind.joins() {
         with_release(situation, change.clone())?;
+        if situation.observed.kept_trust == Some(Trust::Old) {
+            return Err(Reason::CaChangePending);
+        }
         // While an unfinished join blocks the quorum, a running member's own list is the best
         // available.
         let members = situation.members_or_last_known();
@@ -60,9 +70,10 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
             keep_old_address(situation, change, members)
                 .and_then(|()| check_can_spare(situation, change.about, members))
         }
-        ChangeKind::Restart | ChangeKind::TakeOver | ChangeKind::Defragment => {
-            check_restart(situation, change, members)
-        }
+        ChangeKind::Restart
+        | ChangeKind::MoveData
+        | ChangeKind::TakeOver
+        | ChangeKind::Defragment => check_restart(situation, change, members),
         ChangeKind::Upgrade => check_all_healthy(situation, members)
             .and_then(|()| check_restart(situation, change, members)),
         _ => Ok(()),
@@ -77,6 +88,7 @@ fn check_without_quorum(change: &Change) -> Result<(), Reason> {
         | ChangeKind::JoinAsVoter
         | ChangeKind::Promote
         | ChangeKind::Restart
+        | ChangeKind::MoveData
         | ChangeKind::TakeOver
         | ChangeKind::Defragment
         | ChangeKind::Upgrade => Err(Reason::NoQuorum),

@@ -3,13 +3,15 @@
 use std::cmp::Reverse;
 
 use super::{
-    ca_rotation,
+    ca_rotation::{self, CaStage},
     change::{Change, ChangeKind},
     differences,
     first_quorum::sort_newest_first,
     guard,
     maintenance::back_up_first,
-    observed::{CertificateState, Data, MemberEntry, Node, NodeIndex, RestoreProgress, Unit},
+    observed::{
+        CertificateState, Data, MemberEntry, Node, NodeIndex, RestoreProgress, Scope, Unit,
+    },
     reason::Reason,
     reconnect, restore,
     rules::Rule,
@@ -32,7 +34,12 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     let members = situation.members_or_last_known();
     let interrupts = change.kind.switches() || change.kind == ChangeKind::Defragment;
     let pauses_writes = interrupts && voters(&members) <= 2;
-    Ok(Some(Change { ca_stage: ca_rotation::stage(situation, &members), pauses_writes, ..change }))
+    let ca_stage = match situation.observed.kept_trust {
+        None => ca_rotation::stage(situation, &members),
+        Some(_) if change.kind.joins() => CaStage::OnlyNew,
+        Some(_) => CaStage::Keep,
+    };
+    Ok(Some(Change { ca_stage, pauses_writes, ..change }))
 }
 
 fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
@@ -57,6 +64,7 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
                 situation.observed.nodes.iter().position(Option::is_none),
             ));
         }
+        State::New if situation.request.needs_cluster => return Err(Reason::NoCluster),
         State::New => {
             Change::for_nodes(ChangeKind::SetUp, (0..situation.observed.nodes.len()).collect())
         }
@@ -66,6 +74,12 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
         State::Lost => return Err(Reason::QuorumDataLost),
         _ if situation.request.recover => return Err(Reason::QuorumHasData),
         State::Running => return differences::next(situation, &members),
+        State::Stopped | State::Waiting if situation.request.scope == Scope::Database => {
+            return Err(Reason::NoQuorum);
+        }
+        State::Disconnected if situation.request.scope == Scope::Database => {
+            return Err(Reason::Disconnected);
+        }
         State::Stopped => reconnect::change(situation, &members)?
             .unwrap_or_else(|| start_quorum(situation, &members)),
         State::Disconnected => {

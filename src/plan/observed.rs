@@ -18,8 +18,11 @@ pub struct Observed {
     pub lock: Option<Lock>,
     /// Whether a current member list is available. A joining member needs it for its settings.
     pub has_member_list: bool,
-    /// Since this copy of the file was last applied, another copy has changed the cluster.
+    /// This copy of the file would undo what another copy has changed since.
     pub older_file: bool,
+    /// The members' trust, if the file has another CA that this operation must not change to. The nodes
+    /// are then described as if their certificates matched the file.
+    pub kept_trust: Option<Trust>,
     /// The release in the file. `None`: members keep their etcd, and new ones get the package.
     pub target_version: Option<EtcdVersion>,
     /// A member reports the CORRUPT alarm.
@@ -88,6 +91,7 @@ pub struct MemberEntry {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 pub struct Node {
     /// Set if the node's etcd is configured for an address other than the one in the file.
     pub old_address: Option<OldAddress>,
@@ -107,6 +111,12 @@ pub struct Node {
     pub candidate_version: Option<EtcdVersion>,
     /// Whether the node has a difference that needs no restart, such as a file mode.
     pub needs_repair: bool,
+    /// The backup timer differs, or temporary files are left. No start or restart corrects that.
+    pub needs_housekeeping: bool,
+    /// The member's data is not in the directory that the file names.
+    pub moves_data: bool,
+    /// The data disk is in fstab, but not mounted, so any data here may not be the member's own.
+    pub awaits_mount: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -230,7 +240,11 @@ pub enum MemberLocation {
 
 /// What the user asked for and agreed to, beyond the cluster file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 pub struct ResolvedRequest {
+    pub scope: Scope,
+    /// The operation makes no sense for a cluster that has yet to be set up.
+    pub needs_cluster: bool,
     /// Members whose machine was replaced: `quorate replace NODE`.
     pub replace: Vec<MemberId>,
     /// Members whose removal the user has confirmed by name.
@@ -253,4 +267,15 @@ pub struct ResolvedRequest {
 pub struct RestoreRequest {
     /// The cluster version stored in the snapshot.
     pub version: Option<EtcdVersion>,
+}
+
+/// How much of the cluster file an operation applies.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Scope {
+    #[default]
+    WholeFile,
+    /// All but an upgrade, a change of CA and a new data directory.
+    Members,
+    /// Nothing: the operation only frees space in the database.
+    Database,
 }

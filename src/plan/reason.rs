@@ -21,6 +21,10 @@ pub enum Reason {
     UnknownRevision(NodeIndex),
     /// New members can join only once all members trust the new CA.
     OldCa,
+    /// A new member would need the file's new CA, to which only `up` changes.
+    CaChangePending,
+    /// The operation needs a cluster, and none is set up.
+    NoCluster,
     /// The database is larger than its quota.
     NoSpace,
     ForeignData {

@@ -116,6 +116,23 @@ impl Reconciler {
         &self.finished
     }
 
+    /// Whether a stop now would leave the cluster no worse off than before the run.
+    #[must_use]
+    pub fn can_stop(&self, is_in_round: bool) -> bool {
+        let committed = self.current.iter().filter(|(change, begun)| change.is_committed(*begun));
+        let is_halfway =
+            |(change, begun): &(Change, usize)| is_in_round || *begun < change.kind.rounds().len();
+        let begun = self.current.iter().filter(|current| is_halfway(current));
+        let mut later: Vec<_> = begun.flat_map(|(change, _)| Permit::all_for(change)).collect();
+        later.extend(&self.permits);
+        let is_followed_up = |change: &Change| {
+            change.requires_the_rest()
+                || later.iter().any(|permit| change.requires(permit.kind, permit.node))
+        };
+        !committed.clone().any(is_halfway)
+            && !committed.map(|(change, _)| change).chain(&self.finished).any(is_followed_up)
+    }
+
     /// Whether the reviewed plan predicted this blocker.
     #[must_use]
     pub fn is_expected(&self, reason: Reason) -> bool {

@@ -19,6 +19,9 @@ fn fresh_node() -> Node {
         candidate_version: Some(VERSION),
         install_source: InstallSource::Package,
         needs_repair: false,
+        needs_housekeeping: false,
+        moves_data: false,
+        awaits_mount: false,
     }
 }
 
@@ -62,6 +65,7 @@ fn healthy() -> Observed {
         unconfirmed: false,
         has_member_list: true,
         older_file: false,
+        kept_trust: None,
         target_version: None,
         corrupt: false,
         access: Some(Access::Open),
@@ -180,8 +184,12 @@ fn kinds(observed: &Observed, request: &ResolvedRequest) -> (Vec<ChangeKind>, Op
 #[test]
 fn the_alarm_stays_while_a_defragmented_database_is_still_full() {
     let full = Observed { space: Space::Full, ..healthy() };
-    let request =
-        ResolvedRequest { compact: true, defragment: vec![3], ..ResolvedRequest::default() };
+    let request = ResolvedRequest {
+        scope: Scope::Database,
+        compact: true,
+        defragment: vec![3],
+        ..ResolvedRequest::default()
+    };
     let planned = [ChangeKind::Compact, ChangeKind::Defragment, ChangeKind::Disarm];
     assert_eq!(kinds(&full, &request), (planned.into(), None));
     assert_eq!(kinds(&full, &ResolvedRequest::default()), (Vec::new(), Some(Reason::NoSpace)));

@@ -2,41 +2,65 @@
 
 use std::{collections::BTreeMap, fmt::Display};
 
-use super::{Assessment, restore, takeover};
+use super::{
+    Assessment,
+    differences::{self, action_for, corrective_action, failed_probe, flag, merge},
+    restore, round, takeover,
+};
 use crate::{
-    cluster::{Cluster, Member, MemberName},
+    cluster::{Cluster, MemberName},
+    event::observation::KnownMember,
     findings::{Diagnosis, found},
-    plan::{CaStage, Change, ChangeKind, Plan, Trust, formatter::PlanFormatter},
+    plan::{
+        Action, CaStage, CertificateState, Change, ChangeKind, NodeIndex, Plan, Scope, Trust,
+        formatter::PlanFormatter,
+    },
     record::change::{Cost, Difference, PlannedChange, Subject},
-    steps::{NodeInputs, SurveyedNode, backup::v2::V2Api, configure::env_file},
-    survey::{Facts, settings},
+    steps::{SurveyedNode, backup::v2::V2Api},
+    survey::Facts,
 };
 
-/// Lists the differences that each change removes.
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
+
+/// Lists the differences that each change removes. Each appears once for its node.
 #[must_use]
-pub fn describe(
-    cluster: &Cluster,
-    surveys: &BTreeMap<MemberName, SurveyedNode>,
-    plan: &Plan,
-) -> Vec<PlannedChange> {
+pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<PlannedChange> {
     let names = PlanFormatter::new(cluster);
-    let mut configured = Vec::new();
+    let mut open: BTreeMap<NodeIndex, Vec<Difference>> = BTreeMap::new();
     let describe = |(serial, change): (usize, &Change)| {
-        let mut differences = Vec::new();
+        let mut differences = membership(cluster, surveys, change);
         for index in &change.nodes {
             let Some(member) = cluster.members.get(*index) else { continue };
-            let Some(SurveyedNode { facts, inputs }) = surveys.get(&member.name) else { continue };
-            let is_first = !configured.contains(index);
-            if is_first && (change.kind.switches() || change.kind.starts()) {
-                configured.push(*index);
-                differences.extend(new_settings(cluster, member, facts, inputs, change));
+            let Some(node) = surveys.get(&member.name) else { continue };
+            let open = open.entry(*index).or_insert_with(|| {
+                let mut own = plan.changes.iter().filter(|later| later.nodes.contains(index));
+                let values =
+                    differences::values(cluster, member, node, own.find_map(|later| later.version));
+                [differences::drift(&node.facts, &values), values].concat()
+            });
+            let mut removed: Vec<_> = open
+                .extract_if(.., |difference| removes(change, &node.facts, difference))
+                .collect();
+            removed.extend(reasons(node, change, plan, removed.is_empty()));
+            for difference in removed {
+                merge(
+                    &mut differences,
+                    Difference { only_on: vec![member.name.clone()], ..difference },
+                );
             }
-            let reasons = reasons(facts, inputs, change, is_first && differences.is_empty());
-            differences.extend(reasons);
+        }
+        for difference in &mut differences {
+            if difference.only_on.len() == change.nodes.len() {
+                difference.only_on.clear();
+            }
+            if change.kind.switches() && difference.cost == Some(Cost::Nothing) {
+                difference.cost =
+                    Some(if change.pauses_writes { Cost::WritePause } else { Cost::Restart });
+            }
         }
         differences.sort_by_cached_key(ToString::to_string);
-        differences.dedup();
-        let removes = removed_name(surveys, change).map(str::to_owned);
+        let leaves = removed_entry(surveys, change).filter(|_| change.nodes.is_empty());
+        let removes = leaves.map(|entry| entry.name.clone()).filter(|name| !name.is_empty());
         let title = match &removes {
             Some(name) => format!("Remove {name}"),
             None => names.describe_change(change),
@@ -46,101 +70,98 @@ pub fn describe(
     plan.changes.iter().enumerate().map(describe).collect()
 }
 
-fn difference(
-    change: &Change,
-    subject: Subject,
-    old: Option<&str>,
-    new: Option<&str>,
-) -> Difference {
-    let cost = match change.kind.switches() {
-        _ if change.pauses_writes => Cost::WritePause,
-        true => Cost::Restart,
-        false => Cost::Nothing,
+/// What the file asks for, and the plan of an operation other than `up` leaves for later.
+#[must_use]
+pub fn deferred(assessment: &Assessment, planned: &[PlannedChange]) -> Vec<Difference> {
+    let planned = || planned.iter().flat_map(|change| &change.differences);
+    let is_open = |difference: &&Difference| {
+        // The review names a member that is not in the file, and how to remove it.
+        let is_extra_member = difference.subject == Subject::Member && difference.new.is_none();
+        !is_extra_member && !planned().any(|other| other.is_same(difference))
     };
-    Difference {
-        subject,
-        old: old.map(str::to_owned),
-        new: new.map(str::to_owned),
-        cost: Some(cost),
+    assessment.differences.iter().filter(is_open).cloned().collect()
+}
+
+/// Whether the change removes a difference of one of its nodes.
+fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
+    let runs = |wanted| {
+        change.kind.actions().any(|action| match action {
+            Action::Switch => matches!(wanted, Action::WriteCaFiles | Action::WriteMemberSettings),
+            Action::WriteJoinSettings => wanted == Action::WriteMemberSettings,
+            Action::Start => wanted == Action::Enable,
+            action => action == wanted,
+        })
+    };
+    let is_usable =
+        facts.tls.as_ref().is_some_and(|tls| tls.certificate != CertificateState::Unusable);
+    match (&difference.subject, action_for(&difference.subject)) {
+        (Subject::EtcdVersion, _) => change.version.is_some(),
+        (Subject::DataDir, _) => change.kind == ChangeKind::MoveData || change.kind.joins(),
+        (_, Some(Action::WriteCaFiles | Action::WriteCertificates))
+            if change.ca_stage == CaStage::Keep =>
+        {
+            false
+        }
+        (Subject::Certificate, _) if change.ca_stage == CaStage::AcceptBoth && is_usable => false,
+        (_, action) => action.is_some_and(runs),
     }
 }
 
-fn removed_name<'a>(
-    surveys: &'a BTreeMap<MemberName, SurveyedNode>,
-    change: &Change,
-) -> Option<&'a str> {
-    let id =
-        change.about.filter(|_| change.kind == ChangeKind::Remove && change.nodes.is_empty())?;
+fn removed_entry<'a>(surveys: &'a Surveys, change: &Change) -> Option<&'a KnownMember> {
+    let id = change.about.filter(|_| change.kind == ChangeKind::Remove)?;
     let members =
         surveys.values().find_map(|node| node.inputs.existing.as_ref()?.members.as_ref())?;
-    members.iter().find(|known| known.id == id && !known.name.is_empty()).map(|known| &*known.name)
+    members.iter().find(|known| known.id == id)
 }
 
-fn flag(variable: &str) -> String {
-    variable.trim_start_matches("ETCD_").to_ascii_lowercase().replace('_', "-")
-}
-
-fn new_settings(
-    cluster: &Cluster,
-    member: &Member,
-    facts: &Facts,
-    inputs: &NodeInputs,
-    change: &Change,
-) -> Vec<Difference> {
-    let mut inputs = inputs.clone();
-    inputs.follow_renames(facts, change.version);
-    let old = |key: &str| match &facts.process {
-        Some(process) => process.setting(key),
-        None => env_file::value(facts, key),
-    };
-    let wanted = env_file::planned_settings(cluster, member, facts, &inputs);
-    let wanted = wanted.iter().map(|(key, value)| (key.as_ref(), Some(value.as_str())));
-    let dropped = env_file::removed_keys(facts, &inputs).map(|key| (key.as_str(), None));
-    // Omit settings that the change implies: the four URLs of a move, and the paths of a takeover.
-    let is_implied = |key: &str| match change.kind {
-        ChangeKind::TakeOver => settings::is_managed(key),
-        ChangeKind::MoveAddress => key.ends_with("_URLS") && key != "ETCD_LISTEN_PEER_URLS",
-        _ => false,
-    };
-    wanted
-        .chain(dropped)
-        .filter(|(key, new)| {
-            old(key) != *new && !settings::is_bootstrap_setting(key) && !is_implied(key)
-        })
-        .map(|(key, new)| difference(change, Subject::Setting { flag: flag(key) }, old(key), new))
+/// What a change does to the member list.
+fn membership(cluster: &Cluster, surveys: &Surveys, change: &Change) -> Vec<Difference> {
+    if let Some(entry) = removed_entry(surveys, change) {
+        let leaves = Difference::new(Subject::Member, entry.peer_urls.first().cloned(), None);
+        let former = round::former_member(cluster, entry);
+        let disables = former.map(|_| Difference::new(Subject::FormerMember, None, None));
+        return [leaves].into_iter().chain(disables).collect();
+    }
+    let adds = matches!(change.kind, ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter);
+    let members = change.nodes.iter().filter(|_| adds).filter_map(|n| cluster.members.get(*n));
+    members
+        .map(|new| Difference::new(Subject::Member, None, Some(new.address.peer_url())))
         .collect()
 }
 
-/// A change's differences other than settings. `needs_reason` is set if nothing explains the change
-/// yet.
+/// What a change does besides removing differences from the file. `needs_reason` is set if nothing
+/// explains the change yet.
 fn reasons(
-    facts: &Facts,
-    inputs: &NodeInputs,
+    SurveyedNode { facts, inputs }: &SurveyedNode,
     change: &Change,
+    plan: &Plan,
     needs_reason: bool,
 ) -> Vec<Difference> {
+    let only = |subject| vec![Difference::new(subject, None, None)];
     let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
-    let only = |subject| vec![difference(change, subject, None, None)];
-    let probes = facts.drift.iter().flatten().filter_map(|(task, lines)| {
-        Some(difference(change, Subject::Task { task: task.clone() }, Some(lines.first()?), None))
-    });
-    match (change.kind, facts.installed.zip(change.version)) {
-        (ChangeKind::Upgrade, Some((old, new))) => {
-            let (old, new) = (old.to_string(), new.to_string());
-            vec![difference(change, Subject::EtcdVersion, Some(&old), Some(&new))]
-        }
-        (ChangeKind::TakeOver, _) => {
+    let has_package = facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign();
+    match change.kind {
+        ChangeKind::TakeOver => {
             let flags: Vec<_> =
                 takeover::kept_settings(facts, inputs).map(|(key, _)| flag(key)).collect();
             if flags.is_empty() { Vec::new() } else { only(Subject::KeptSettings { flags }) }
         }
-        (ChangeKind::Restart, _) if change.ca_stage != CaStage::OnlyNew => Vec::new(),
-        (ChangeKind::Restart, _) if has_old_ca => only(Subject::OldCa),
-        (ChangeKind::Restart | ChangeKind::Repair, _) if needs_reason => probes.collect(),
-        (ChangeKind::Repair, _)
-            if facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign() =>
+        ChangeKind::Restart if has_old_ca && change.ca_stage == CaStage::OnlyNew => {
+            only(Subject::OldCa)
+        }
+        ChangeKind::Repair if has_package && plan.has(ChangeKind::Upgrade) => {
+            only(Subject::Package)
+        }
+        kind if has_package
+            && change.version.is_some()
+            && kind.actions().any(|a| a == Action::Install) =>
         {
             only(Subject::Package)
+        }
+        ChangeKind::Restart | ChangeKind::Repair if needs_reason => {
+            let failed = facts.drift.iter().flatten();
+            let failed = failed.filter(|(task, _)| corrective_action(task).is_none());
+            failed.map(|(task, lines)| failed_probe(task, lines)).collect()
         }
         _ => Vec::new(),
     }
@@ -155,8 +176,8 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
     }
     let mut nodes = assessment.observed.nodes.iter().flatten();
     let is_member = |trust, has_data| has_data && trust != Trust::New;
-    if plan.has(ChangeKind::Restart) && nodes.any(|node| is_member(node.trust, node.data.is_some()))
-    {
+    let replaces_ca = plan.has(ChangeKind::Restart) || plan.has(ChangeKind::Restore);
+    if replaces_ca && nodes.any(|node| is_member(node.trust, node.data.is_some())) {
         costs.push(found("clients-need-new-ca", None, &[]));
     }
     let last = plan.changes.iter().rfind(|change| change.kind == ChangeKind::Upgrade);
@@ -213,7 +234,11 @@ pub fn summary(
         ("done", &finished.len()),
         ("members", &groups.join("; ")),
     ];
-    let key = if is_restore { "unfinished/restore" } else { "unfinished" };
+    let key = match assessment.request.scope {
+        Scope::Database => "unfinished/defragment",
+        _ if is_restore => "unfinished/restore",
+        _ => "unfinished",
+    };
     Diagnosis {
         evidence: groups.into_iter().chain(done).chain(failed).collect(),
         ..found(key, None, &values)

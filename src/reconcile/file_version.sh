@@ -1,4 +1,6 @@
 set -e
-mkdir -p "${file%/*}"
-echo "$version" >"$file.new"
-mv -f "$file.new" "$file"
+mkdir -p "$state"
+echo "$replaced" >"$state/replaced.new"
+mv -f "$state/replaced.new" "$state/replaced"
+echo "$version" >"$state/applied.new"
+mv -f "$state/applied.new" "$state/applied"

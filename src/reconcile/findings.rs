@@ -10,11 +10,11 @@ use super::{
     Assessment, Inputs, divergence, file_version,
     observe::{Observer, damage},
     refusal::{needs_version, refusal},
-    restore,
+    restore, unfinished,
 };
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
-    event::observation::KnownMember,
+    event::{observation::KnownMember, words::count},
     findings::{Diagnosis, Fix, found},
     plan::{
         self, ChangeKind, MemberEntry, NodeIndex, Plan, Reason, ResolvedRequest, Situation, voters,
@@ -58,6 +58,7 @@ pub fn findings(
     if assessment.request.restore.is_some() {
         return findings;
     }
+    findings.extend(unfinished::findings(inputs, assessment, surveys, changes));
     findings.extend(new_ca(cluster, surveys, existing));
     if changes && file_version::is_behind(inputs, surveys) && !assessment.observed.older_file {
         findings.push(found("changed-elsewhere", None, &[]));
@@ -151,7 +152,27 @@ pub fn reason(
             Some(lost_quorum(inputs, assessment, surveys, None))
         }
         Reason::NeededForRestore(_) => restore::unreached(inputs, surveys),
-        Reason::OlderFile | Reason::RestoreInterrupted => None,
+        Reason::OlderFile => {
+            let evidence =
+                assessment.undone.iter().map(|undo| format!("it would undo a change: {undo}"));
+            Some(Diagnosis { evidence: evidence.collect(), ..refusal(cluster, reason) })
+        }
+        Reason::TooFewHealthy { healthy, needed } => {
+            let answers =
+                |id| assessment.observed.reports.iter().any(|r| r.id == id && r.consistent);
+            let down = existing?.members.iter().flatten().filter(|m| !m.learner && !answers(m.id));
+            let down: Vec<_> = down
+                .map(|m| if m.name.is_empty() { m.id.to_string() } else { m.name.clone() })
+                .collect();
+            let values: [(&str, &dyn Display); 4] = [
+                ("healthy", &count(healthy, "healthy member")),
+                ("needed", &needed),
+                ("members", &down.join(", ")),
+                ("name", name),
+            ];
+            (!down.is_empty()).then(|| found("too-few-healthy/named", None, &values))
+        }
+        Reason::RestoreInterrupted | Reason::NoCluster => None,
         _ if inputs.request.operation.snapshot().is_some() => None,
         _ if existing.is_none() => no_data_left(cluster, surveys).or_else(|| {
             let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));

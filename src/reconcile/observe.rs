@@ -14,11 +14,15 @@ use crate::{
     plan::{
         self, CertificateState, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
         MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest, RestoreProgress,
-        RestoreRequest, Rule, Rules, Settings, Space, Trust, Unit, placeholder_id,
+        RestoreRequest, Rule, Rules, Scope, Settings, Space, Trust, Unit, placeholder_id,
     },
     steps::{
         ExistingCluster, NodeInputs, Operation, OperationKind, Role, SurveyedNode,
-        configure::env_file, members::placeholder_url, request::Defragment, start::START_TASK,
+        backup::schedule,
+        configure::{data_dir::LEFTOVERS_TASK, env_file},
+        members::placeholder_url,
+        request::Defragment,
+        start::START_TASK,
     },
     survey::{
         Facts,
@@ -29,6 +33,7 @@ use crate::{
 
 /// etcd's quota unless a setting changes it.
 const DEFAULT_QUOTA_BYTES: u64 = 2 << 30;
+const QUOTA_VARIABLE: &str = "ETCD_QUOTA_BACKEND_BYTES";
 
 #[derive(Clone, Copy)]
 pub(super) struct Observer<'a> {
@@ -38,7 +43,8 @@ pub(super) struct Observer<'a> {
 }
 
 impl<'a> Observer<'a> {
-    pub(super) fn observe(self) -> Observed {
+    pub(super) fn observe(self, undoes_changes: bool) -> Observed {
+        let kept_trust = self.kept_trust();
         let members = &self.inputs.cluster.members;
         let calculated = Identity::predict(self.inputs.cluster).cluster;
         let is_unmounted = |member: &Member| self.facts(member).is_some_and(lacks_disk);
@@ -50,12 +56,13 @@ impl<'a> Observer<'a> {
                 .lock()
                 .map(|lock| Lock { index: lock.index, members: self.lock_members(lock) }),
             has_member_list: self.member_list().is_some(),
-            older_file: file_version::is_older(self.inputs, self.surveys),
+            older_file: undoes_changes || file_version::is_older(self.inputs, self.surveys),
+            kept_trust,
             target_version: self.surveys.values().find_map(|node| node.inputs.etcd.version),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),
             access: self.running().filter(|etcd| etcd.quorum).map(|etcd| etcd.access).max(),
             space: self.space(),
-            nodes: members.iter().map(|member| self.node(member)).collect(),
+            nodes: members.iter().map(|member| self.node(member, kept_trust.is_some())).collect(),
             reports: self.reports(),
             unmounted: members.iter().position(is_unmounted),
             restore: self.restore_progress(),
@@ -81,6 +88,15 @@ impl<'a> Observer<'a> {
         let agreed =
             members.iter().enumerate().filter(|(_, m)| asked.consents.move_aside.contains(&m.name));
         ResolvedRequest {
+            scope: match asked.operation {
+                Operation::Apply | Operation::Reset { .. } => Scope::WholeFile,
+                Operation::Defragment(_) => Scope::Database,
+                _ => Scope::Members,
+            },
+            needs_cluster: matches!(
+                asked.operation,
+                Operation::Restart { .. } | Operation::Recover | Operation::Defragment(_)
+            ),
             replace: replaced.map(|known| known.id).collect(),
             remove: remove.collect(),
             move_aside: agreed.map(|(at, _)| at).collect(),
@@ -93,6 +109,26 @@ impl<'a> Observer<'a> {
                 .collect(),
             has_backup: false,
         }
+    }
+
+    /// The members' trust, if only `up` may take the next step of a change of CA: the first, or the
+    /// last, which locks old clients out. Members that are halfway, or have expired, cannot wait.
+    fn kept_trust(self) -> Option<Trust> {
+        let waits = |facts: &Facts| match (trust(facts), certificate(facts)) {
+            (Trust::Old, CertificateState::OldCa) => Some(Trust::Old),
+            (Trust::Both, CertificateState::Current | CertificateState::Differs) => {
+                Some(Trust::Both)
+            }
+            _ => None,
+        };
+        let operation = &self.inputs.request.operation;
+        if *operation == Operation::Apply || operation.snapshot().is_some() {
+            return None;
+        }
+        let with_data = self.nodes().filter(|(_, facts)| facts.data.is_some());
+        let mut states = with_data.map(|(_, facts)| waits(facts));
+        let first = states.next()?;
+        first.filter(|_| states.all(|state| state == first))
     }
 
     fn restored(self) -> Option<&'a RestoreRecord> {
@@ -242,8 +278,14 @@ impl<'a> Observer<'a> {
     /// Classifies the NOSPACE alarm. A database just below the new quota still counts as full.
     fn space(self) -> Space {
         let fits = |etcd: &RunningEtcd| {
-            self.surveyed_nodes()
-                .all(|(_, node)| fits_quota(&node.facts, &node.inputs, etcd.db_bytes))
+            self.surveyed_nodes().all(|(_, SurveyedNode { facts, inputs })| {
+                if inputs.request.operation.kind() == OperationKind::Defragment {
+                    let in_use = facts.process.as_ref().and_then(|p| p.setting(QUOTA_VARIABLE));
+                    leaves_room(in_use, etcd.db_bytes)
+                } else {
+                    fits_quota(facts, inputs, etcd.db_bytes)
+                }
+            })
         };
         if !self.running().any(|etcd| etcd.is_full) {
             Space::Enough
@@ -391,16 +433,22 @@ impl<'a> Observer<'a> {
         }
     }
 
-    fn node(self, member: &Member) -> Option<Node> {
-        let facts = self.facts(member).filter(|facts| !lacks_disk(facts))?;
+    fn node(self, member: &Member, keeps_ca: bool) -> Option<Node> {
+        let SurveyedNode { facts, inputs } =
+            self.surveys.get(&member.name).filter(|node| !lacks_disk(&node.facts))?;
         let data = self.data(member, facts);
         let old = address::old_address(member, facts).filter(|_| data.is_some());
         let taker = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
         let is_proved = |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != START_TASK);
         let is_renewed = |id: &TaskId| {
-            id.step == Step::Certificates && certificate(facts) != CertificateState::Current
+            id.step == Step::Certificates
+                && (keeps_ca || certificate(facts) != CertificateState::Current)
         };
-        let mut drift = facts.drift.iter().flat_map(BTreeMap::keys);
+        let is_housekeeping =
+            |id: &TaskId| [schedule::TASK_NAME, LEFTOVERS_TASK].contains(&id.name.as_str());
+        let drift = || facts.drift.iter().flat_map(BTreeMap::keys);
+        // A node without data is not probed. Once it has joined, it gets the timer for its member.
+        let has_timer = inputs.etcd.backup.is_some() || facts.backup_timer.is_some();
         Some(Node {
             old_address: old.map(|old| taker(old).map_or(OldAddress::Free, OldAddress::TakenBy)),
             second_address: old.is_some_and(|old| facts.addresses.contains(&old.ip())),
@@ -422,9 +470,9 @@ impl<'a> Observer<'a> {
                         .as_ref()
                         .is_none_or(|tls| tls.has_same_cas || tls.trust != Trust::New),
             },
-            certificate: certificate(facts),
-            trust: trust(facts),
-            runs_with_new_ca: runs_with_new_ca(facts),
+            certificate: if keeps_ca { CertificateState::Current } else { certificate(facts) },
+            trust: if keeps_ca { Trust::New } else { trust(facts) },
+            runs_with_new_ca: keeps_ca || runs_with_new_ca(facts),
             install_source: match facts.upstream {
                 _ if facts.is_foreign() => InstallSource::Foreign,
                 Some(_) => InstallSource::Release,
@@ -432,7 +480,11 @@ impl<'a> Observer<'a> {
             },
             installed_version: facts.installed,
             candidate_version: facts.offered,
-            needs_repair: drift.any(|id| id.name != START_TASK && !is_renewed(id)),
+            needs_repair: drift()
+                .any(|id| id.name != START_TASK && !is_renewed(id) && !is_housekeeping(id)),
+            needs_housekeeping: drift().any(is_housekeeping) || facts.drift.is_none() && has_timer,
+            moves_data: facts.previous_data_dir.is_some(),
+            awaits_mount: facts.unmounted.is_some(),
         })
     }
 
@@ -505,12 +557,16 @@ fn failure(node: &MemberName, facts: &Facts, ids: &[&str]) -> Option<Diagnosis> 
     findings::journal(node, &lines).into_iter().find(|finding| ids.contains(&finding.id()))
 }
 
-/// Whether the quota in the file leaves a tenth free. A negative quota means unlimited.
+/// Whether the quota in the file leaves room for the database.
 pub(super) fn fits_quota(facts: &Facts, inputs: &NodeInputs, db_bytes: u64) -> bool {
     let in_file = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
-    let variable = "ETCD_QUOTA_BACKEND_BYTES";
-    let own = env_file::value(facts, variable).filter(|_| !facts.set_by_file.contains(variable));
-    let quota = match in_file.or(own).and_then(|value| value.parse::<i64>().ok()) {
+    let own = env_file::value(facts, QUOTA_VARIABLE);
+    leaves_room(in_file.or(own.filter(|_| !facts.set_by_file.contains(QUOTA_VARIABLE))), db_bytes)
+}
+
+/// Whether the quota leaves a tenth free. A negative quota means unlimited.
+fn leaves_room(quota: Option<&str>, db_bytes: u64) -> bool {
+    let quota = match quota.and_then(|value| value.parse::<i64>().ok()) {
         None | Some(0) => DEFAULT_QUOTA_BYTES,
         Some(bytes) => u64::try_from(bytes).unwrap_or(u64::MAX),
     };

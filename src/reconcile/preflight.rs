@@ -6,6 +6,7 @@ use super::{address::old_address, observe::fits_quota, takeover};
 use crate::{
     cluster::etcd::variable,
     findings::{Diagnosis, found},
+    script::layout::MIN_FREE_KIB,
     steps::{NodeContext, NodeInputs, SurveyedNode, configure::env_file},
     survey::Facts,
 };
@@ -24,6 +25,7 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnos
     };
     findings.extend(rejected_settings(nodes(), is_in_use));
     findings.extend(members.iter().find_map(quota));
+    findings.extend(members.iter().filter_map(data_move));
     findings.extend(lost_names(&members));
     findings
 }
@@ -66,6 +68,23 @@ fn quota(node: &NodeContext<'_>) -> Option<Diagnosis> {
         [("quota", &wanted.unwrap_or("the default of 2147483648")), ("bytes", &bytes)];
     let changes = is_ours && wanted != env_file::value(facts, key);
     (changes && !fits_quota(facts, inputs, bytes)).then(|| found("quota-too-small", None, &values))
+}
+
+/// Checks the disk that a member's data moves to.
+fn data_move(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let previous = node.facts.previous_data_dir.as_ref()?;
+    let (name, cluster) = (Some(&node.member.name), &node.cluster.name);
+    if let Some(dir) = &node.facts.unmounted {
+        return Some(found("not-mounted", name, &[("dir", dir), ("name", cluster)]));
+    }
+    let (free_kib, _) = node.facts.disk.as_ref()?;
+    let needed_kib = previous.copy_kib? + MIN_FREE_KIB;
+    let values: [(&str, &dyn Display); 3] = [
+        ("dir", &node.cluster.data_dir.display()),
+        ("free", &(free_kib >> 10)),
+        ("needed", &(needed_kib >> 10)),
+    ];
+    (*free_kib < needed_kib).then(|| found("no-space-to-move", name, &values))
 }
 
 /// Reports names that the new certificates would drop. Peers and clients need those in the member

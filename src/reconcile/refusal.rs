@@ -35,6 +35,8 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
         Reason::NoMemberInFile => plain("no-member-in-file"),
         Reason::TooFewReached => plain("too-few-reached"),
         Reason::OldCa => plain("ca-change-unfinished"),
+        Reason::CaChangePending => plain("ca-change-pending"),
+        Reason::NoCluster => plain("no-cluster"),
         Reason::NoSpace => plain("no-space-for-changes"),
         Reason::ForeignData { node, cluster } => {
             about("node-in-other-cluster", node, &[("cluster", &cluster)])
@@ -144,6 +146,8 @@ mod tests {
             QuorumHasData,
             UnknownRevision(node),
             OldCa,
+            CaChangePending,
+            NoCluster,
             NoSpace,
             ForeignData { node, cluster },
             ConfirmCluster(cluster),

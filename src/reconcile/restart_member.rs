@@ -6,16 +6,16 @@ use super::takeover;
 use crate::{
     cluster::Digest,
     event::Step,
-    plan::ChangeKind,
+    plan::{CaStage, ChangeKind},
     script::{
         Script, ScriptBuilder, Task,
         layout::{self, CA, CERT, CLIENT_CA, KEY, LOCAL_UNIT_PATH, STATE_DIR},
     },
     steps::{
         Assignment, NodeContext,
-        configure::env_file,
+        configure::{data_dir, env_file},
         files::{cat, probe_content},
-        install::tarball,
+        install::{drop_in, tarball},
         start::{self, restart_guard},
         switch::file_functions,
     },
@@ -46,7 +46,7 @@ pub(super) fn staged_files(
     if !assignment.kind.switches() {
         return files;
     }
-    for (path, content) in ca_files(node) {
+    for (path, content) in ca_files(assignment, node) {
         let digest = Digest::of(content.as_bytes());
         if takes_over || node.facts.files.get(path).is_none_or(|sum| sum != digest.as_str()) {
             files.push(public(path, content));
@@ -57,8 +57,12 @@ pub(super) fn staged_files(
         let link = format!("{}/current", layout::RELEASES_DIR);
         files.push(staged(&link, &|new| Script::builder().line(format!("ln -s {version} {new}"))));
     }
-    if release.is_some() && node.facts.obstacles.unit != Some(LocalUnit::Managed) {
+    // Both the unit and the drop-in name the data directory.
+    let moves_data = assignment.kind == ChangeKind::MoveData;
+    if release.is_some() && (moves_data || node.facts.obstacles.unit != Some(LocalUnit::Managed)) {
         files.push(public(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)));
+    } else if moves_data {
+        files.push(public(drop_in::PATH, &drop_in::content(node.cluster, node.member)));
     }
     if takes_over {
         let key = format!("{}\n", node.files.key.placeholder());
@@ -75,9 +79,13 @@ pub(super) fn staged_files(
     files
 }
 
-fn ca_files<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = (&'static str, &'a String)> {
+fn ca_files<'a>(
+    assignment: &Assignment,
+    node: &NodeContext<'a>,
+) -> impl Iterator<Item = (&'static str, &'a String)> + use<'a> {
+    let replaces = assignment.ca_stage != CaStage::Keep;
     let client = node.files.client.as_ref().map(|client| (CLIENT_CA, &client.ca));
-    [(CA, &node.files.ca)].into_iter().chain(client)
+    [(CA, &node.files.ca)].into_iter().chain(client).filter(move |_| replaces)
 }
 
 pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
@@ -112,8 +120,9 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
         .include(restart_guard::functions(node))
         .include(restart_guard::await_exit(facts))
         .include(ownership)
+        .include(data_dir::move_functions(node.moves_data_from()))
         .include(include_str!("restart_member.sh"));
-    let probe = ca_files(node)
+    let probe = ca_files(assignment, node)
         .map(|(path, ca)| probe_content(path, &Digest::of(ca.as_bytes())))
         .fold(start::probe_started(node), ScriptBuilder::include)
         .line(format!(

@@ -67,7 +67,7 @@ require_quorum_without "${peer:-nobody}" 'not restarted'
 # Switch. A leader hands over when it is told to stop.
 stop "$old_unit"
 # shellcheck disable=SC2086 # a list of files
-if reason=$({ finish && save $paths && put new && adopt; } 2>&1) && start etcd "$own_url"; then
+if reason=$({ finish && save $paths && move_data && put new && adopt; } 2>&1) && start etcd "$own_url"; then
   # Prove.
   reason=$(alarms "$own_url" | grep -vxF "$known_alarms") || { finish && rm -r "$state/new"; exit; }
 fi
@@ -81,6 +81,7 @@ fi
 stop etcd
 disown_member
 [ ! -d "$state/old" ] || put old
+move_data_back || { echo "not rolled back: $cause"; exit 1; }
 start "$old_unit" "${listed:-$own_url}"
 case $?,$upgrades in
   0,*)

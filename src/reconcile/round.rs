@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Assessment, address::needs_restart_at_new_address, restore};
 use crate::{
-    cluster::{Address, Cluster, MemberName},
-    plan::{CaStage, Change, ChangeKind, Round},
+    cluster::{Address, Cluster, Login, Member, MemberName},
+    event::observation::KnownMember,
+    plan::{Action, CaStage, Change, ChangeKind, Round, Scope},
     script::Task,
     steps::{
         Assignment, Role, SurveyedNode,
@@ -29,22 +30,27 @@ pub fn assignments(
         .iter()
         .filter(|(name, _)| existing.is_some_and(|e| matches!(e.role(name), Role::Member(_))));
     let tls = members.filter_map(|(_, node)| node.facts.tls.as_ref());
-    let tls = tls.filter(|_| change.ca_stage != CaStage::OnlyNew);
+    let tls = tls.filter(|_| matches!(change.ca_stage, CaStage::AcceptBoth | CaStage::Replace));
     let old_cas: BTreeSet<_> = tls.flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
     let is_last =
         change.kind.rounds().last() == Some(&round.actions) && change.kind != ChangeKind::BackUp;
+    let is_request = round.actions.iter().any(|action| action.is_request());
+    // Afterwards, the member list no longer shows what such a round has replaced.
+    let replaces_members = is_request || round.actions.contains(&Action::ReplaceData);
+    let records_file = (is_last || replaces_members) && assessment.request.scope != Scope::Database;
     let assignment = |actions| Assignment {
         old_cas: old_cas.iter().copied().collect(),
-        file: is_last.then(|| assessment.file.clone()),
+        file: records_file.then(|| assessment.file.clone()),
+        replaced: assessment.replaced.clone(),
         restore: restore::record(cluster, assessment, surveys, change),
         salvages: restore::salvages(assessment, change),
         run_unix: Some(assessment.now_unix),
         ..Assignment::new(change, actions)
     };
-    if round.actions.iter().any(|action| action.is_request()) {
-        let (host, task) = request(cluster, assessment, surveys, change)?;
+    if is_request {
+        let (host, tasks) = request(cluster, assessment, surveys, change)?;
         return Some(
-            [(host, Assignment { request: task, ..assignment(round.actions.to_vec()) })].into(),
+            [(host, Assignment { request: tasks, ..assignment(round.actions.to_vec()) })].into(),
         );
     }
     let part = |index: &usize| {
@@ -55,13 +61,21 @@ pub fn assignments(
     round.nodes.iter().map(part).collect()
 }
 
-/// The task that sends a change's request, and the node where it runs.
+/// The member that an entry stands for, if it has ever run, and on a machine that is not in the file.
+pub(super) fn former_member(cluster: &Cluster, entry: &KnownMember) -> Option<Member> {
+    let address = entry.peer_urls.iter().find_map(|url| Address::in_url(url))?;
+    let name = entry.name.parse().ok()?;
+    let is_outside = cluster.members.iter().all(|member| member.address != address);
+    is_outside.then(|| Member { name, address, login: Login::default(), ssh_host: None })
+}
+
+/// The tasks that send a change's request, and the node where they run.
 fn request(
     cluster: &Cluster,
     assessment: &Assessment,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     change: &Change,
-) -> Option<(MemberName, Option<Task>)> {
+) -> Option<(MemberName, Vec<Task>)> {
     let existing = assessment.existing.as_ref()?;
     let listed = |id| existing.members.iter().flatten().find(|known| known.id == id);
     let id_of = |name: &MemberName| match existing.role(name) {
@@ -94,7 +108,11 @@ fn request(
         ChangeKind::Remove => {
             let id = change.about?;
             let name = listed(id).map(|known| known.name.clone()).filter(|name| !name.is_empty());
-            members::remove(&host, own, id, &name.unwrap_or_else(|| format!("member {id}")))
+            let name = name.unwrap_or_else(|| format!("member {id}"));
+            let former = listed(id).and_then(|entry| former_member(cluster, entry));
+            let disable = former.map(|former| members::disable(former, id, existing.id));
+            let tasks = [members::remove(&host, own, id, &name)].into_iter().chain(disable);
+            return Some((host.member.name.clone(), tasks.collect()));
         }
         ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members::add(&host, subject?),
         ChangeKind::Promote => {
@@ -112,8 +130,8 @@ fn request(
         }
         ChangeKind::Disarm => members::disarm(&host),
         // This request names no member, so the node builds the task like any other.
-        ChangeKind::Compact => return Some((host.member.name.clone(), None)),
+        ChangeKind::Compact => return Some((host.member.name.clone(), Vec::new())),
         _ => return None,
     };
-    Some((host.member.name.clone(), Some(task)))
+    Some((host.member.name.clone(), vec![task]))
 }

@@ -27,6 +27,10 @@ use crate::{
 pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
     match &node.inputs.assignment {
         Some(assignment) => assigned_tasks(step, assignment, node),
+        None if step == Step::Reset => {
+            let cluster = &node.facts.before_data_move(node.cluster);
+            crate::steps::setup_tasks(step, &NodeContext { cluster, ..*node })
+        }
         None => crate::steps::setup_tasks(step, node),
     }
 }
@@ -45,9 +49,16 @@ pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_
     let member = Member { address: old.unwrap_or(node.member.address), ..node.member.clone() };
     let node = NodeContext { member: &member, files: &files, inputs: &inputs, ..*node };
     let actions = assignment.actions.iter().filter(|action| step_of(**action) == step);
-    let tasks = actions.flat_map(|action| action_tasks(*action, assignment, &node));
+    let previous = node.facts.before_data_move(node.cluster);
+    let tasks = actions.flat_map(|action| {
+        // A node that joins starts in the new directory. A member keeps its own until the data moves.
+        let is_new_dir = assignment.kind == ChangeKind::MoveData
+            || assignment.kind.joins() && *action != Action::MoveAside;
+        let cluster = if is_new_dir { node.cluster } else { &previous };
+        action_tasks(*action, assignment, &NodeContext { cluster, ..node })
+    });
     let version = assignment.file.as_ref().filter(|_| assignment.steps().last() == Some(step));
-    tasks.chain(version.map(|file| file.task(step))).collect()
+    tasks.chain(version.map(|file| file.task(step, &assignment.replaced))).collect()
 }
 
 /// The tasks whose probes tell how a member differs from the file.
@@ -84,6 +95,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         }
         Action::Install | Action::InstallTools => install::tasks(node),
         Action::ScheduleBackups => schedule::task(node).into_iter().collect(),
+        Action::RemoveLeftovers => data_dir::remove_leftovers(node.facts).into_iter().collect(),
         Action::SaveSnapshot => vec![save::before_upgrade(node)],
         Action::StageRestore => {
             let restores = assignment.restore.iter().zip(node.inputs.request.operation.snapshot());
@@ -132,12 +144,15 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         | Action::Remove
         | Action::UpdateAddress
         | Action::UpdateToPlaceholder
-        | Action::Disarm => assignment.request.iter().cloned().collect(),
+        | Action::Disarm => assignment.request.clone(),
     }
 }
 
 /// The action that runs a task of the step Certificates. `None`: the file stays, at least until the switch.
 fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Option<Action> {
+    if assignment.ca_stage == CaStage::Keep {
+        return None;
+    }
     let path = match task.id.name.as_str() {
         "ca" => CA,
         "client-ca" => CLIENT_CA,

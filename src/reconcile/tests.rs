@@ -14,7 +14,7 @@ use crate::{
     steps::{Consents, members::placeholder_url},
     survey::{
         Facts,
-        facts::{Data, RunningEtcd, Tls},
+        facts::{Data, OtherDataDir, Replacement, RunningEtcd, Tls},
         process::{self, Process},
     },
 };
@@ -49,6 +49,8 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
             has_same_cas: true,
             other_cas: BTreeSet::new(),
             other_names: BTreeSet::new(),
+            ca_change: None,
+            certificate_change: None,
         });
         facts.settings_lines = vec![
             format!("ETCD_INITIAL_CLUSTER={}={}", m.name, m.address.peer_url()),
@@ -140,6 +142,24 @@ impl World {
         facts.inspection.failures.push("walpb: crc mismatch".to_owned());
     }
 
+    /// The cluster file has certificates from a new CA.
+    fn change_ca(&mut self) {
+        for tls in self.nodes().filter_map(|facts| facts.tls.as_mut()) {
+            (tls.trust, tls.certificate) = (Trust::Old, CertificateState::OldCa);
+            tls.ca_change =
+                Some(Replacement { old: Some("old".to_owned()), new: "new".to_owned() });
+        }
+    }
+
+    /// The cluster file names another data directory than `dir`.
+    fn keep_data_in(&mut self, dir: &str) {
+        for facts in self.nodes() {
+            let previous =
+                |data| OtherDataDir { dir: dir.into(), data, db_bytes: None, copy_kib: None };
+            facts.previous_data_dir = facts.data.map(previous);
+        }
+    }
+
     /// Another copy of the cluster file has changed a node.
     fn change_elsewhere(&mut self) {
         self.node(2).applied = Some(FileVersion { serial: 1, digest: Digest::of(b"other") });
@@ -167,7 +187,15 @@ impl World {
 
     fn inputs<'a>(&'a self, digest: &'a Digest) -> Inputs<'a> {
         let Self { cluster, request, known, .. } = self;
-        Inputs { cluster, request, known: known.as_ref(), digest, rules: Rules::ALL, now_unix: 0 }
+        Inputs {
+            cluster,
+            request,
+            known: known.as_ref(),
+            keeps_lock: true,
+            digest,
+            rules: Rules::ALL,
+            now_unix: 0,
+        }
     }
 
     fn assess(&mut self) -> Assessment {

@@ -1,11 +1,14 @@
 //! A planned change to an existing cluster as typed differences, and the members that vote.
 
-use std::fmt;
+use std::{collections::BTreeMap, fmt};
 
 use serde::{Deserialize, Serialize};
 
-use crate::event::TaskId;
 pub use crate::event::changes::{Voter, VoterStatus};
+use crate::{
+    cluster::MemberName,
+    event::{TaskId, words::count},
+};
 
 /// One numbered step of the plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +33,9 @@ pub struct Difference {
     pub new: Option<String>,
     /// `None` in older logs.
     pub cost: Option<Cost>,
+    /// The nodes that have it, if the change has others, too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub only_on: Vec<MemberName>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,7 +49,22 @@ pub enum Subject {
     KeptSettings {
         flags: Vec<String>,
     },
+    /// The CAs that a member trusts, by their fingerprints.
+    Ca,
     OldCa,
+    /// A member's certificate, by its fingerprint and its expiry date.
+    Certificate,
+    /// The timer for scheduled backups as a whole.
+    BackupTimer,
+    /// One key of `[backup]`.
+    BackupSetting {
+        key: String,
+    },
+    DataDir,
+    /// An entry of the member list. The values are its peer URL.
+    Member,
+    /// etcd and its backup timer on the machine of a member that leaves.
+    FormerMember,
     /// The distribution's package, which a release has replaced.
     Package,
     /// A task whose probe fails. The old value is what the probe has printed.
@@ -55,14 +76,29 @@ pub enum Subject {
     Other,
 }
 
-/// What removing a difference means for clients.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// What removing a difference costs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cost {
     Nothing,
     /// One member restarts, while the others serve.
     Restart,
     WritePause,
+    /// The next scheduled backup deletes this many on each node.
+    DeletesBackups(BTreeMap<MemberName, u32>),
+}
+
+impl Difference {
+    #[must_use]
+    pub fn new(subject: Subject, old: Option<String>, new: Option<String>) -> Self {
+        Self { subject, old, new, cost: Some(Cost::Nothing), only_on: Vec::new() }
+    }
+
+    /// Whether both change the same thing in the same way, whatever that costs.
+    #[must_use]
+    pub fn is_same(&self, other: &Self) -> bool {
+        (&self.subject, &self.old, &self.new) == (&other.subject, &other.old, &other.new)
+    }
 }
 
 impl PlannedChange {
@@ -82,16 +118,36 @@ impl fmt::Display for PlannedChange {
 
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [old, new] = [&self.old, &self.new].map(|value| value.as_deref().unwrap_or("default"));
+        let unset =
+            if matches!(self.subject, Subject::Setting { .. }) { "default" } else { "none" };
+        let [old, new] = [&self.old, &self.new].map(|value| value.as_deref().unwrap_or(unset));
         match &self.subject {
             Subject::Setting { flag } => write!(f, "{flag} {old} → {new}"),
+            Subject::EtcdVersion if self.old.is_none() => write!(f, "installs etcd {new}"),
             Subject::EtcdVersion => write!(f, "etcd {old} → {new}"),
             Subject::KeptSettings { flags } => write!(f, "keeps {}", flags.join(", ")),
+            Subject::Ca => write!(f, "CA {old} → {new}"),
             Subject::OldCa => f.write_str("it stops accepting the old CA"),
+            Subject::Certificate => write!(f, "certificate {old} → {new}"),
+            Subject::BackupTimer => write!(f, "scheduled backups {old} → {new}"),
+            Subject::BackupSetting { key } if self.new.is_none() => write!(f, "`{key}` removed"),
+            Subject::BackupSetting { key } if key == "after" => write!(f, "`after` runs `{new}`"),
+            Subject::BackupSetting { key } => write!(f, "{key} {old} → {new}"),
+            Subject::DataDir => write!(f, "data_dir {old} → {new}"),
+            Subject::Member if self.new.is_none() => write!(f, "removes {old}"),
+            Subject::Member => write!(f, "adds {new}"),
+            Subject::FormerMember => f.write_str("disables etcd and its backup timer there"),
             Subject::Package => f.write_str("remove the package"),
             Subject::Task { .. } | Subject::Other => {
                 f.write_str(self.old.as_deref().unwrap_or("…"))
             }
+        }?;
+        if !self.only_on.is_empty() {
+            let nodes: Vec<_> = self.only_on.iter().map(MemberName::as_str).collect();
+            write!(f, " ({} only)", nodes.join(", "))?;
         }
+        let Some(Cost::DeletesBackups(nodes)) = &self.cost else { return Ok(()) };
+        let on_node = |(node, &n): (_, &u32)| format!("{} on {node}", count(n as usize, "backup"));
+        write!(f, " (deletes {})", nodes.iter().map(on_node).collect::<Vec<_>>().join(", "))
     }
 }

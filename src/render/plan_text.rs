@@ -5,7 +5,11 @@
 mod files;
 pub mod review;
 
-use std::{collections::BTreeMap, fmt, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    sync::Arc,
+};
 
 use crate::{
     cluster::{Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release, kubeadm},
@@ -16,10 +20,11 @@ use crate::{
     findings::Diagnosis,
     plan::{ChangeKind, Plan, Round},
     reconcile::{self, Assessment, tasks},
+    record::change::{Cost, Difference, Subject},
     script::{Script, Task},
     steps::{
         self, ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
-        install::apt_cache, preflight,
+        configure::data_dir, install::apt_cache, preflight,
     },
     survey::Facts,
 };
@@ -76,6 +81,7 @@ struct Changes<'a> {
     /// The tasks of each change, predicted from the current facts.
     tasks: Vec<Vec<(&'a Member, Task)>>,
     costs: Vec<Diagnosis>,
+    deletions: BTreeSet<&'static str>,
 }
 
 impl<'a> PlanText<'a> {
@@ -170,11 +176,11 @@ impl<'a> PlanText<'a> {
                 .filter_map(|round| reconcile::assignments(cluster, assessment, surveys, &round));
             stages.flatten().filter_map(node_tasks).flatten().collect()
         });
+        let described = reconcile::describe(cluster, surveys, &plan);
+        let differences = described.iter().flat_map(|change| &change.differences);
         let changes = Changes {
-            lines: reconcile::describe(cluster, surveys, &plan)
-                .iter()
-                .map(ToString::to_string)
-                .collect(),
+            lines: described.iter().map(ToString::to_string).collect(),
+            deletions: differences.filter_map(deletion).collect(),
             tasks: tasks.collect(),
             costs: reconcile::costs(cluster, assessment, &plan),
             plan,
@@ -294,9 +300,15 @@ impl<'a> PlanText<'a> {
         } else {
             format!("{}; the date is added to the name", self.moved_aside.join(", "))
         };
-        let deleted = match self.cache_cleanup_nodes.as_slice() {
+        let in_changes = self.changes.iter().flat_map(|changes| &changes.deletions);
+        let mut deleted: Vec<_> = in_changes.map(|&what| what.to_owned()).collect();
+        if !self.cache_cleanup_nodes.is_empty() {
+            let nodes = self.cache_cleanup_nodes.join(", ");
+            deleted.push(format!("packages in apt's cache, on {nodes}"));
+        }
+        let deleted = match deleted.as_slice() {
             [] => "Nothing is deleted".to_owned(),
-            nodes => format!("Deleted: only packages in apt's cache, on {}", nodes.join(", ")),
+            all => format!("Deleted: only {}", all.join("; ")),
         };
         let is_restore = self.operation == OperationKind::Restore;
         let undo = match self.changes {
@@ -422,6 +434,18 @@ impl<'a> PlanText<'a> {
                 head + &lines("?", &task.probe) + &lines("$", &task.change)
             })
             .collect()
+    }
+}
+
+/// What removing a difference deletes, rather than moves aside.
+fn deletion(difference: &Difference) -> Option<&'static str> {
+    match (&difference.subject, &difference.cost) {
+        (_, Some(Cost::DeletesBackups(_))) => Some("the oldest backups, at the next scheduled one"),
+        (Subject::Package, _) => Some("etcd's package"),
+        (Subject::Task { task }, _) if task.name == data_dir::LEFTOVERS_TASK => {
+            Some("what an interrupted run has left")
+        }
+        _ => None,
     }
 }
 

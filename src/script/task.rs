@@ -2,7 +2,7 @@
 
 use super::Script;
 use crate::{
-    cluster::MemberName,
+    cluster::{Member, MemberName},
     event::{Step, TaskId, TaskPlan},
 };
 
@@ -34,6 +34,8 @@ pub struct Task {
     /// The survey has seen everything that the probe checks, and it passes. Right after that
     /// survey, the probe is skipped.
     pub passed_in_survey: bool,
+    /// A former member, on whose machine the scripts run instead. The run goes on if they cannot.
+    pub former_member: Option<Box<Member>>,
 }
 
 impl Task {
@@ -51,6 +53,7 @@ impl Task {
             resurvey: false,
             after: None,
             passed_in_survey: false,
+            former_member: None,
         }
     }
 

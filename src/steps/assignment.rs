@@ -5,7 +5,7 @@ use crate::{
     event::Step,
     plan::{Action, CaStage, Change, ChangeKind},
     script::Task,
-    survey::records::{FileVersion, RestoreRecord},
+    survey::records::{FileVersion, ReplacedValue, RestoreRecord},
 };
 
 /// One node's work in a round.
@@ -18,10 +18,12 @@ pub struct Assignment {
     pub old_cas: String,
     /// The release to install. `None`: the node keeps its etcd.
     pub version: Option<EtcdVersion>,
-    /// A request that this node sends to the cluster.
-    pub request: Option<Task>,
+    /// A request that this node sends to the cluster, and what follows from it.
+    pub request: Vec<Task>,
     /// The file version to record on the node when the change ends.
     pub file: Option<FileVersion>,
+    /// The values that this file and earlier ones have replaced, to record with it.
+    pub replaced: Vec<ReplacedValue>,
     /// Set if the change restores data.
     pub restore: Option<RestoreRecord>,
     /// etcd refuses the node's data, so a recovery continues with only its database.
@@ -40,8 +42,9 @@ impl Assignment {
             ca_stage,
             old_cas: String::new(),
             version,
-            request: None,
+            request: Vec::new(),
             file: None,
+            replaced: Vec::new(),
             restore: None,
             salvages: false,
             run_unix: None,

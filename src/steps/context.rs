@@ -1,9 +1,10 @@
 //! The context in which a node's tasks are built.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::Path};
 
 use crate::{
     cluster::{Cluster, ClusterId, EtcdVersion, Member, MemberName},
+    plan::ChangeKind,
     steps::{NodeFiles, NodeInputs, Role, SurveyedNode},
     survey::{Facts, facts::Data},
 };
@@ -45,6 +46,13 @@ impl<'a> NodeContext<'a> {
     #[must_use]
     pub fn foreign_data(&self) -> Option<Data> {
         self.inputs.foreign_data(self.cluster, self.facts)
+    }
+
+    /// The directory that the data leaves, if the node's current change moves it.
+    #[must_use]
+    pub fn moves_data_from(&self) -> Option<&'a Path> {
+        self.inputs.assignment.as_ref().filter(|own| own.kind == ChangeKind::MoveData)?;
+        self.facts.previous_data_dir.as_ref().map(|previous| &*previous.dir)
     }
 
     /// Whether the node has the data of a member of the existing cluster.

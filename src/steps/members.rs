@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use super::NodeInputs;
 use crate::{
-    cluster::{Address, Cluster, EtcdVersion, Member, MemberId, PEER_PORT},
+    cluster::{Address, Cluster, ClusterId, EtcdVersion, Member, MemberId, PEER_PORT},
     event::Step,
     script::{Script, ScriptBuilder, Task},
-    survey::Facts,
+    survey::{Facts, settings::READ_SETTINGS, wal},
 };
 
 /// Covers all retries, plus the health checks of members that are down.
@@ -60,6 +60,22 @@ pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, name: &str) -> Task 
     let (title, change) =
         (format!("Remove {name} from the cluster"), include_str!("members/remove.sh"));
     host.task(&format!("remove-{id}"), &title, variables, &probe, change)
+}
+
+/// Disables etcd and its backup timer on the machine of a member that has left. Changes nothing
+/// unless that machine still has the member's data, or its settings and no data.
+#[must_use]
+pub fn disable(former: Member, id: MemberId, cluster: ClusterId) -> Task {
+    let probe = "! systemctl is-enabled -q etcd quorate-backup.timer 2>/dev/null || { echo 'etcd starts at boot'; exit 1; }";
+    let change = Script::builder()
+        .var("ids_hex", wal::ids_hex(id, cluster))
+        .var("peer_url", former.address.peer_url())
+        .include(READ_SETTINGS)
+        .include(include_str!("members/disable.sh"));
+    let title = format!("Disable etcd and its backup timer on {}", former.name);
+    let (probe, change) = (Script::builder().line(probe), change.build().with_timeout(TIMEOUT));
+    let task = Task::new(Step::Members, &format!("disable-{id}"), &title, probe.build(), change);
+    Task { former_member: Some(former.into()), ..task }
 }
 
 /// Adds a member that has no data yet, as a learner if this etcd version supports learners.

@@ -196,7 +196,7 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     } else {
         ("foreign-data", "etcd is not running")
     };
-    let dir = node.cluster.data_dir.display();
+    let dir = node.facts.data_dir(node.cluster).display();
     Some(Diagnosis {
         evidence: vec![
             state.to_owned(),
@@ -269,8 +269,9 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
     let is_ours = matches!(role, Some(Role::Member(_) | Role::Removed(_) | Role::Lost(_)));
     let renewed = |path: &str| is_ours && path != layout::PROFILE;
     let paths = wanted.iter().filter(differs).map(|(path, _)| *path).filter(|path| !renewed(path));
+    let cluster = &node.facts.before_data_move(node.cluster);
     let settings_differ =
-        |member: &Member| env_file::differs(node.cluster, member, node.facts, node.inputs);
+        |member: &Member| env_file::differs(cluster, member, node.facts, node.inputs);
     // Settings for the member's previous address or name also belong to this cluster.
     let previous = || Member {
         address: env_file::address(node.facts).unwrap_or(node.member.address),

@@ -7,7 +7,10 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::backup::snapshot::Snapshot;
-use crate::cluster::{ClusterId, MemberName};
+use crate::{
+    cluster::{ClusterId, ClusterName, MemberName},
+    script::quote,
+};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
@@ -82,7 +85,51 @@ impl From<Operation> for Request {
     }
 }
 
+impl Request {
+    /// The command line that makes this request.
+    #[must_use]
+    pub fn command(&self, cluster: &ClusterName) -> String {
+        let Consents { move_aside, remove, adopt, gone, accept_older_file } = &self.consents;
+        let mut words = vec![match &self.operation {
+            Operation::Apply => format!("up {cluster}"),
+            Operation::Restart { .. } => format!("restart {cluster}"),
+            Operation::Replace(node) => format!("replace {node} {cluster}"),
+            Operation::Recover => format!("recover {cluster}"),
+            Operation::Restore(snapshot) => {
+                format!("restore {} {cluster}", quote(&snapshot.file.path.to_string_lossy()))
+            }
+            Operation::Defragment(Defragment::KeepHistory) => format!("defrag {cluster}"),
+            Operation::Defragment(Defragment::Compact) => format!("defrag {cluster} --compact"),
+            Operation::Reset { remove_packages: false } => format!("reset {cluster}"),
+            Operation::Reset { remove_packages: true } => format!("reset {cluster} --packages"),
+        }];
+        if self.operation.takes_consents() {
+            let (flag, values) = match self.operation {
+                Operation::Apply => ("--remove", remove),
+                _ => ("--gone", gone),
+            };
+            words.extend(values.iter().map(|value| format!("{flag} {}", quote(value))));
+            words.extend(move_aside.iter().map(|node| format!("--move-aside {node}")));
+            words.extend(adopt.map(|id| format!("--adopt {id}")));
+            words.extend(accept_older_file.then(|| "--accept-older-file".to_owned()));
+        }
+        format!("quorate {}", words.join(" "))
+    }
+}
+
 impl Operation {
+    /// Whether its command has the flags `--move-aside`, `--adopt` and `--accept-older-file`.
+    #[must_use]
+    pub fn takes_consents(&self) -> bool {
+        matches!(self, Self::Apply | Self::Recover | Self::Restore(_))
+    }
+
+    /// Whether members get the file's version of etcd. A restore sets all of them up again.
+    #[must_use]
+    pub fn installs_new_version(&self) -> bool {
+        matches!(self, Self::Apply | Self::Restore(_))
+    }
+
     #[must_use]
     pub fn kind(&self) -> OperationKind {
         match self {

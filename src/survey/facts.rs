@@ -20,7 +20,7 @@ use crate::{
     script::layout,
     survey::{
         obstacles::{LocalUnit, Obstacles},
-        records::{FileVersion, InstalledSchedule, RestoreRecord, TimerState},
+        records::{FileVersion, InstalledSchedule, ReplacedValue, RestoreRecord, TimerState},
         response::DataHash,
         route::Route,
         settings,
@@ -108,6 +108,10 @@ pub struct Facts {
     pub interrupted: bool,
     /// The cluster file with which this node was last changed.
     pub applied: Option<FileVersion>,
+    /// The values that runs have replaced, up to the one that wrote [`Self::applied`].
+    pub replaced: Vec<ReplacedValue>,
+    /// Temporary copies of the data that an interrupted restore or move has left.
+    pub leftovers: Vec<String>,
     /// The last restore or recovery that replaced this node's data.
     pub restored: Option<RestoreRecord>,
     /// `None`: the node makes no scheduled backups.
@@ -120,6 +124,8 @@ pub struct Facts {
     pub drift: Option<BTreeMap<TaskId, Vec<String>>>,
     /// Data in another directory, where the node's own settings point.
     pub elsewhere: Option<OtherDataDir>,
+    /// Set if [`Self::data`] is still in the directory that an earlier cluster file named.
+    pub previous_data_dir: Option<OtherDataDir>,
     /// The log in the data directory contains only members and elections, so no client has ever written to
     /// that cluster. Checked only if etcd is not running.
     pub never_written: bool,
@@ -148,6 +154,18 @@ pub struct Tls {
     pub other_cas: BTreeSet<String>,
     /// The names and addresses that only the node's certificate has.
     pub other_names: BTreeSet<String>,
+    /// Identifies the node's CA files and the local ones, if they differ.
+    pub ca_change: Option<Replacement>,
+    /// Identifies the node's certificate and the local one, if they differ.
+    pub certificate_change: Option<Replacement>,
+}
+
+/// A value on a node, and the one that replaces it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Replacement {
+    /// `None`: the node has none.
+    pub old: Option<String>,
+    pub new: String,
 }
 
 /// The result of a TCP connection attempt from the node.
@@ -175,6 +193,9 @@ pub enum Data {
 pub struct OtherDataDir {
     pub dir: PathBuf,
     pub data: Data,
+    pub db_bytes: Option<u64>,
+    /// What a move to the file's directory would copy: 0 on the same file system.
+    pub copy_kib: Option<u64>,
 }
 
 /// The status reported by a running etcd.
@@ -349,11 +370,21 @@ impl Facts {
             ("state", ["there"]) => self.has_state_dir = true,
             ("state", _) => self.interrupted = true,
             ("applied", _) => self.applied = FileVersion::parse(rest),
+            ("replaced", _) => {
+                self.replaced = fields.iter().copied().filter_map(ReplacedValue::parse).collect();
+            }
+            ("leftover", _) => self.leftovers.push(rest.to_owned()),
             ("restored", _) => self.restored = serde_json::from_str(rest).ok(),
             ("backup", _) => self.backup_timer = TimerState::parse(rest),
             ("elsewhere", [log, dir @ ..]) => {
                 let dir = PathBuf::from(dir.join(" "));
-                self.elsewhere = Some(OtherDataDir { dir, data: Data::from_wal(log) });
+                let data = Data::from_wal(log);
+                self.elsewhere = Some(OtherDataDir { dir, data, db_bytes: None, copy_kib: None });
+            }
+            ("elsewhere-size", [kib, bytes]) => {
+                if let Some(other) = &mut self.elsewhere {
+                    (other.copy_kib, other.db_bytes) = (kib.parse().ok(), bytes.parse().ok());
+                }
             }
             _ => self.obstacles.parse_line(key, fields),
         }

@@ -1,6 +1,6 @@
 //! What earlier runs and the backup timer have recorded in a node's state directory.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, fmt};
 
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +20,30 @@ impl FileVersion {
     pub fn parse(line: &str) -> Option<Self> {
         let (serial, digest) = line.split_once(' ')?;
         Some(Self { serial: serial.parse().ok()?, digest: Digest::read(digest)? })
+    }
+}
+
+/// A setting, member or certificate that a run has replaced. Stored as `SERIAL:FINGERPRINT`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ReplacedValue {
+    /// The [`FileVersion::serial`] of that run.
+    pub serial: u64,
+    /// A short hash of what was replaced, which may be a secret.
+    pub fingerprint: u32,
+}
+
+impl ReplacedValue {
+    #[must_use]
+    pub fn parse(word: &str) -> Option<Self> {
+        let (serial, fingerprint) = word.split_once(':')?;
+        let fingerprint = u32::from_str_radix(fingerprint, 16).ok()?;
+        Some(Self { serial: serial.parse().ok()?, fingerprint })
+    }
+}
+
+impl fmt::Display for ReplacedValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{:08x}", self.serial, self.fingerprint)
     }
 }
 

@@ -194,7 +194,10 @@ fi
 done </etc/fstab
 [ ! -d "$state_dir" ] || echo "state there"
 [ ! -d "$state_dir"/old ] || echo "state interrupted"
-for f in applied restored backup; do
+for f in "$data"/aside.restoring "$data"/aside.recovered.db "$data"/aside.moving "$state_dir"/restore.db; do
+  [ ! -e "$f" ] || echo "leftover $f"
+done
+for f in applied replaced restored backup; do
   [ -r "$state_dir"/$f ] && read -r line <"$state_dir"/$f && printf '%s %s\n' $f "$line"
 done
 if [ -r "$backup_script" ]; then
@@ -240,7 +243,12 @@ fi
 own=${own:-/var/lib/etcd/default}
 if [ -d "$own/member" ] && ! [ "$own" -ef "$data" ]; then
   set -- "$own"/member/wal/*.wal
-  [ -e "$1" ] && echo "elsewhere $(head_of "$1") $own"
+  if [ -e "$1" ]; then
+    echo "elsewhere $(head_of "$1") $own"
+    copied=0
+    [ "$(findmnt -no TARGET -T "$own")" = "$(findmnt -no TARGET -T "$at")" ] || copied=$(du -sk "$own/member" | cut -f 1)
+    echo "elsewhere-size $copied $(stat -c %s "$own"/member/snap/db 2>/dev/null)"
+  fi
 fi
 wait
 echo "survey ends"

@@ -110,6 +110,7 @@ fn planned_change(serial: usize, sentence: &str) -> PlannedChange {
         old: Some(text.to_owned()),
         new: None,
         cost: None,
+        only_on: Vec::new(),
     };
     PlannedChange {
         serial,

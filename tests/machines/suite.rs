@@ -37,6 +37,7 @@ fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
 pub(crate) fn tests() -> Vec<Test> {
     [
         reconcile(),
+        plan_rules(),
         backup(),
         campaign::rounds(),
         faults(),
@@ -113,7 +114,6 @@ fn faults() -> Vec<Test> {
         rollback::promise_12_a_member_that_freezes_after_the_plan_stops_the_change => cluster(3).on(release).gate(),
         rollback::after_a_kill_during_a_switch_the_next_run_rolls_back_or_finishes => cluster(3).on(release),
         rollback::a_new_ca_is_refused_while_one_of_three_machines_is_off => cluster(3).on(release).gate(),
-        rollback::an_older_copy_of_the_folder_does_not_undo_a_change => cluster(3).on(release).gate(),
         small_clusters::one_member_is_changed_after_a_warning => bare(3).on(release),
         small_clusters::two_members_are_changed_after_a_warning => bare(3).on(release),
         takeover::a_cluster_with_flags_in_its_unit_is_taken_over => bare(3).on(release).gate(),
@@ -126,6 +126,36 @@ fn faults() -> Vec<Test> {
         upgrade::a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6 => bare(3).on(release),
         upgrade::promise_13_a_failed_upgrade_is_rolled_back_and_the_old_version_accepted => bare(3).on(release).gate(),
         upgrade::an_old_patch_release_is_not_upgraded_to_3_6 => cluster(3).on(Trixie),
+    }
+}
+
+/// A run does what its plan and its name say, and stops only where that is safe.
+fn plan_rules() -> Vec<Test> {
+    tests! { reconcile:
+        polite_stop::promise_16_a_restore_that_has_stopped_the_members_finishes_first => cluster(3).gate(),
+        polite_stop::at_ten_moments_of_a_new_setting => cluster(3),
+        polite_stop::at_ten_moments_of_an_exchange_of_members => cluster(3).machines(5),
+        polite_stop::at_ten_moments_of_a_restart => cluster(3),
+        polite_stop::at_ten_moments_of_a_replacement => cluster(3),
+        polite_stop::at_ten_moments_of_a_recovery => cluster(3),
+        polite_stop::at_ten_moments_of_a_restore => cluster(3),
+        polite_stop::at_ten_moments_of_a_defragmentation => cluster(3),
+        whole_plan::random_edits_do_what_the_plan_says => cluster(3),
+        whole_plan::promise_15_the_plan_counts_the_backups_that_an_edit_deletes => cluster(3).gate(),
+        whole_plan::what_differs_only_after_the_review_is_left_alone => cluster(3),
+        stale_copy::an_unedited_copy_does_not_undo_a_change => cluster(3),
+        stale_copy::an_edited_copy_does_not_bring_back_a_retired_ca => cluster(3).gate(),
+        stale_copy::a_pipeline_that_never_commits_its_lock_moves_forward => cluster(3),
+        operations::only_up_starts_an_upgrade_or_a_change_of_ca => cluster(3).gate(),
+        operations::recover_keeps_the_ca_and_leaves_the_new_one_to_up => cluster(3),
+        operations::recover_gives_the_last_write_to_all_members => cluster(3),
+        operations::a_defragmentation_names_the_member_that_blocks_it => cluster(3),
+        operations::a_killed_restore_is_reported_and_leaves_nothing_behind => cluster(3),
+        operations::an_interrupted_restore_stops_the_old_cluster_that_still_serves => cluster(3).machines(5),
+        operations::a_killed_upgrade_is_reported => cluster(3),
+        operations::a_member_that_leaves_is_disabled_if_its_machine_answers => cluster(5),
+        data_dir::the_data_moves_one_member_at_a_time_and_back_if_that_fails => cluster(3).gate(),
+        data_dir::a_release_may_write_to_its_new_directory => bare(3),
     }
 }
 

@@ -27,6 +27,8 @@ pub(crate) struct RoundRunner<'a> {
     pub(crate) view: &'a View,
     pub(crate) round: &'a Round,
     pub(crate) assignments: &'a BTreeMap<MemberName, Assignment>,
+    /// Whether the product honors a stop between two actions of this round.
+    pub(crate) can_stop: bool,
 }
 
 impl RoundRunner<'_> {
@@ -67,7 +69,7 @@ impl RoundRunner<'_> {
                 let machine = &mut world.machines[node];
                 (machine.applied, machine.file) =
                     (Some(world.file_versions.len()), self.operator.serial);
-                world.file_versions.push(file.clone());
+                world.file_versions.push((file.clone(), assignment.replaced.clone()));
             }
         }
         fail_member(world, 30);
@@ -82,6 +84,13 @@ impl RoundRunner<'_> {
         node: MachineIndex,
         assignment: &Assignment,
     ) -> Result<bool, RunOutcome> {
+        if self.can_stop && world.stop == Some(0) {
+            return Err(RunOutcome::Stopped);
+        }
+        world.stop = world.stop.map(|actions| actions.saturating_sub(1));
+        if action == Action::ScheduleBackups {
+            world.machines[node].keep = self.operator.keep;
+        }
         if matches!(
             action,
             Action::SetPermissions
@@ -89,6 +98,7 @@ impl RoundRunner<'_> {
                 | Action::Download
                 | Action::InstallTools
                 | Action::ScheduleBackups
+                | Action::RemoveLeftovers
         ) {
             return Ok(true);
         }
@@ -125,6 +135,8 @@ impl RoundRunner<'_> {
                     machine.swap_files(files);
                 }
             }
+            Action::WriteCaFiles | Action::WriteCertificates
+                if assignment.ca_stage == CaStage::Keep => {}
             Action::WriteCaFiles => machine.trusted_cas = self.authorities(assignment),
             Action::WriteCertificates => {
                 if assignment.ca_stage != CaStage::AcceptBoth || expired || machine.disk.is_none() {
@@ -157,7 +169,7 @@ impl RoundRunner<'_> {
             Action::ReplaceData => return restore::replace_data(world, operator, node, assignment),
             Action::FinishRestore => restore::finish(world, node, assignment),
             Action::Defragment => {
-                return others_answer(world, node) && defragment::run(world, node);
+                return others_answer(world, node) && defragment::run(world, node, &operator.file);
             }
             Action::StartAlone if assignment.salvages => {
                 restore::salvage(world, node, assignment);
@@ -238,7 +250,7 @@ impl RoundRunner<'_> {
         if machine.disk.is_some() {
             return self.mark_joined(world, node);
         }
-        machine.converged = false;
+        (machine.converged, machine.data_dir) = (false, self.operator.data_dir);
         machine.settings = match existing.and_then(|existing| existing.members.as_ref()) {
             Some(members) => Settings::Join(members_of(members).urls()),
             None => Settings::New(self.operator.urls()),
@@ -288,7 +300,10 @@ impl RoundRunner<'_> {
         let old = machine.swap_files(Files {
             settings_version: self.operator.settings_version,
             listen_address: machine.address,
-            trusted_cas: self.authorities(assignment),
+            trusted_cas: match assignment.ca_stage {
+                CaStage::Keep => machine.trusted_cas,
+                _ => self.authorities(assignment),
+            },
             release: assignment.version.map_or(machine.release, release_of),
         });
         (machine.replaced, machine.unit) = (Some(old), Unit::Stopped);
@@ -310,6 +325,9 @@ impl RoundRunner<'_> {
         if !serves && can_roll_back {
             world.machines[node].swap_files(old);
             world.restart(node);
+        }
+        if serves && assignment.kind == ChangeKind::MoveData {
+            world.machines[node].data_dir = self.operator.data_dir;
         }
         world.machines[node].replaced.take_if(|_| serves || can_roll_back);
         serves

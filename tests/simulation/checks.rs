@@ -1,7 +1,11 @@
 //! Numbered invariants that are checked against the model after each step.
 
+use std::collections::BTreeMap;
+
+use quorate::{cluster::MemberName, plan::Action, reconcile::Approval, steps::Assignment};
+
 use super::{
-    names::member_id,
+    names::{host, member_id},
     operator::Operator,
     world::{Log, Machine, MachineIndex, Settings, World},
 };
@@ -21,6 +25,35 @@ impl Operator {
         }
         for machine in &mut world.machines {
             machine.converged |= self.file.contains(&machine.address) && machine.is_running();
+        }
+    }
+
+    /// The engine refuses a task that the review did not cover. That must take an outside event.
+    pub(crate) fn check_approved(
+        &self,
+        world: &mut World,
+        approval: &Approval,
+        assignments: &BTreeMap<MemberName, Assignment>,
+    ) {
+        let is_refused = |machine: &Machine| {
+            let name = &host(machine.address).member.name;
+            let Some(own) = assignments.get(name).filter(|_| machine.disk.is_some()) else {
+                return false;
+            };
+            let runs = |task: &str| {
+                own.actions.iter().any(|action| match action {
+                    Action::WriteCaFiles => task == "ca",
+                    Action::WriteCertificates => task == "certificate",
+                    Action::WriteMemberSettings => task == "settings",
+                    Action::ScheduleBackups => task == "backup-schedule",
+                    Action::Start | Action::Enable => task == "enabled",
+                    _ => false,
+                })
+            };
+            self.drift(machine).keys().any(|task| runs(&task.name) && !approval.covers(name, task))
+        };
+        if world.machines.iter().any(is_refused) {
+            check_unplanned(world);
         }
     }
 

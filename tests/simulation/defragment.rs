@@ -6,7 +6,7 @@ use super::{
     checks::check_restart,
     history::{MAX_RETRIES, heal, up},
     operator::{Operator, RunOutcome},
-    world::{MachineIndex, World},
+    world::{Address, MachineIndex, World},
 };
 
 /// Fills a healthy cluster, runs `defrag --compact` while things go wrong, and then again until it
@@ -20,6 +20,10 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
         if ended == RunOutcome::NoChanges || world.failure.is_some() {
             break;
         }
+        // `defrag` starts no member, and says to repair one that has died first.
+        let defragment = std::mem::take(&mut operator.request.operation);
+        up(world, operator, usize::MAX);
+        operator.request.operation = defragment;
         ended = up(world, operator, usize::MAX);
     }
     let mut nodes = operator.file.iter().filter_map(|address| world.machine(*address));
@@ -30,7 +34,7 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
 }
 
 /// `defragment.sh`, after its quorum check. False if the member has not caught up.
-pub(crate) fn run(world: &mut World, node: MachineIndex) -> bool {
+pub(crate) fn run(world: &mut World, node: MachineIndex, file: &[Address]) -> bool {
     let Some(leader) = world.leader().filter(|leader| world.follows(node, *leader)) else {
         return false;
     };
@@ -38,6 +42,7 @@ pub(crate) fn run(world: &mut World, node: MachineIndex) -> bool {
     world.machines[node].defragmented_at = Some(world.now_unix);
     let waits = |other: MachineIndex| {
         world.follows(other, leader)
+            && file.contains(&world.machines[other].address)
             && world.machines[other].defragmented_at != Some(world.now_unix)
     };
     if node == leader && world.quiet && (0..world.machines.len()).any(waits) {

@@ -221,7 +221,7 @@ fn force_new_cluster(world: &mut World) {
     world.start_alone(node);
 }
 
-/// quorate recognizes an older copy by its lock, so that copy must have been applied as it is.
+/// The copy was applied as it is, and has other members. `day_two` has edited copies.
 fn run_up_with_older_file(world: &mut World, operator: &mut Operator) {
     let Some(mut other) = operator.older.clone() else { return };
     let applied = other.known.as_ref().and_then(|known| known.file.as_ref());
@@ -308,7 +308,7 @@ fn add_by_hand(world: &mut World) {
 }
 
 /// Not before all members have the last one.
-fn change_ca(world: &mut World, operator: &mut Operator) {
+pub(crate) fn change_ca(world: &mut World, operator: &mut Operator) {
     let mut members = world.machines.iter().filter(|machine| machine.disk.is_some());
     let current = 1 << operator.ca;
     if members
@@ -319,13 +319,13 @@ fn change_ca(world: &mut World, operator: &mut Operator) {
     }
 }
 
-fn grow_file(world: &mut World, operator: &mut Operator) {
+pub(crate) fn grow_file(world: &mut World, operator: &mut Operator) {
     let mut machines = world.machines.iter().map(|machine| machine.address);
     let new = machines.find(|address| !operator.file.contains(address));
     operator.change_file(|file| file.extend(new));
 }
 
-fn shrink_file(world: &mut World, operator: &mut Operator) {
+pub(crate) fn shrink_file(world: &mut World, operator: &mut Operator) {
     if operator.file.len() > 1 {
         let node = world.random.below(operator.file.len());
         operator.change_file(|file| {

@@ -6,7 +6,7 @@ use quorate::{
 };
 
 use super::{
-    defragment,
+    day_two, defragment,
     events::{apply_event, boot, mount},
     expected::{can_serve, needs_manual_repair},
     operator::{Operator, RunOutcome},
@@ -29,6 +29,8 @@ pub(crate) enum Ending {
     Up,
     Restore,
     Defragment,
+    /// Edits, operations, stops and stale copies of the folder, once the cluster is healthy.
+    DayTwo,
 }
 
 /// `script` names the events; without any, they are random too.
@@ -77,9 +79,11 @@ pub(crate) fn run(
         restore::history(&mut world, &mut operator);
     } else if world.failure.is_none() && !world.needs_manual_repair {
         let ended = heal_and_converge(&mut world, &mut operator);
-        if ending == Ending::Defragment && ended == RunOutcome::NoChanges && world.failure.is_none()
-        {
-            defragment::history(&mut world, &mut operator);
+        match ending {
+            _ if ended != RunOutcome::NoChanges || world.failure.is_some() => {}
+            Ending::Defragment => defragment::history(&mut world, &mut operator),
+            Ending::DayTwo => day_two::history(&mut world, &mut operator),
+            Ending::Up | Ending::Restore => {}
         }
     }
     world.record_state();

@@ -2,6 +2,7 @@
 
 pub(crate) mod actions;
 pub(crate) mod checks;
+pub(crate) mod day_two;
 pub(crate) mod defragment;
 pub(crate) mod etcd;
 pub(crate) mod events;

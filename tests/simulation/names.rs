@@ -1,6 +1,12 @@
 //! The model's small numbers as the product's addresses, names and IDs.
 
-use std::{cell::RefCell, collections::BTreeMap, net::IpAddr, path::Path, sync::LazyLock};
+use std::{
+    cell::RefCell,
+    collections::BTreeMap,
+    net::IpAddr,
+    path::{Path, PathBuf},
+    sync::LazyLock,
+};
 
 use quorate::{
     cluster::{self, Cluster, ClusterId, EtcdVersion, Identity, Login, MemberId},
@@ -57,6 +63,10 @@ pub(crate) fn address_of(address: cluster::Address) -> Address {
 pub(crate) fn cluster(file: &[Address]) -> Cluster {
     let members = file.iter().map(|address| host(*address).member.clone());
     Cluster { members: members.collect(), ..SAMPLE.clone() }
+}
+
+pub(crate) fn data_dir(number: u8) -> PathBuf {
+    if number == 0 { SAMPLE.data_dir.clone() } else { format!("/data/{number}").into() }
 }
 
 thread_local!(static CLUSTER_IDS: RefCell<BTreeMap<u32, ClusterId>> = RefCell::default());

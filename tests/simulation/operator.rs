@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 
 use quorate::{
     cluster::{Cluster, Digest, MemberName},
-    plan::{Action, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
-    reconcile::{Assessment, Inputs, KnownCluster, assignments},
+    plan::{Action, Change, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
+    reconcile::{
+        self, Advice, Approval, Assessment, Inputs, KnownCluster, LocalNames, assignments,
+    },
+    record::change::PlannedChange,
     steps::{Assignment, Operation, Request, SurveyedNode},
 };
 
@@ -36,6 +39,13 @@ pub(crate) struct Operator {
     pub(crate) ca: u8,
     /// The place of the wanted release in [`names::RELEASES`].
     pub(crate) release: usize,
+    /// `keep` under `[backup]`.
+    pub(crate) keep: Option<u32>,
+    /// Which data directory the file names.
+    pub(crate) data_dir: u8,
+    /// Whether to record [`Self::report`], which takes time.
+    pub(crate) reads_output: bool,
+    pub(crate) report: Report,
     /// `cluster.lock`.
     pub(crate) known: Option<KnownCluster>,
     /// `cluster.lock` in the model's terms.
@@ -44,6 +54,16 @@ pub(crate) struct Operator {
     pub(crate) replace: Option<u32>,
     pub(crate) request: Request,
     pub(crate) rules: Rules,
+}
+
+/// What the last run has shown.
+#[derive(Clone, Default)]
+pub(crate) struct Report {
+    /// Each change of the plan, with the addresses of its nodes.
+    pub(crate) plan: Vec<(Vec<Address>, PlannedChange)>,
+    /// The remedy of the finding with which it ended, or else the command that continues it.
+    pub(crate) advice: String,
+    finished: Vec<ChangeKind>,
 }
 
 #[derive(Clone, Copy)]
@@ -61,6 +81,8 @@ pub(crate) enum RunOutcome {
     NotApproved,
     /// quorate was killed.
     Crashed,
+    /// quorate has honored a request to stop.
+    Stopped,
     Failed(Action),
 }
 
@@ -86,6 +108,10 @@ impl Operator {
             certificate: 0,
             ca: 0,
             release: 2,
+            keep: None,
+            data_dir: 0,
+            reads_output: false,
+            report: Report::default(),
             known: None,
             lock: None,
             replace: None,
@@ -106,7 +132,8 @@ impl Operator {
     }
 
     pub(crate) fn digest(&self) -> Digest {
-        let content = (self.urls(), self.settings_version, self.certificate, self.release);
+        let content =
+            (self.urls(), self.settings_version, self.certificate, self.release, self.keep);
         Digest::of(format!("{content:?}").as_bytes())
     }
 
@@ -123,8 +150,12 @@ impl Operator {
         world.settle();
         let served = serving_voters(world);
         time_out(world, 8);
+        self.report = Report::default();
         let ended = self.run(world).unwrap_or_else(|ended| ended);
-        world.timeout = None;
+        (world.timeout, world.stop) = (None, None);
+        if self.reads_output {
+            self.report.advice = self.advice(world, ended);
+        }
         world.settle();
         if ended != RunOutcome::Crashed {
             check_still_serving(world, &served);
@@ -134,9 +165,29 @@ impl Operator {
         ended
     }
 
+    fn cluster(&self) -> Cluster {
+        Cluster { data_dir: names::data_dir(self.data_dir), ..names::cluster(&self.file) }
+    }
+
+    fn advice(&self, world: &mut World, ended: RunOutcome) -> String {
+        let (cluster, digest) = (&self.cluster(), &self.digest());
+        let finished = self.report.finished.clone();
+        let advice = Advice { cluster: &cluster.name, request: &self.request, finished };
+        let (RunOutcome::Blocked(reason) | RunOutcome::Refused(reason)) = ended else {
+            return advice.command();
+        };
+        let View { surveys, assessment } = self.assess(world, cluster);
+        let (inputs, local) =
+            (self.inputs(world, cluster, digest), LocalNames { users: &[], lock: None });
+        advice
+            .adapt(reconcile::reason(inputs, &assessment, &surveys, reason, local))
+            .finding()
+            .remedy
+    }
+
     /// Calls the product in the same order as `engine/coordinator/reconcile.rs`.
     fn run(&mut self, world: &mut World) -> Result<RunOutcome, RunOutcome> {
-        let cluster = &names::cluster(&self.file);
+        let cluster = &self.cluster();
         let (mut view, plan) = self.review(world, cluster);
         if let Some(reason) = plan.refusal() {
             return Err(RunOutcome::Refused(reason));
@@ -147,19 +198,32 @@ impl Operator {
         if plan.has(ChangeKind::SetUp) {
             return self.set_up(world, cluster, &view, &plan);
         }
+        if self.reads_output {
+            let nodes =
+                |change: &Change| change.nodes.iter().map(|node| self.file[*node]).collect();
+            let described = reconcile::describe(cluster, &view.surveys, &plan);
+            self.report.plan = plan.changes.iter().map(nodes).zip(described).collect();
+        }
+        let approval = Approval::new(cluster, &view.surveys, &plan);
         let mut reconciler = Reconciler::new(&plan);
         let mut patient = true;
         for _ in 0..MAX_ROUNDS {
-            self.store_lock(&mut view);
-            match reconciler.decide(view.assessment.situation()) {
+            self.store_lock(&view);
+            if world.stop == Some(0) && reconciler.can_stop(false) {
+                return Err(RunOutcome::Stopped);
+            }
+            let decision = reconciler.decide(view.assessment.situation());
+            self.report.finished = reconciler.finished().iter().map(|change| change.kind).collect();
+            match decision {
                 Decision::Run(round) => {
                     let assignments = assignments(cluster, &view.assessment, &view.surveys, &round);
                     let assignments = &assignments.ok_or(RunOutcome::Blocked(Reason::NoQuorum))?;
-                    let done =
-                        RoundRunner { operator: self, view: &view, round: &round, assignments }
-                            .run(world);
+                    self.check_approved(world, &approval, assignments);
+                    let (view, round, can_stop) = (&view, &round, reconciler.can_stop(true));
+                    let done = RoundRunner { operator: self, view, round, assignments, can_stop }
+                        .run(world);
                     if let Err(RunOutcome::Failed(_)) = done {
-                        self.store_lock(&mut self.assess(world, cluster));
+                        self.store_lock(&self.assess(world, cluster));
                     }
                     done?;
                     patient = true;
@@ -172,7 +236,8 @@ impl Operator {
                 Decision::Stop(reason) => {
                     world.record(|| format!("  unforeseen: {}", describe(&view.assessment.plan())));
                     let is_beyond = reason == Reason::NotReviewed;
-                    if is_beyond || plan.blocker.is_none() {
+                    // Only a defragmentation can show how much space it frees.
+                    if is_beyond || plan.blocker.is_none() && reason != Reason::NoSpace {
                         check_unplanned(world);
                     }
                     return Err(if is_beyond {
@@ -207,8 +272,8 @@ impl Operator {
         let round = &Round { change: change.clone(), actions, nodes: change.nodes.clone() };
         let stage = |name: &MemberName| (name.clone(), Assignment::new(change, actions.to_vec()));
         let assignments = &view.surveys.keys().map(stage).collect();
-        RoundRunner { operator: self, view, round, assignments }.run(world)?;
-        self.store_lock(&mut self.assess(world, cluster));
+        RoundRunner { operator: self, view, round, assignments, can_stop: false }.run(world)?;
+        self.store_lock(&self.assess(world, cluster));
         let is_verified = self.known.is_some() && serving_voters(world).len() == self.file.len();
         if is_verified { Ok(RunOutcome::NoChanges) } else { Err(RunOutcome::Failed(Action::Start)) }
     }
@@ -216,14 +281,18 @@ impl Operator {
     fn assess(&self, world: &mut World, cluster: &Cluster) -> View {
         world.settle();
         let mut surveys = self.survey(world, cluster);
-        let (known, digest) = (self.known.as_ref(), &self.digest());
-        let (request, rules, now_unix) = (&self.request, self.rules, world.now_unix);
-        let inputs = Inputs { cluster, request, known, digest, rules, now_unix };
-        View { assessment: Assessment::new(inputs, &mut surveys), surveys }
+        let assessment = Assessment::new(self.inputs(world, cluster, &self.digest()), &mut surveys);
+        View { surveys, assessment }
     }
 
-    fn store_lock(&mut self, view: &mut View) {
-        self.known = view.assessment.known.take().or(self.known.take());
+    fn inputs<'a>(&'a self, world: &World, cluster: &'a Cluster, digest: &'a Digest) -> Inputs<'a> {
+        let Self { request, known, rules, .. } = self;
+        let (known, now_unix) = (known.as_ref(), world.now_unix);
+        Inputs { cluster, request, known, keeps_lock: true, digest, rules: *rules, now_unix }
+    }
+
+    fn store_lock(&mut self, view: &View) {
+        self.known = view.assessment.new_lock().cloned().or(self.known.take());
     }
 
     /// Plans, and adds the options that quorate suggests.
@@ -282,7 +351,7 @@ impl Operator {
                 world.machines[node].unit = Unit::Stopped;
                 true
             }
-            Reason::OlderFile if !self.is_outdated => {
+            Reason::OlderFile if !self.is_outdated && !self.reads_output => {
                 !std::mem::replace(&mut request.consents.accept_older_file, true)
             }
             _ => false,
@@ -301,6 +370,9 @@ impl Operator {
                 self.release = release_of(version);
             }
             Reason::QuorumHasData => self.request.operation = Operation::Apply,
+            Reason::CaChangePending => {
+                (self.request.operation, self.replace) = (Operation::Apply, None);
+            }
             _ => {}
         }
     }

@@ -25,7 +25,7 @@ use super::{
 #[derive(Default)]
 pub(crate) struct Restores {
     /// The operator's backup, and the release that made it.
-    snapshot: Option<(Log, usize)>,
+    pub(crate) snapshot: Option<(Log, usize)>,
     /// Every record that a node ever got.
     pub(crate) records: Vec<RestoreRecord>,
     /// The first log of each restored cluster.
@@ -100,7 +100,7 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
     }
 }
 
-fn snapshot(release: usize) -> Snapshot {
+pub(crate) fn snapshot(release: usize) -> Snapshot {
     let file = LocalFile {
         path: "backup.db".into(),
         name: String::new(),

@@ -6,25 +6,27 @@ use std::{
 };
 
 use quorate::{
-    cluster::{Cluster, Etcd, MemberName},
+    cluster::{Cluster, Etcd, MemberName, backup::BackupPolicy},
     event::{Step, TaskId},
     plan::{Access, CertificateState, Trust},
     reconcile::addresses_to_query,
     steps::{NodeInputs, SurveyedNode, start::START_TASK},
     survey::{
         Facts,
-        facts::{Data, RunningEtcd, Tls},
+        facts::{Data, OtherDataDir, Replacement, RunningEtcd, Tls},
         process::{Process, UNIT},
+        records::{InstalledSchedule, TimerState},
     },
 };
 
 use super::{
-    names::{RELEASES, SAMPLE, address_of, cluster_id, host, member_id, member_list},
+    names::{RELEASES, SAMPLE, address_of, cluster_id, data_dir, host, member_id, member_list},
     operator::Operator,
     world::{Machine, MachineIndex, Query, Settings, Unit, World},
 };
 
 const PEER_URLS: &str = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
+const QUOTA: &str = "ETCD_QUOTA_BACKEND_BYTES";
 
 /// Each new set of settings doubles the quota.
 fn quota_bytes(setup: u8) -> u64 {
@@ -41,6 +43,11 @@ impl Operator {
         etcd.version = Some(RELEASES[self.release]);
         etcd.settings
             .insert("quota-backend-bytes".into(), quota_bytes(self.settings_version).to_string());
+        etcd.backup = self.keep.map(|keep| {
+            let mut policy = BackupPolicy::default();
+            policy.keep = keep;
+            policy
+        });
         let (etcd, request) = (Arc::new(etcd), Arc::new(self.request.clone()));
         let (mut reached, mut unreachable) = (Vec::new(), Vec::new());
         for (member, address) in cluster.members.iter().zip(&self.file) {
@@ -77,6 +84,14 @@ impl Operator {
             return;
         };
         facts.data = Some(Data::Member(member_id(log.member), cluster_id(log.cluster)));
+        let previous = |data| OtherDataDir {
+            dir: data_dir(machine.data_dir),
+            data,
+            db_bytes: None,
+            copy_kib: None,
+        };
+        facts.previous_data_dir =
+            facts.data.filter(|_| machine.data_dir != self.data_dir).map(previous);
         facts.never_written = !machine.is_active() && log.revision == 1;
         facts.tls = Some(self.tls(world, node));
         facts.drift = Some(self.drift(machine));
@@ -107,7 +122,12 @@ impl Operator {
     fn tls(&self, world: &World, node: MachineIndex) -> Tls {
         let (machine, ours) = (&world.machines[node], 1 << self.ca);
         let others = (0..8).filter(|ca| machine.trusted_cas & !ours & 1 << ca != 0);
+        let replacement = |old: u8, new: u8| {
+            (old != new).then(|| Replacement { old: Some(old.to_string()), new: new.to_string() })
+        };
         Tls {
+            ca_change: replacement(machine.trusted_cas, ours),
+            certificate_change: replacement(machine.certificate, self.certificate),
             trust: match machine.trusted_cas {
                 accepts if accepts & !ours == 0 => Trust::New,
                 accepts if accepts & ours != 0 => Trust::Both,
@@ -128,13 +148,14 @@ impl Operator {
         }
     }
 
-    fn drift(&self, machine: &Machine) -> BTreeMap<TaskId, Vec<String>> {
+    pub(crate) fn drift(&self, machine: &Machine) -> BTreeMap<TaskId, Vec<String>> {
         let written = (machine.settings_version, machine.listen_address)
             == (self.settings_version, machine.address);
         let probes = [
             (Step::Certificates, "ca", machine.trusted_cas == 1 << self.ca),
             (Step::Certificates, "certificate", machine.certificate == self.certificate),
             (Step::Configure, "settings", written),
+            (Step::Configure, "backup-schedule", machine.keep == self.keep),
             (Step::Start, "enabled", machine.enabled),
             (Step::Start, "finish", machine.replaced.is_none()),
             (Step::Start, START_TASK, machine.runs_as(self.settings_version, machine.address)),
@@ -158,7 +179,11 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
         pid: 1,
         executable: "/opt/etcd/current/etcd".to_owned(),
         unit: Some(UNIT.to_owned()),
-        settings: entry(PEER_URLS, &host(machine.running_address).peer_url),
+        settings: [
+            (PEER_URLS.to_owned(), host(machine.running_address).peer_url.clone()),
+            (QUOTA.to_owned(), quota_bytes(machine.running_settings).to_string()),
+        ]
+        .into(),
         ignores_env_file: false,
         unreadable: BTreeSet::new(),
     };
@@ -173,7 +198,13 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
         settings_lines: settings_lines(machine),
         unmounted: in_fstab.then(|| "/var/lib/etcd".to_owned()),
         interrupted: machine.replaced.is_some(),
-        applied: machine.applied.map(|note| world.file_versions[note].clone()),
+        applied: machine.applied.map(|note| world.file_versions[note].0.clone()),
+        replaced: machine.applied.map_or(Vec::new(), |note| world.file_versions[note].1.clone()),
+        backup_timer: machine.keep.and_then(|_| TimerState::parse("0 ok")),
+        backup_schedule: machine.keep.map(|keep| {
+            let BackupPolicy { schedule, dir, .. } = BackupPolicy::default();
+            InstalledSchedule { schedule, keep, dir, after: None, prunable: keep }
+        }),
         restored: machine.restored.map(|index| world.restores.records[index].clone()),
         ..Facts::default()
     }
@@ -194,6 +225,7 @@ fn settings_lines(machine: &Machine) -> Vec<String> {
     };
     vec![
         format!("{PEER_URLS}={}", host(machine.listen_address).peer_url),
+        format!("{QUOTA}={}", quota_bytes(machine.settings_version)),
         format!("ETCD_INITIAL_CLUSTER={members}"),
         format!("ETCD_INITIAL_CLUSTER_STATE={state}"),
         format!("ETCD_INITIAL_CLUSTER_TOKEN={}", SAMPLE.token),
@@ -214,7 +246,8 @@ fn status(world: &World, node: MachineIndex) -> Option<RunningEtcd> {
     let log = world.log(node).filter(|_| machine.ready && responds(world, node))?;
     let learns = log.members.get(log.member).is_some_and(|own| own.learner);
     let quorum = machine.leader.is_some() && !learns;
-    let has_shrunk = world.compacted && machine.defragmented_at.is_some();
+    let has_shrunk =
+        world.compacted && machine.defragmented_at.is_some() && !world.has_large_values;
     Some(RunningEtcd {
         cluster: cluster_id(log.cluster),
         id: member_id(log.member),

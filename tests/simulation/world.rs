@@ -1,6 +1,9 @@
 //! Machines with disks, a network between them, and etcd on them.
 
-use quorate::{cluster::ClusterId, survey::records::FileVersion};
+use quorate::{
+    cluster::ClusterId,
+    survey::records::{FileVersion, ReplacedValue},
+};
 
 use super::{
     members::Members, names::cluster_id, operator::Crash, random::Random, restore::Restores,
@@ -42,16 +45,20 @@ pub(crate) struct World {
     /// A member has failed during this run, through no fault of quorate's.
     pub(crate) disturbed: bool,
     pub(crate) crash: Crash,
+    /// The user asks quorate to stop after that many actions.
+    pub(crate) stop: Option<u32>,
     pub(crate) timeout: Option<(MachineIndex, Query)>,
     /// etcd rejects wrong settings on scratch data already, not only on the real data.
     pub(crate) rehearsal_detects_errors: bool,
     /// A data disk that is not mounted shows in fstab.
     pub(crate) uses_fstab: bool,
     /// Every note about the applied cluster file that a node ever got.
-    pub(crate) file_versions: Vec<FileVersion>,
+    pub(crate) file_versions: Vec<(FileVersion, Vec<ReplacedValue>)>,
     pub(crate) restores: Restores,
     /// Old revisions are gone, so a defragmentation frees space.
     pub(crate) compacted: bool,
+    /// The current values fill the database, so that no compaction helps.
+    pub(crate) has_large_values: bool,
     /// The Unix time at which the current run started.
     pub(crate) now_unix: i64,
     /// The first violated invariant.
@@ -114,6 +121,10 @@ pub(crate) struct Machine {
     pub(crate) staged: Option<ClusterId>,
     /// The start of the last run that defragmented the member.
     pub(crate) defragmented_at: Option<i64>,
+    /// How many backups its timer keeps, if it has one.
+    pub(crate) keep: Option<u32>,
+    /// Which directory has the data.
+    pub(crate) data_dir: u8,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -226,10 +237,12 @@ impl World {
             random,
             disturbed: false,
             crash: None,
+            stop: None,
             timeout: None,
             file_versions: Vec::new(),
             restores: Restores::default(),
             compacted: false,
+            has_large_values: false,
             now_unix: 0,
             machines: machines.collect(),
             acknowledged: 0,

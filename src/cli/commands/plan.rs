@@ -176,7 +176,8 @@ fn survey(
     accept_new: bool,
 ) -> Result<(BTreeMap<MemberName, SurveyedNode>, Assessment)> {
     let prompter = Arc::new(ask::TerminalPrompter);
-    let known = lock_file::open(loaded)?.and_then(|lock| lock.read());
+    let lock = lock_file::open(loaded)?;
+    let known = lock.as_ref().and_then(|lock| lock.read());
     let connector = ssh_connector(loaded, prompter, accept_new);
     let mut surveys = observe::survey_all(
         &loaded.cluster,
@@ -194,6 +195,7 @@ fn survey(
         cluster: &loaded.cluster,
         request: &Request::default(),
         known: known.as_ref(),
+        keeps_lock: lock.is_some(),
         digest: &FileVersion::digest(&loaded.cluster, node_files),
         now_unix: jiff::Timestamp::now().as_second(),
         rules: Rules::ALL,

@@ -21,18 +21,21 @@ use crate::{
             find::LoadedCluster,
             known_clusters,
             launch::{load_cluster, open_vault, plain_connector},
+            lock_file,
             machines::{network, options_if_all_off, restart_command, switched_off},
         },
     },
-    cluster::Member,
+    cluster::{Identity, Member},
     engine::{
         connector::ssh::SshConnector,
         status::{LogIn, StatusReader, log_in},
     },
     event::observation::MemberSeen,
     exit::Exit,
+    findings::Diagnosis,
     pki::{Bundle, Verdict},
     plain::lines::Paint,
+    reconcile::{unfinished_restore, unfinished_upgrade},
     screen::widgets::text::bytes_of,
     status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Status},
     steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
@@ -57,13 +60,13 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         let backups =
             scope.spawn(|| backups::status(&loaded, &plain_connector(global, &loaded, false)));
         let queried = if off {
-            Ok((switched_off_status(&loaded), Vec::new()))
+            Ok((switched_off_status(&loaded), Vec::new(), Vec::new()))
         } else {
-            query_status(global, &loaded, !args.prometheus && !global.quiet)
+            query_status(global, &loaded, args.prometheus)
         };
         (queried, backups.join())
     });
-    let (status, notes) = queried?;
+    let (status, notes, unfinished) = queried?;
     let backups = backups.map_err(|_| eyre!("internal error in listing backups; report it"))?;
     let now = jiff::Timestamp::now();
     if args.prometheus {
@@ -76,9 +79,10 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         io::stdout().write_all(metrics.as_bytes())?;
         return Ok(Exit::Success);
     }
-    let space =
-        status.nearly_full().map(|used| nearly_full_finding(&loaded.cluster.name, used).finding());
-    let space = space.map(|finding| format!("{} {}", finding.says, finding.remedy));
+    let space = status.nearly_full().map(|used| nearly_full_finding(&loaded.cluster.name, used));
+    let warnings = unfinished.iter().chain(&space).map(Diagnosis::finding);
+    let warnings: Vec<_> =
+        warnings.map(|found| format!("{} {}", found.says, found.remedy)).collect();
     let certificates = known_clusters::certificate_warning(&loaded, now);
     let mut message = status.headline();
     if off {
@@ -89,7 +93,8 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     }
     let out = if global.json {
         let backups = backups_as_json(&backups, now.as_second());
-        let notes: Vec<_> = notes.iter().copied().chain(space.as_deref()).collect();
+        let notes: Vec<_> =
+            notes.iter().copied().chain(warnings.iter().map(String::as_str)).collect();
         format!("{:#}\n", as_json(&loaded, &status, &message, &notes, &backups))
     } else {
         let paint = Paint(global.output_options().color);
@@ -106,9 +111,10 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
             String::new()
         } else {
             let backups = backup_lines(&backups, now.as_second(), paint);
-            let space = space.iter().map(|warning| format!("\n{} {warning}\n", paint.yellow("!")));
+            let warnings =
+                warnings.iter().map(|warning| format!("\n{} {warning}\n", paint.yellow("!")));
             table(&status)
-                + &space.collect::<String>()
+                + &warnings.collect::<String>()
                 + &backups
                 + &notes
                 + &expiry_warning.unwrap_or_default()
@@ -120,7 +126,9 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         Health::Healthy if certificates.is_some_and(|(verdict, _)| verdict != Verdict::Ok) => {
             Exit::NeedsAttention
         }
-        Health::Healthy if space.is_some() || !backups.warnings.is_empty() => Exit::NeedsAttention,
+        Health::Healthy if !warnings.is_empty() || !backups.warnings.is_empty() => {
+            Exit::NeedsAttention
+        }
         Health::Healthy => Exit::Success,
         Health::Degraded => Exit::NeedsAttention,
         Health::NoWrites => Exit::Incomplete,
@@ -152,12 +160,13 @@ fn switched_off_status(loaded: &LoadedCluster) -> Status {
     Status { members: loaded.cluster.members.iter().map(member).collect() }
 }
 
-/// Queries the members, and returns their status with any caveats.
+/// Queries the members. Returns their status, any caveats, and the operations that are unfinished.
 fn query_status(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
-    with_causes: bool,
-) -> Result<(Status, Vec<&'static str>)> {
+    is_for_metrics: bool,
+) -> Result<(Status, Vec<&'static str>, Vec<Diagnosis>)> {
+    let with_causes = !is_for_metrics && !global.quiet;
     let (ssh, vault) = (plain_connector(global, loaded, false), open_vault(loaded)?);
     let can_log_in = switched_off(loaded).is_empty();
     let reader_with = |ssh: SshConnector| {
@@ -170,6 +179,21 @@ fn query_status(
     let mut status = reader.poll();
     let is_refused = |member: &MemberStatus| member.fails_with(NoAnswerKind::NotListening);
     diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_refused(member));
+    // The lock gets the ID of a restored cluster only once the restore is finished.
+    let lock = lock_file::open(loaded).ok().flatten().and_then(|lock| lock.read());
+    let known =
+        lock.map_or_else(|| Identity::predict(&loaded.cluster).cluster, |lock| lock.cluster);
+    let may_be_restored = |member: &MemberStatus| match &member.response {
+        Ok(report) => report.cluster != known && !is_for_metrics,
+        Err(_) => with_causes && is_refused(member),
+    };
+    let (name, is_healthy) = (&loaded.cluster.name, status.health() == Health::Healthy);
+    let restore = diagnoser.has_unfinished_restore(&status, DIAGNOSIS_WAIT, may_be_restored);
+    let restore = restore.then(|| unfinished_restore(name, is_healthy));
+    let versions = status.members.iter().filter_map(|m| Some(m.response.as_ref().ok()?.version));
+    let unfinished =
+        restore.into_iter().chain(unfinished_upgrade(name, loaded.etcd.version, versions));
+    let unfinished = unfinished.collect();
     let tunneled = reader.is_tunneled().then_some(
         "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \
          `quorate check` tests that port between the nodes.",
@@ -177,7 +201,7 @@ fn query_status(
     let authentication = status.has_authentication().then_some(
         "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.",
     );
-    Ok((status, tunneled.into_iter().chain(authentication).collect()))
+    Ok((status, tunneled.into_iter().chain(authentication).collect(), unfinished))
 }
 
 /// Formats one row per member: aligned columns, or the error if the member did not respond.

@@ -66,6 +66,15 @@ pub(crate) struct RecoverArgs {
     /// Continue without this member, whose machine is off for good; can be repeated
     #[arg(long, value_name = "NAME|ID")]
     pub gone: Vec<String>,
+    /// Move aside whatever is in the way on this node; can be repeated
+    #[arg(long, value_name = "NODE")]
+    pub move_aside: Vec<MemberName>,
+    /// Recover the existing cluster with this ID, which was not set up from the cluster file
+    #[arg(long, value_name = "ID")]
+    pub adopt: Option<ClusterId>,
+    /// Apply this file even though another copy of it has changed the cluster since
+    #[arg(long)]
+    pub accept_older_file: bool,
 }
 
 #[derive(Debug, Args)]
@@ -153,11 +162,11 @@ pub(crate) fn replace(global: &GlobalArgs, args: ReplaceArgs) -> Result<Exit> {
 
 pub(crate) fn recover(
     global: &GlobalArgs,
-    RecoverArgs { target, gone }: RecoverArgs,
+    RecoverArgs { target, gone, move_aside, adopt, accept_older_file }: RecoverArgs,
 ) -> Result<Exit> {
     up(
         global,
-        &UpArgs { target, ..UpArgs::default() },
+        &UpArgs { target, move_aside, adopt, accept_older_file, ..UpArgs::default() },
         Request {
             operation: Operation::Recover,
             consents: Consents { gone, ..Consents::default() },

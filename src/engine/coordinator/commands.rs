@@ -50,15 +50,14 @@ impl Coordinator {
             RunCommand::Drill(step) => self.drill(step),
             RunCommand::Leave => {
                 self.leaving = true;
-                self.run.stopping |= self.verdict.is_none();
+                if self.verdict.is_none() {
+                    self.request_stop(false);
+                }
                 self.end_drill();
             }
             // The run has already finished.
             RunCommand::Stop { .. } if self.verdict.is_some() => {}
-            RunCommand::Stop { at_once } => {
-                self.run.stopping = true;
-                self.emit(RunEvent::StopAsked { at_once });
-            }
+            RunCommand::Stop { at_once } => self.ask_to_stop(at_once),
         }
     }
 

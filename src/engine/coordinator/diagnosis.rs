@@ -1,6 +1,6 @@
 //! Collects evidence from all nodes after a failure, before the verdict is reported.
 
-use super::Coordinator;
+use super::{Coordinator, StopRequest};
 use crate::{
     diagnose::case::{Case, failed_task, needs_evidence},
     engine::{evaluate::Overview, job::Job},
@@ -12,7 +12,7 @@ use crate::{
 impl Coordinator {
     /// Called when all workers are idle. Returns `false` if there is nothing to collect.
     pub(super) fn collect_evidence(&mut self) -> bool {
-        let is_due = self.verdict.is_none() && !self.state.stopping && !self.leaving;
+        let is_due = self.verdict.is_none() && self.stop != StopRequest::Honored && !self.leaving;
         if !is_due
             || self.run.evidence.is_some()
             || !needs_evidence(&self.state, &self.run.measurements)

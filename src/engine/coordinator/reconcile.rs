@@ -9,9 +9,9 @@ use crate::{
         scheduler::progress::{Phase, Round},
     },
     event::{Ended, Intent, Observation, RunEvent},
-    findings::Diagnosis,
-    plan::{Decision, Reason, Reconciler},
-    reconcile::{self, KnownCluster},
+    findings::{Diagnosis, found},
+    plan::{Change, Decision, Reason, Reconciler, Scope},
+    reconcile::{self, Advice, Approval, KnownCluster},
     survey::records::FileVersion,
 };
 
@@ -60,8 +60,19 @@ impl Coordinator {
         let Overview { surveys, assessment, plan, .. } = overview;
         self.reconciler = Some(Reconciler::new(plan));
         let descriptions = reconcile::describe(&self.config.cluster, surveys, plan);
+        let deferred = reconcile::deferred(assessment, &descriptions);
         self.reviewed = plan.changes.iter().cloned().zip(descriptions).collect();
+        self.run.approval = Approval::new(&self.config.cluster, surveys, plan);
         self.report_progress(overview);
+        if assessment.request.scope != Scope::WholeFile && !deferred.is_empty() {
+            self.run.defers_changes = true;
+            let finding = found("pending-changes", None, &[("name", &self.config.cluster.name)]);
+            self.emit(Diagnosis {
+                evidence: deferred.iter().map(ToString::to_string).collect(),
+                ..finding
+            });
+        }
+        self.run.defers_changes |= assessment.request.scope == Scope::Database;
         if plan.changes.is_empty() {
             self.run.phase = Phase::Verifying;
             return;
@@ -92,7 +103,7 @@ impl Coordinator {
             return true;
         }
         let Some(overview) = self.assess_or_survey_again() else { return true };
-        if let Some(known) = &overview.assessment.known {
+        if let Some(known) = overview.assessment.new_lock() {
             self.write_lock(Some(known.clone()));
         }
         if !self.run.has_ended_round() {
@@ -151,6 +162,16 @@ impl Coordinator {
         self.run.stopping = true;
     }
 
+    pub(super) fn advice(&self) -> Advice<'_> {
+        let is_over =
+            |change: &&Change| change.kind.rounds().len() == 1 && self.run.has_ended_round();
+        let changes = self.reconciler.iter().flat_map(|reconciler| {
+            reconciler.finished().iter().chain(reconciler.current().filter(is_over))
+        });
+        let finished = changes.map(|change| change.kind).collect();
+        Advice { cluster: &self.config.cluster.name, request: &self.config.request, finished }
+    }
+
     /// Who serves and what was done, for a run that did not finish.
     pub(super) fn summary(&self) -> Option<Diagnosis> {
         let (overview, reconciler) = self.overview.as_ref().zip(self.reconciler.as_ref())?;
@@ -162,7 +183,9 @@ impl Coordinator {
     pub(super) fn update_lock(&self, event: &RunEvent) {
         match (event, self.config.intent, &self.overview) {
             (RunEvent::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview))
-                if seen.reads && !seen.knows.is_empty() =>
+                if seen.reads
+                    && !seen.knows.is_empty()
+                    && overview.assessment.observed.restore.is_none() =>
             {
                 let assessment = &overview.assessment;
                 self.write_lock(Some(KnownCluster {

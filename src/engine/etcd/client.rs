@@ -225,16 +225,19 @@ impl EtcdClient<'_> {
                 }
                 Ok(details)
             }
-            // The member still accepts the old certificate on its node.
-            Err(RequestError::Certificate { by_member: true, .. })
-                if self.identity.has_old_ca() =>
-            {
+            Err(error) if self.needs_old_certificate(&error) => {
                 let mut details = self.query_etcdctl()?;
                 details.observation.errors.push(response::OLD_CA.to_owned());
                 Ok(details)
             }
             other => other,
         }
+    }
+
+    /// Whether the member accepts only the certificate on its node, because the local one is from a new CA.
+    fn needs_old_certificate(&self, error: &RequestError) -> bool {
+        matches!(error, RequestError::Certificate { by_member: true, .. })
+            && self.identity.has_old_ca()
     }
 
     /// A learner has the member list only on its peer port, which refuses a client's address.
@@ -252,7 +255,7 @@ impl EtcdClient<'_> {
     ) -> Result<T, RequestError> {
         let request = question.request(self.version);
         match self.open(CLIENT_PORT).and_then(|mut connection| connection.call(&post(request))) {
-            Err(error) if error.is_gateway_unavailable() => {
+            Err(error) if error.is_gateway_unavailable() || self.needs_old_certificate(&error) => {
                 let mut responses = self.etcdctl(&[question])?;
                 responses.pop().unwrap_or_else(|| Err(no_json_error())).and_then(decode)
             }

@@ -84,6 +84,7 @@ impl ProbeCache {
         self.probed_at.elapsed() < MAX_DRIFT_AGE
             && (&old.unit, &old.process, &old.files, &old.settings_lines, old.interrupted)
                 == (&now.unit, &now.process, &now.files, &now.settings_lines, now.interrupted)
+            && old.leftovers == now.leftovers
     }
 
     fn drift(&self) -> BTreeMap<TaskId, Vec<String>> {
@@ -165,7 +166,8 @@ impl Examination<'_> {
         timeout: Duration,
     ) -> Result<(), HostError> {
         probes.take_if(|probes| !probes.is_valid_for(facts));
-        let Self { cluster, member, files, .. } = *self;
+        let Self { member, files, .. } = *self;
+        let cluster = &*facts.before_data_move(self.cluster);
         let is_due = probes.is_none() && matches!(self.intent, Intent::Up | Intent::Check);
         let tasks = is_due.then(|| {
             let mut tasks =

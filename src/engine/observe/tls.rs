@@ -16,7 +16,7 @@ use crate::{
     steps::NodeFiles,
     survey::{
         Facts,
-        facts::Tls,
+        facts::{Replacement, Tls},
         inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
     },
 };
@@ -51,6 +51,8 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             has_same_cas: true,
             other_cas: BTreeSet::new(),
             other_names: BTreeSet::new(),
+            ca_change: None,
+            certificate_change: None,
         };
     }
     let on_node = |(setting, _): (&str, &str)| {
@@ -90,7 +92,40 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
         has_same_cas: has_same_cas(files, facts),
         other_cas,
         other_names: &node_names - &names(&local_chain),
+        ca_change: replacement(
+            &[cas, node_client_cas],
+            &[local_cas, local_client_cas],
+            identify_cas,
+        )
+        .filter(|_| !has_same_cas(files, facts)),
+        certificate_change: replacement(&chain, &local_chain, |chain| identify(chain.first()?)),
     }
+}
+
+fn replacement<T>(
+    old: &T,
+    new: &T,
+    identify: impl Fn(&T) -> Option<String>,
+) -> Option<Replacement> {
+    let (old, new) = (identify(old), identify(new)?);
+    (old.as_ref() != Some(&new)).then_some(Replacement { old, new })
+}
+
+/// The start of each CA's fingerprint: `1a2b3c4d + 5e6f7a8b`.
+fn identify_cas(bundles: &[Vec<X509>; 2]) -> Option<String> {
+    let all: BTreeSet<_> = bundles.iter().flatten().filter_map(fingerprint).collect();
+    (!all.is_empty()).then(|| Vec::from_iter(all).join(" + "))
+}
+
+/// `1a2b3c4d (expires 2027-03-01)`
+fn identify(certificate: &X509) -> Option<String> {
+    let since_epoch = Asn1Time::from_unix(0).ok()?.diff(certificate.not_after()).ok()?;
+    let end = jiff::Timestamp::from_second(i64::from(since_epoch.days) * 86_400).ok()?;
+    Some(format!("{} (expires {})", fingerprint(certificate)?, end.strftime("%Y-%m-%d")))
+}
+
+fn fingerprint(certificate: &X509) -> Option<String> {
+    Some(Digest::of(&certificate.to_der().ok()?).short().to_owned())
 }
 
 /// The user that etcd's authentication sees in a node's requests.

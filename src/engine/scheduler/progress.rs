@@ -16,7 +16,8 @@ use crate::{
         job::{Job, JobResult, VerifyCheck},
     },
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
-    reconcile::{address::old_address, tasks},
+    findings::{Diagnosis, found},
+    reconcile::{Approval, address::old_address, tasks},
     record::Entry,
     script::Task,
     steps::{
@@ -44,6 +45,10 @@ pub struct RunProgress {
     pub observing: bool,
     /// Nodes that cannot be reached, and that the cluster can do without.
     pub absent: BTreeSet<MemberName>,
+    /// What the reviewed plan allows on an existing cluster.
+    pub approval: Approval,
+    /// The operation leaves differences from the cluster file to `up`.
+    pub defers_changes: bool,
     /// No new change may begin.
     pub stopping: bool,
     pub write_check: WriteCheck,
@@ -355,7 +360,7 @@ impl RunProgress {
             JobResult::Probed(completed) => {
                 progress.tasks.probed = true;
                 progress.tasks.todo.retain(|task| !completed.contains(&task.id));
-                Vec::new()
+                self.refuse_unreviewed_tasks(config, node)
             }
             JobResult::Locked | JobResult::Unlocked => Vec::new(),
             JobResult::LockConflict(finding) => self.record_lock_conflict(node, *finding),
@@ -396,6 +401,21 @@ impl RunProgress {
             }
             JobResult::Cancelled => progress.end_step(node, StepOutcome::Stopped),
         }
+    }
+
+    /// Fails the step before its first task, if the node has changed since the review.
+    fn refuse_unreviewed_tasks(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Entry> {
+        let in_round = self.nodes.get(node).filter(|_| self.round().is_some());
+        let tasks = in_round.iter().flat_map(|progress| &progress.tasks.todo);
+        let unreviewed = tasks.filter(|task| !self.approval.covers(node, &task.id));
+        let evidence: Vec<_> =
+            unreviewed.map(|task| format!("needed now on {node}: {}", task.title)).collect();
+        if evidence.is_empty() {
+            return Vec::new();
+        }
+        let finding = found("not-reviewed", None, &[("name", &config.cluster.name)]);
+        let finding = Entry::from(Diagnosis { evidence, ..finding });
+        [finding].into_iter().chain(self.end_step(node, StepOutcome::Failed)).collect()
     }
 
     /// Builds the tasks of a node's current step from its facts.

@@ -23,7 +23,7 @@ fn fields(world: &mut World) -> Fields {
     use plan::Data;
     let mut fields = Fields::new();
     let first = world.list()[0].id;
-    add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file
+    add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust
         has_member_list target_version corrupt access space unmounted restore
         unrecorded_restore serving_old_data; nodes reports);
     if let Some(lock) = lock {
@@ -33,7 +33,8 @@ fn fields(world: &mut World) -> Fields {
     fields.insert("Observed.reports", reports.len().to_string());
     if let Some(node) = nodes[0] {
         add!(fields, node, Node: old_address second_address unit data certificate trust
-            runs_with_new_ca install_source installed_version candidate_version needs_repair; settings);
+            runs_with_new_ca install_source installed_version candidate_version needs_repair
+            needs_housekeeping moves_data awaits_mount; settings);
         add!(fields, settings, Settings: initial up_to_date);
         if let Some(data) = data {
             add!(fields, data, Data: cluster member revision version unused has_v2_keys damaged);
@@ -146,6 +147,10 @@ fn cases() -> Vec<Case> {
         case("Node.installed_version", |w| w.node(1).installed = Some(V), Some(V)),
         case("Node.candidate_version", |w| w.node(1).offered = None, NONE),
         case("Node.needs_repair", |w| drifts(w, "enabled"), true),
+        case("Node.needs_housekeeping", |w| drifts(w, "backup-schedule"), true),
+        case("Node.awaits_mount", |w| w.node(1).unmounted = Some("/var".to_owned()), true),
+        case("Node.moves_data", |w| w.keep_data_in("/old"), true),
+        case("Observed.kept_trust", |w| { w.change_ca(); w.request.operation = crate::steps::Operation::Recover; }, Some(Trust::Old)),
         case("Settings.initial", |w| w.node(1).settings_lines.clear(), InitialState::Unwritten),
         case("Settings.initial", |w| w.node(1).settings_lines.truncate(1), InitialState::New),
         case("Settings.initial", |w| w.node(1).settings_lines[0] += ",other=url", InitialState::Join),

@@ -23,6 +23,10 @@ pub struct Run;
 
 impl Page for Run {
     fn status_line(&self, cx: &Context) -> String {
+        if cx.run.is_finishing_first {
+            return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
+                .to_owned();
+        }
         if cx.run.stopping {
             return "Stopping after the current change. Ctrl-C stops now.".to_owned();
         }

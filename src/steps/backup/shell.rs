@@ -43,8 +43,7 @@ pub(in crate::steps) fn with_tools_in(
 
 /// The functions for any etcd, with the paths and certificates of its running process.
 pub(in crate::steps) fn for_process(cluster: &Cluster, facts: &Facts, failure: &str) -> String {
-    let elsewhere = facts.elsewhere.as_ref().filter(|_| facts.data.is_none());
-    let data = elsewhere.map_or(&cluster.data_dir, |other| &other.dir).to_string_lossy();
+    let data = facts.data_dir(cluster).to_string_lossy();
     let process = facts.process.as_ref();
     let installed = layout::program_path(facts.upstream, "");
     let tools = process.and_then(|process| process.executable.rsplit_once('/'));

@@ -1,6 +1,6 @@
 //! Tasks for etcd's data directory. Only the `member` subdirectory is ever moved.
 
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 use crate::{
     cluster::{Cluster, ClusterId, MemberId},
@@ -9,7 +9,7 @@ use crate::{
         Script, ScriptBuilder, Task,
         layout::{DATA_DIR_ENTRIES, quoted_data_dir},
     },
-    survey::wal,
+    survey::{Facts, wal},
 };
 
 /// Returns a shell condition that is true once etcd has created its write-ahead log (WAL).
@@ -85,6 +85,34 @@ pub fn create(cluster: &Cluster) -> Task {
         probe.build(),
         change.build(),
     )
+}
+
+/// Defines the shell functions `move_data` and `move_data_back`, for a restart with the data in `$data`.
+pub(crate) fn move_functions(from: Option<&Path>) -> ScriptBuilder {
+    let Some(from) = from else {
+        return Script::builder().line("move_data() { :; }; move_data_back() { :; }");
+    };
+    Script::builder()
+        .var("old_data", from.display())
+        .include(MOVE_DATA_ASIDE)
+        .include(include_str!("data_dir/move.sh"))
+}
+
+pub const LEFTOVERS_TASK: &str = "leftovers";
+
+/// Deletes the temporary copies that an interrupted restore or move has left, if there are any.
+#[must_use]
+pub fn remove_leftovers(facts: &Facts) -> Option<Task> {
+    let paths = Script::builder().args(&facts.leftovers);
+    let probe = paths.clone().line(
+        r#"for path; do [ ! -e "$path" ] || { echo "$path is left from an interrupted run"; exit 1; }; done"#,
+    );
+    // A restore that was killed may still be writing them.
+    let change = paths.line(r#"flock /run/quorate-database.lock rm -rf -- "$@""#);
+    let change = change.build().with_timeout(Duration::from_mins(10));
+    let title = "Delete what an interrupted run has left";
+    (!facts.leftovers.is_empty())
+        .then(|| Task::new(Step::Configure, LEFTOVERS_TASK, title, probe.build(), change))
 }
 
 /// Moves the data aside, for `reset`.

@@ -285,7 +285,7 @@ pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder
     Script::builder()
         .line(format!("temp={temp}"))
         .include(cat(&content(node), r#""$temp""#))
-        .var("data", node.cluster.data_dir.display())
+        .var("data", node.moves_data_from().unwrap_or(&node.cluster.data_dir).display())
         .var("own_entry", own_entry(node.member))
         .include(include_str!("env_file/keep_joined.sh"))
 }

@@ -81,7 +81,8 @@ fn missing_release(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> Opt
             (installed.minor..=installed.minor + 1).contains(&wanted.minor)
         })
     };
-    let wanted = inputs.etcd.version.filter(is_next).or_else(|| inputs.release(cluster, facts));
+    let upgrade = inputs.etcd.version.filter(|_| inputs.request.operation.installs_new_version());
+    let wanted = upgrade.filter(is_next).or_else(|| inputs.release(cluster, facts));
     wanted.filter(|version| facts.upstream != Some(*version))
 }
 

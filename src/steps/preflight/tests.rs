@@ -175,7 +175,12 @@ fn a_members_own_settings_are_not_in_the_way() {
     assert_eq!(findings_for(Role::NonMember, &|_| ()), in_the_way);
     // A changed data directory has its own finding, and is no reason to move settings aside.
     let move_data_dir = |f: &mut Facts| {
-        f.elsewhere = Some(OtherDataDir { dir: "/srv/etcd".into(), data: own_data() });
+        f.elsewhere = Some(OtherDataDir {
+            dir: "/srv/etcd".into(),
+            data: own_data(),
+            db_bytes: None,
+            copy_kib: None,
+        });
     };
     assert_eq!(findings_for(Role::NonMember, &move_data_dir), []);
 }

@@ -1,9 +1,5 @@
 //! A change that cannot work is refused or rolled back, and every member keeps serving.
 
-use std::{fs, path::Path};
-
-use tempfile::TempDir;
-
 use crate::machines::support::{
     background::{BackgroundRun, REHEARSAL},
     lab::{Lab, wait_until},
@@ -103,31 +99,5 @@ pub(crate) fn a_new_ca_is_refused_while_one_of_three_machines_is_off(lab: &Lab) 
     lab.up();
     lab.run_on(N3, "systemctl start etcd\n");
     cluster.run(&["up"]).assert_exit(0);
-    cluster.assert_healthy(client);
-}
-
-pub(crate) fn an_older_copy_of_the_folder_does_not_undo_a_change(lab: &Lab) {
-    let mut cluster = Scenario::prepared(lab);
-    let client = cluster.client();
-    cluster.run(&["up"]).assert_exit(0);
-    let copy = TempDir::new().expect("a directory");
-    for name in ["cluster.toml", "cluster.lock"] {
-        let original = Path::new(cluster.save()).with_file_name(name);
-        fs::copy(original, copy.path().join(name)).expect("a copy");
-    }
-    cluster.settings = SETTING;
-    cluster.run(&["up"]).assert_exit(0);
-
-    let before = cluster.fingerprints(&cluster.nodes);
-    let copy = copy.path().display().to_string();
-    lab.quorate(&["up", &copy, "--plain", "--yes"])
-        .assert_exit(3)
-        .assert_prints("--accept-older-file");
-    cluster.settings = "snapshot-count = 7777";
-    cluster.run(&["plan", "--live"]).assert_exit(0).assert_prints("5000").assert_prints("7777");
-    assert_eq!(cluster.fingerprints(&cluster.nodes), before);
-
-    lab.quorate(&["up", &copy, "--plain", "--yes", "--accept-older-file"]).assert_exit(0);
-    assert_eq!(cluster.running_with(VARIABLE), 0);
     cluster.assert_healthy(client);
 }

@@ -88,6 +88,21 @@ impl BackgroundRun {
         kill_process(pid, Signal::CONT).expect("a signal");
     }
 
+    /// Sends SIGINT, as Ctrl-C does.
+    pub(crate) fn interrupt(&mut self) {
+        if self.child.try_wait().expect("a status").is_none() {
+            kill_process(Pid::from_child(&self.child), Signal::INT).expect("a signal");
+        }
+    }
+
+    /// Waits until `task` has started on that many nodes.
+    #[track_caller]
+    pub(crate) fn await_task(&mut self, task: &str, nodes: usize) {
+        let has_begun =
+            self.wait_until(|all| all.iter().filter(|t| t.task == task).count() >= nodes);
+        assert!(has_begun, "the run ended before {task}:\n{}", self.output());
+    }
+
     pub(crate) fn kill(&mut self) {
         // The run may have ended already.
         let _ = self.child.kill();

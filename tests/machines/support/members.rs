@@ -77,6 +77,13 @@ impl Members {
         fs::write(&self.file, text).expect("a file");
     }
 
+    pub(crate) fn set_data_dir(&self, dir: &str) {
+        let text = fs::read_to_string(&self.file).expect("the file");
+        let line = text.lines().find(|line| line.starts_with("data_dir")).expect("a line");
+        fs::write(&self.file, text.replace(line, &format!("data_dir = \"{dir}\"")))
+            .expect("a file");
+    }
+
     /// Points the file at the certificates in `folder`.
     pub(crate) fn use_certificates(&self, lab: &Lab, folder: &Path) {
         let text = fs::read_to_string(&self.file).expect("the file");

@@ -69,10 +69,22 @@ impl RunOutput {
         format!("{}\n{}", self.stdout, self.stderr)
     }
 
+    /// The arguments of the command that an unfinished run prints last, without the cluster's name.
+    pub(crate) fn continuation(&self) -> Option<Vec<String>> {
+        let line = self.stdout.lines().rev().find(|line| line.starts_with("  continue"))?;
+        Some(arguments(line.split_once("quorate ")?.1))
+    }
+
     /// Parses the output of a run with `--json`.
     pub(crate) fn events(&self) -> Vec<RunEvent> {
         events(&self.stdout)
     }
+}
+
+/// Splits a printed command. The tests name the cluster by its file instead.
+pub(crate) fn arguments(command: &str) -> Vec<String> {
+    let words = shlex::split(command).expect("a command").into_iter();
+    words.filter(|word| word != "practice").collect()
 }
 
 /// Parses a run log.

@@ -3,7 +3,7 @@
 use std::{
     fs,
     net::{SocketAddr, TcpStream},
-    path::PathBuf,
+    path::{Path, PathBuf},
     thread,
     time::Duration,
 };
@@ -49,6 +49,7 @@ pub(crate) struct Scenario<'a> {
     /// The lines of `[backup]`.
     pub(crate) backup: Option<String>,
     pub(crate) certificates: PathBuf,
+    pub(crate) data_dir: &'static str,
     lab: &'a Lab,
     file: Members,
 }
@@ -76,6 +77,7 @@ impl<'a> Scenario<'a> {
             settings: "",
             backup: None,
             certificates: lab.dir().to_owned(),
+            data_dir: "/var/lib/etcd",
             lab,
             file: Members::first(lab, members),
         }
@@ -97,6 +99,7 @@ impl<'a> Scenario<'a> {
         let nodes: Vec<_> = self.nodes.iter().map(|&node| node.to_owned()).collect();
         self.file.write(self.lab, &nodes, &lines);
         self.file.use_certificates(self.lab, &self.certificates);
+        self.file.set_data_dir(self.data_dir);
         self.file.file()
     }
 
@@ -138,6 +141,47 @@ impl<'a> Scenario<'a> {
                 return runs;
             }
         }
+    }
+
+    /// Runs the command that `run` has printed to continue with, and confirms it.
+    #[track_caller]
+    pub(crate) fn continue_after(&self, run: &RunOutput) -> RunOutput {
+        let args = run.continuation().unwrap_or_else(|| panic!("no command:\n{}", run.output()));
+        let mut args: Vec<_> = args.iter().map(String::as_str).collect();
+        if args[0] == "restore" {
+            args.extend(["--confirm", "practice"]);
+        }
+        self.run(&args)
+    }
+
+    /// A copy of the cluster file and its lock as they are now, in another folder.
+    pub(crate) fn copy(&self) -> Self {
+        let file = Members::first(self.lab, self.nodes.len());
+        fs::copy(self.lock(), file.lock()).expect("cluster.lock");
+        let (nodes, backup) = (self.nodes.clone(), self.backup.clone());
+        Self { nodes, backup, certificates: self.certificates.clone(), file, ..*self }
+    }
+
+    pub(crate) fn lock(&self) -> PathBuf {
+        self.file.lock()
+    }
+
+    /// Renews the certificates from the same CA, into a new folder.
+    pub(crate) fn renew_certificates(&mut self) -> TempDir {
+        let folder = TempDir::new().expect("a directory");
+        let copy = |name: &str, to: &Path| fs::copy(self.certificates.join(name), to.join(name));
+        for name in ["ca.pem", "ca-key.pem", "kubernetes.pem", "kubernetes-key.pem"] {
+            copy(name, folder.path()).expect("a copy");
+        }
+        folder.path().clone_into(&mut self.certificates);
+        self.lab.quorate(&["certs", "renew", self.save(), "--yes"]).assert_exit(0);
+        folder
+    }
+
+    /// How many machines of the lab serve a linearizable read.
+    pub(crate) fn serving(&self) -> usize {
+        let serves = |node: &&str| self.post(node, "kv/range", r#"{"key":"aw=="}"#).is_some();
+        self.lab.nodes().into_iter().filter(serves).count()
     }
 
     /// Issues certificates for the members from a new CA.

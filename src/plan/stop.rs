@@ -1,0 +1,52 @@
+//! Where a run may stop: only where the cluster is no worse off than before it.
+
+use super::{
+    change::{Action, Change, ChangeKind},
+    observed::NodeIndex,
+};
+
+impl Action {
+    /// Whether the action leaves a member down, or the member list incomplete, until later ones follow.
+    fn must_be_followed_up(self) -> bool {
+        matches!(
+            self,
+            Self::ReplaceData
+                | Self::FinishRestore
+                | Self::AddLearner
+                | Self::AddVoter
+                | Self::Remove
+                | Self::UpdateAddress
+                | Self::UpdateToPlaceholder
+                | Self::AddSecondAddress
+                | Self::StartAlone
+                | Self::Start
+        )
+    }
+}
+
+impl Change {
+    /// Whether the change has to be finished once this many of its rounds have begun.
+    pub(super) fn is_committed(&self, rounds: usize) -> bool {
+        let mut actions = self.kind.rounds().iter().take(rounds).copied().flatten();
+        self.kind == ChangeKind::MoveData || actions.any(|action| action.must_be_followed_up())
+    }
+
+    /// Whether the cluster is worse off until that later change is finished, too. Any join counts as
+    /// [`ChangeKind::FinishJoin`].
+    pub(super) fn requires(&self, later: ChangeKind, node: Option<NodeIndex>) -> bool {
+        let is_same_node = node.is_some_and(|node| self.nodes.contains(&node));
+        match self.kind {
+            ChangeKind::Remove => later == ChangeKind::FinishJoin && is_same_node,
+            ChangeKind::FreeAddress | ChangeKind::BringBackAddress => {
+                later == ChangeKind::MoveAddress
+            }
+            kind => kind.joins() && later == ChangeKind::Promote && is_same_node,
+        }
+    }
+
+    /// Whether the run has to reach its end. Anyone who stopped a finished restore would be told to
+    /// run it again, and lose the writes since.
+    pub(super) fn requires_the_rest(&self) -> bool {
+        matches!(self.kind, ChangeKind::Restore | ChangeKind::FinishRestore)
+    }
+}

@@ -1,0 +1,42 @@
+//! Finds a member's data after `data_dir` has changed in the cluster file.
+
+use std::{borrow::Cow, path::Path};
+
+use super::{Facts, facts::OtherDataDir};
+use crate::cluster::Cluster;
+
+impl Facts {
+    /// Takes the data that the node's settings point to as its own, if quorate wrote those settings
+    /// for this cluster and the file's directory has none.
+    pub fn find_previous_data_dir(&mut self, cluster: &Cluster) {
+        let has = |line: String| self.settings_lines.contains(&line);
+        let is_own = |other: &OtherDataDir| {
+            has(format!("ETCD_DATA_DIR={}", other.dir.display()))
+                && has(format!("ETCD_INITIAL_CLUSTER_TOKEN={}", cluster.token))
+                && has("ETCD_INITIAL_CLUSTER_STATE=existing".to_owned())
+        };
+        if self.data.is_some() || self.is_foreign() || !self.elsewhere.as_ref().is_some_and(is_own)
+        {
+            return;
+        }
+        self.previous_data_dir = self.elsewhere.take();
+        if let Some(previous) = &self.previous_data_dir {
+            (self.data, self.db_bytes) = (Some(previous.data), previous.db_bytes);
+        }
+    }
+
+    /// The directory that has the node's data, or else the one in the file.
+    #[must_use]
+    pub fn data_dir<'a>(&'a self, cluster: &'a Cluster) -> &'a Path {
+        let elsewhere = self.elsewhere.as_ref().filter(|_| self.data.is_none());
+        self.previous_data_dir.as_ref().or(elsewhere).map_or(&cluster.data_dir, |other| &other.dir)
+    }
+
+    /// The cluster file as it applies to this node until its data has moved.
+    #[must_use]
+    pub fn before_data_move<'a>(&self, cluster: &'a Cluster) -> Cow<'a, Cluster> {
+        self.previous_data_dir.as_ref().map_or(Cow::Borrowed(cluster), |previous| {
+            Cow::Owned(Cluster { data_dir: previous.dir.clone(), ..cluster.clone() })
+        })
+    }
+}
