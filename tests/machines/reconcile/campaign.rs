@@ -15,10 +15,11 @@ use crate::{
         backup::Backup,
         firewall::Firewall,
         fixture::{Fixture, bare, cluster},
-        lab::{Lab, NODES},
+        lab::{Lab, NODES, wait_until},
+        members::ACCEPT_OLDER_FILE,
         pool::Test,
         releases::{PREVIOUS, VERSION},
-        run::RunOutput,
+        run::{RunOutput, arguments},
         scenario::{PORT_IN_USE, SETTING, Scenario, VARIABLE, advised_options},
         unit_log::{self, HOLD, Outage, UnitLog},
     },
@@ -35,12 +36,22 @@ enum Change {
     Remove(&'static str),
     Restore,
     Defragment,
+    /// A backup schedule and a setting.
+    Schedule,
+    /// A setting, which an edited copy of the folder then tries to undo.
+    StaleCopy,
+    MoveData,
+    /// Whatever `check` advises for a database with a history of that many megabytes.
+    FullDatabase(u32),
 }
 
 /// Seeds from this one on choose a restore or a defragmentation, and lower ones a change to the file.
 const FIRST_MAINTENANCE_SEED: u64 = 1000;
+/// From this one on, even seeds choose a restore, and odd ones a change or fault that came later.
+const FIRST_DAY_TWO_SEED: u64 = 2000;
 /// Each of these has another change.
-const DEFAULT_SEEDS: [u64; 5] = [38, 39, 40, 1000, 1001];
+const DEFAULT_SEEDS: [u64; 7] = [38, 39, 40, 1000, 1001, 2001, 2003];
+const SMALL_QUOTA: &str = "quota-backend-bytes = 16777216";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
@@ -51,6 +62,8 @@ enum Fault {
         ssh: bool,
     },
     QuorateKilled,
+    /// One Ctrl-C.
+    PoliteStop,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -100,6 +113,13 @@ impl Round {
             _ if seed >= FIRST_MAINTENANCE_SEED && seed.is_multiple_of(2) => {
                 (Change::Restore, members, 4 * members)
             }
+            _ if seed >= FIRST_DAY_TWO_SEED => match seed / 2 % 5 {
+                0 => (Change::Schedule, members, 2 * members),
+                1 => (Change::FullDatabase(20), members, members),
+                2 => (Change::StaleCopy, members, 2 * members),
+                3 => (Change::FullDatabase(14), members, members),
+                _ => (Change::MoveData, members, 2 * members),
+            },
             _ if seed >= FIRST_MAINTENANCE_SEED => (Change::Defragment, members, members),
             0 => (Change::Setting, members, 2 * members),
             1 => (Change::BadSetting, members, 2),
@@ -108,11 +128,12 @@ impl Round {
             4 => (Change::Add, 3, 3),
             _ => (Change::Remove(NODES[random.below(members)]), members, 1),
         };
-        let fault = match random.below(4) {
+        let fault = match random.below(if seed >= FIRST_DAY_TWO_SEED { 6 } else { 4 }) {
             0 => Fault::MemberKilled,
             1 => Fault::MachineOff,
             2 => Fault::LinkCut { ssh: random.one_in(2) },
-            _ => Fault::QuorateKilled,
+            3 => Fault::QuorateKilled,
+            _ => Fault::PoliteStop,
         };
         let release = if change == Change::Upgrade { PREVIOUS } else { VERSION };
         Self {
@@ -139,12 +160,19 @@ impl Round {
             Some(version) => Scenario::release(lab, self.members, version),
             None => Scenario::prepared(lab),
         };
-        let voters = cluster.nodes.clone();
+        let advice = match self.change {
+            Change::FullDatabase(megabytes) => fill_database(&mut cluster, megabytes),
+            _ => Vec::new(),
+        };
+        let (voters, mut copy) = (cluster.nodes.clone(), cluster.copy());
         unit_log::install(&cluster, &voters);
         let backup = (self.change == Change::Restore).then(|| Backup::take(&cluster, &[]));
         let (new_ca, mut command) = (cluster.new_ca(), vec!["up"]);
         match self.change {
-            Change::Setting => cluster.settings = SETTING,
+            Change::Setting | Change::StaleCopy => cluster.settings = SETTING,
+            Change::Schedule => (cluster.settings, cluster.backup) = (SETTING, Some(String::new())),
+            Change::MoveData => cluster.data_dir = "/srv/etcd",
+            Change::FullDatabase(_) => command = advice.iter().map(String::as_str).collect(),
             Change::BadSetting => cluster.settings = PORT_IN_USE,
             Change::Upgrade => cluster.version = Some(self.release.map_or(PREVIOUS, |_| VERSION)),
             Change::NewCa => new_ca.path().clone_into(&mut cluster.certificates),
@@ -156,8 +184,8 @@ impl Round {
             Change::Restore => command = backup.iter().flat_map(Backup::restore_command).collect(),
             Change::Defragment => command = vec!["defrag", "--compact"],
         }
-        // A restore stops all members and discards writes on purpose, so its client starts afterwards.
-        let client = backup.is_none().then(|| cluster.client());
+        // A restore stops all members and discards writes on purpose, and a full database takes none.
+        let client = (backup.is_none() && advice.is_empty()).then(|| cluster.client());
 
         let mut up = BackgroundRun::start(lab, &command, cluster.save());
         up.wait_until(|tasks| tasks.iter().filter(|t| is_milestone(t)).count() >= self.milestones);
@@ -165,6 +193,11 @@ impl Round {
         let outage = self.inject(lab, &mut up, &mut story);
         let first = up.finish();
         story.add_run(&first);
+        if self.fault == Fault::PoliteStop {
+            wait_until("all members serve after a polite stop", || {
+                cluster.serving() >= self.members
+            });
+        }
         for start in up.tasks.iter().filter(|start| is_milestone(start)) {
             story.lines.push((start.at, format!("{}: task {}", start.node, start.task)));
         }
@@ -182,6 +215,10 @@ impl Round {
         self.assert_applied(&cluster, &log);
         if let Some(backup) = &backup {
             backup.assert_restored(&cluster);
+        }
+        if self.change == Change::StaleCopy {
+            copy.backup = Some(String::new());
+            copy.refuses(&["up"]).assert_prints(ACCEPT_OLDER_FILE);
         }
         let client = client.unwrap_or_else(|| cluster.client());
         story.add("all members restart");
@@ -209,6 +246,10 @@ impl Round {
                 up.kill();
                 return None;
             }
+            Fault::PoliteStop => {
+                up.interrupt();
+                return None;
+            }
             Fault::MemberKilled => {
                 lab.run_on(node, &format!(": >{HOLD}; systemctl kill -s KILL etcd || :\n"));
                 time = endure();
@@ -228,7 +269,7 @@ impl Round {
         Some(Outage { node, time })
     }
 
-    /// Corrects a bad file, and runs the command again with the printed options. Returns the last exit code.
+    /// Corrects a bad file, and then does what quorate has printed. Returns the last exit code.
     fn follow_advice(
         &self,
         cluster: &mut Scenario<'_>,
@@ -237,7 +278,13 @@ impl Round {
         story: &mut Story,
     ) -> i32 {
         let was_killed = self.fault == Fault::QuorateKilled && first.code == 128 + 9;
-        assert!(was_killed || [0, 1, 3].contains(&first.code), "exit code {}", first.code);
+        // A signal that comes before quorate handles it ends the process, with the same code.
+        let was_stopped = self.fault == Fault::PoliteStop && first.code == 128 + 2;
+        assert!(
+            was_killed || was_stopped || [0, 1, 3].contains(&first.code),
+            "exit code {}",
+            first.code
+        );
         assert!(!first.output().contains("quorate recover"), "no disk was lost");
         if self.change == Change::BadSetting {
             assert_ne!(first.code, 0, "etcd cannot start with this setting");
@@ -246,9 +293,23 @@ impl Round {
         if first.code == 0 {
             return 0;
         }
-        let advised = advised_options(first);
-        let advised: Vec<_> = advised.iter().flatten().map(String::as_str).collect();
-        let runs = cluster.run_as_advised(&[command, &advised].concat());
+        // A run that was killed, or refused during the fault, is repeated.
+        let mut args = first
+            .continuation()
+            .unwrap_or_else(|| command.iter().map(|&word| word.to_owned()).collect());
+        if args[0] == "restore" && !args.iter().any(|word| word == "--confirm") {
+            args.extend(["--confirm", "practice"].map(str::to_owned));
+        }
+        for option in advised_options(first) {
+            if !args.windows(2).any(|pair| pair == option) {
+                args.extend(option);
+            }
+        }
+        // `defrag` starts no member, and says to repair it first.
+        if args[0] == "defrag" && first.output().contains(" first; `quorate check") {
+            story.add_run(&cluster.run(&["up"]));
+        }
+        let runs = cluster.run_as_advised(&args.iter().map(String::as_str).collect::<Vec<_>>());
         for run in &runs {
             story.add_run(run);
         }
@@ -260,12 +321,25 @@ impl Round {
         cluster.await_serving(&cluster.nodes);
         match self.change {
             Change::Add | Change::Remove(_) | Change::Restore => return,
-            Change::Defragment => {
+            Change::Defragment | Change::FullDatabase(_) => {
                 let history = r#"{"key":"aw==","revision":2}"#;
                 return assert_eq!(cluster.post(cluster.nodes[0], "kv/range", history), None);
             }
             Change::BadSetting => return assert_eq!(cluster.running_with("METRICS_URLS"), 0),
-            Change::Setting => assert_eq!(cluster.running_with(VARIABLE), self.members),
+            Change::Setting | Change::StaleCopy => {
+                assert_eq!(cluster.running_with(VARIABLE), self.members);
+            }
+            Change::Schedule => {
+                assert_eq!(cluster.running_with(VARIABLE), self.members);
+                cluster.on(
+                    &cluster.nodes,
+                    "systemctl start quorate-backup && ls /var/backups/etcd/*.db\n",
+                );
+            }
+            Change::MoveData => {
+                assert_eq!(cluster.running_with("ETCD_DATA_DIR=/srv/etcd"), self.members);
+                cluster.on(&cluster.nodes, "[ ! -e /var/lib/etcd/member ]\n");
+            }
             Change::Upgrade => cluster.assert_version(cluster.version.expect("a version")),
             Change::NewCa => {
                 let counts = cluster.on(&cluster.nodes, "grep -c BEGIN /etc/etcd/ca.pem\n");
@@ -274,6 +348,22 @@ impl Round {
         }
         assert!(log.has_restart_of_all(), "the record misses a restart");
     }
+}
+
+/// Overwrites one key until the database is near or over its quota. Returns the command that `check` advises.
+fn fill_database(cluster: &mut Scenario<'_>, megabytes: u32) -> Vec<String> {
+    cluster.settings = SMALL_QUOTA;
+    cluster.run(&["up"]).assert_exit(0);
+    let put = "head -c 500000 /dev/zero | etcdctl put history";
+    cluster
+        .on(&[NODES[0]], &format!("for _ in $(seq {}); do {put} || break; done\n", 2 * megabytes));
+    let check = cluster.run(&["check"]).output();
+    let advice = check
+        .lines()
+        .filter(|line| line.contains("to fix"))
+        .find_map(|line| line.split_once("quorate "));
+    let (_, command) = advice.unwrap_or_else(|| panic!("no advice:\n{check}"));
+    arguments(command.split('`').next().unwrap_or(command))
 }
 
 /// The timeline of a round, printed if the round fails.
