@@ -9,6 +9,11 @@ rehearse() {
   fi
   ctl=${1}ctl
   while IFS= read -r variable; do set -- "$variable" "$@"; done
+  # With the default timing, etcd would wait up to a second before it elects itself.
+  case $* in
+    *HEARTBEAT_INTERVAL* | *ELECTION_TIMEOUT* | *heartbeat-interval* | *election-timeout*) ;;
+    *) set -- "$@" --heartbeat-interval 5 --election-timeout 25 ;;
+  esac
   scratch=$(mktemp -d -p /var/tmp quorate-rehearsal.XXXXXX) || return 1
   trap 'rm -rf "$scratch"' EXIT
   chown etcd "$scratch"
@@ -24,7 +29,7 @@ rehearse() {
       env -i ETCDCTL_API=3 "$0" --endpoints "$url" --command-timeout 2s get key >/dev/null 2>&1; do
       [ -e "/proc/$!/exe" ] || exit 1
       [ "$(date +%s)" -lt "$end" ] || { echo "etcd did not answer within 60 s"; exit 1; }
-      sleep 0.05
+      sleep 0.02
     done
     kill -KILL $!
     wait' "$ctl" $url "$@" --data-dir data --listen-client-urls $url --advertise-client-urls $url \
