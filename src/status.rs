@@ -33,6 +33,17 @@ pub struct MemberStatus {
     pub quota_bytes: Option<u64>,
     /// The diagnosis, if the member is down.
     pub cause: Option<DownCause>,
+    #[serde(default)]
+    pub readings: Readings,
+}
+
+/// What a poll measures on the side.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Readings {
+    /// The store's revision, which every write increases by one.
+    pub revision: Option<u64>,
+    /// How long the linearizable read took.
+    pub read_us: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,7 +113,10 @@ impl MemberStatus {
     /// Whether nothing changed that a page shows as a fault. Times and sizes differ in every poll.
     fn has_same_state(&self, other: &Self) -> bool {
         let state = |member: &Self| {
-            let seen = member.response.clone().map(|seen| (seen.reads, seen.errors, seen.knows));
+            let seen = member
+                .response
+                .clone()
+                .map(|seen| (seen.reads, seen.leader, seen.errors, seen.knows));
             (seen, member.cause.as_ref().map(|cause| (cause.message.clone(), cause.can_start)))
         };
         state(self) == state(other)
@@ -116,12 +130,18 @@ impl MemberStatus {
 /// The headline for a healthy cluster with this many voters.
 #[must_use]
 pub fn healthy_headline(voters: usize) -> String {
+    healthy_sentences(voters).join(" ")
+}
+
+/// The state of a healthy cluster, and what it means.
+#[must_use]
+pub fn healthy_sentences(voters: usize) -> [String; 2] {
     let is = if voters == 1 { "is" } else { "are" };
     let tolerance = match fault_tolerance(voters) {
         0 => "None may fail.".to_owned(),
         spare => format!("You can lose {}.", number(spare)),
     };
-    format!("{} {is} up. {tolerance}", capitalize(&all(voters, "member")))
+    [format!("{} {is} up.", capitalize(&all(voters, "member"))), tolerance]
 }
 
 impl Status {
@@ -160,16 +180,6 @@ impl Status {
     pub fn has_same_state(&self, earlier: &Self) -> bool {
         self.members.len() == earlier.members.len()
             && self.members.iter().zip(&earlier.members).all(|(now, then)| now.has_same_state(then))
-    }
-
-    /// Whether a quorum serves, and the other members run but cannot reach it. No change of `up`
-    /// repairs that.
-    #[must_use]
-    pub fn is_partitioned(&self) -> bool {
-        let answers = |member: &MemberStatus| member.response.is_ok() && !member.is_learner();
-        self.health() == Health::Degraded
-            && self.members.iter().all(answers)
-            && self.members.iter().any(|member| !member.is_up())
     }
 
     /// The highest share of its quota that a database uses, in percent, if it is nearly full.
@@ -251,22 +261,28 @@ impl Status {
     /// Summarizes the cluster's health in a sentence or two.
     #[must_use]
     pub fn headline(&self) -> String {
-        let voters = self.voters();
+        self.sentences().join(" ").trim_end().to_owned()
+    }
+
+    /// The cluster's state, and what it means for clients unless that goes without saying.
+    #[must_use]
+    pub fn sentences(&self) -> [String; 2] {
         match self.health() {
-            Health::Healthy => healthy_headline(voters),
+            Health::Healthy => healthy_sentences(self.voters()),
             Health::Degraded => {
                 let tolerance = match self.spare_voters() {
                     0 => ", but no other member may fail".to_owned(),
                     1 => "; you can lose one more member".to_owned(),
                     spare => format!("; you can lose {} more members", number(spare)),
                 };
-                format!("{} Writes still work{tolerance}.", self.describe_unavailable())
+                [self.describe_unavailable(), format!("Writes still work{tolerance}.")]
             }
-            Health::NoWrites => self.why_no_writes(),
+            Health::NoWrites => [self.why_no_writes(), String::new()],
             Health::Unknown if self.members.iter().any(MemberStatus::needs_login) => {
-                "etcd answers, but its status needs an SSH login. Run `quorate check`.".to_owned()
+                ["etcd answers, but its status needs an SSH login.", "Run `quorate check`."]
+                    .map(String::from)
             }
-            Health::Unknown => "No member answers.".to_owned(),
+            Health::Unknown => ["No member answers.".to_owned(), String::new()],
         }
     }
 
@@ -284,6 +300,7 @@ impl Status {
                 (.., 1) if unavailable.iter().all(is_stranger) => "runs a separate cluster",
                 _ if unavailable.iter().all(is_stranger) => "are not part of this cluster",
                 (.., 1) if unavailable.iter().all(|member| member.is_learner()) => "is a learner",
+                _ if unavailable.iter().any(|member| member.is_learner()) => "do not serve clients",
                 (_, true, _) => "cannot reach the others",
                 _ if unavailable.iter().all(|member| member.needs_login()) => {
                     "cannot be checked without SSH"
@@ -376,6 +393,7 @@ pub(crate) mod tests {
                 name,
                 quota_bytes: None,
                 cause: None,
+                readings: Readings::default(),
             }
         };
         Status { members: said.iter().enumerate().map(member_status).collect() }
@@ -471,16 +489,6 @@ pub(crate) mod tests {
         assert_eq!(with_third(split_off), expected);
         let election = with_third(|seen| seen.leader = Some(seen.id));
         assert_eq!(election.1, Health::Healthy);
-    }
-
-    #[test]
-    fn only_members_that_run_beside_a_quorum_are_partitioned() {
-        let down = no_answer(NoAnswerKind::NotListening);
-        assert!(status(&[Ok(true), Ok(true), Ok(false)]).is_partitioned());
-        for third in [Ok(true), down] {
-            assert!(!status(&[Ok(true), Ok(true), third]).is_partitioned());
-        }
-        assert!(!status(&[Ok(false), Ok(false), Ok(false)]).is_partitioned());
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 pub mod facts;
 pub mod inspect;
+pub mod journal;
 pub mod local_etcd;
 pub mod obstacles;
 pub mod process;

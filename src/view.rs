@@ -17,7 +17,7 @@ use self::{activity::Activities, changes::Changes, cluster::ClusterState, sighti
 use crate::{
     cluster::MemberName,
     event::{
-        Ended, Finding, Intent, Observation, RunEvent, RunState, Step, StepOutcome,
+        Ended, Finding, Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome,
         observation::NodeSeen,
     },
     findings::{Diagnosis, Fix, Tag, has_tag},
@@ -102,6 +102,12 @@ impl RunView {
             RunEvent::Ready => {
                 let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
                 self.was_running = surveys.any(NodeSeen::runs);
+                // That a node is about to join is the plan, and nothing to warn about.
+                if !self.changes.is_empty() {
+                    self.state
+                        .findings
+                        .retain(|f| f.id != "not-a-member" || f.severity == Severity::Stop);
+                }
             }
             RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
                 let own = Some((*average_us, node.clone()));

@@ -99,6 +99,7 @@ mod machines {
     pub(crate) mod tui {
         pub(crate) mod by_hand;
         pub(crate) mod common_mistakes;
+        pub(crate) mod dashboard;
         pub(crate) mod drill;
         pub(crate) mod failure;
         pub(crate) mod faults;

@@ -54,7 +54,7 @@ fn at_its_end_the_result_stays_in_the_terminal() {
     let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("icc-etcd is up: 5 of 5"), "{screen}");
-    let row = "e8acf7e7279fec40  started  icc-etcd-1  https://198.18.30.32:2380,2379   false";
+    let row = "e8acf7e7279fec40  started  icc-etcd-1  https://198.18.30.32:2380  false";
     assert!(screen.lines().any(|line| line.trim() == row), "no row wraps: {screen}");
     session.assert_terminal_restored();
 }

@@ -14,6 +14,8 @@ mod certificates;
 mod changes;
 #[path = "screens/damage.rs"]
 mod damage;
+#[path = "screens/dashboard.rs"]
+mod dashboard;
 #[path = "screens/demo.rs"]
 mod demo;
 #[path = "screens/drill.rs"]

@@ -30,7 +30,8 @@ use crate::{
     },
     event::observation::MemberSeen,
     ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, network::Network},
-    status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Status},
+    status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+    survey::journal::{self, JournalTail},
 };
 
 /// The timeout for connecting, and for each response.
@@ -155,6 +156,31 @@ impl StatusReader {
         down_cause(&member.name, &Evidence::parse(&self.cluster, member, &answers.first()?.stdout))
     }
 
+    /// Reads the end of etcd's journal on a member's node; `None` if it still ends at `cursor`.
+    ///
+    /// # Errors
+    /// A lower-case clause, if the node cannot be reached.
+    pub fn read_journal(
+        &self,
+        name: &MemberName,
+        cursor: &str,
+    ) -> Result<Option<JournalTail>, String> {
+        let member = self.cluster.member(name).ok_or("it is not in the cluster file")?;
+        let script = journal::script(cursor);
+        let call =
+            Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
+        let mut host = self.take_host(member).map_err(|error| error.to_string())?;
+        let outputs = host.run(&[call], &mut |_, _, _| {}).map_err(|error| error.to_string())?;
+        self.hosts().insert(name.clone(), host);
+        match outputs.first() {
+            Some(output) if output.status == 0 => Ok(JournalTail::parse(&output.stdout)),
+            output => {
+                let reason = output.and_then(|output| output.stderr.lines().last());
+                Err(reason.unwrap_or("journalctl failed").to_owned())
+            }
+        }
+    }
+
     /// Polls all members, without diagnosing those that are down.
     pub fn poll(&self) -> Status {
         let mut refused = BTreeMap::new();
@@ -191,7 +217,7 @@ impl StatusReader {
     }
 
     /// Logs in only if the member answers, but its JSON gateway cannot be used.
-    fn query_directly(&self, member: &Member) -> Result<MemberSeen, RequestError> {
+    fn query_directly(&self, member: &Member) -> Result<Answer, RequestError> {
         match self.query_one(&mut DirectHost(&self.network), member) {
             Err(error @ RequestError::Node(HostError::NoRoot(_))) => {
                 self.query_over_ssh(self.take_host(member).map_err(|_| error)?, member)
@@ -225,7 +251,7 @@ impl StatusReader {
         &self,
         mut host: Box<dyn Host>,
         member: &Member,
-    ) -> Result<MemberSeen, RequestError> {
+    ) -> Result<Answer, RequestError> {
         let response = self.query_one(host.as_mut(), member);
         // After any other error, the SSH connection may be broken.
         if matches!(response, Ok(_) | Err(RequestError::NotListening(_))) {
@@ -234,16 +260,16 @@ impl StatusReader {
         response
     }
 
-    fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<MemberSeen, RequestError> {
+    fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<Answer, RequestError> {
         let identity = identity_for(&self.vault, &member.name)?;
         let with_quota = !self.quotas().contains_key(&member.address);
         let result = query_as_client(host, member, identity, with_quota);
         match &result {
-            Ok((_, quota)) if with_quota => drop(self.quotas().insert(member.address, *quota)),
+            Ok((.., quota)) if with_quota => drop(self.quotas().insert(member.address, *quota)),
             Ok(_) => {}
             Err(_) => drop(self.quotas().remove(&member.address)),
         }
-        result.map(|(seen, _)| seen)
+        result.map(|(seen, readings, _)| (seen, readings))
     }
 
     /// Takes the cached connection to a member's node, or opens a new one.
@@ -299,7 +325,8 @@ impl Host for DirectHost<'_> {
     }
 }
 
-type QueryFn<'a> = dyn Fn(&Member) -> Result<MemberSeen, NoAnswer> + Sync + 'a;
+type Answer = (MemberSeen, Readings);
+type QueryFn<'a> = dyn Fn(&Member) -> Result<Answer, NoAnswer> + Sync + 'a;
 
 fn query_in_parallel(members: &[Member], query: &QueryFn<'_>) -> Vec<MemberStatus> {
     thread::scope(|scope| {
@@ -307,9 +334,11 @@ fn query_in_parallel(members: &[Member], query: &QueryFn<'_>) -> Vec<MemberStatu
             members.iter().map(|member| (member, scope.spawn(move || query(member)))).collect();
         let answers = threads.into_iter().map(|(member, thread)| {
             let panicked = |_| Err(NoAnswer::new(NoAnswerKind::Other, "internal error; report it"));
-            let response = thread.join().unwrap_or_else(panicked);
+            let answer = thread.join().unwrap_or_else(panicked);
+            let readings = answer.as_ref().map(|(_, readings)| *readings).unwrap_or_default();
+            let response = answer.map(|(seen, _)| seen);
             let (name, address) = (member.name.to_string(), member.address);
-            MemberStatus { name, address, response, quota_bytes: None, cause: None }
+            MemberStatus { name, address, response, quota_bytes: None, cause: None, readings }
         });
         answers.collect()
     })

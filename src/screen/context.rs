@@ -291,8 +291,8 @@ impl Context {
     /// The state of the cluster now, for the header, the picture and the member table.
     #[must_use]
     pub fn cluster(&self) -> ClusterState {
-        let is_recorded = self.replay.is_some() || matches!(self.mode, RunMode::Replay(_));
-        self.run.cluster((!is_recorded).then(|| self.clock_ms()))
+        // Replays and exports cannot poll.
+        self.run.cluster(self.capabilities.refresh.then(|| self.clock_ms()))
     }
 
     #[must_use]

@@ -78,7 +78,7 @@ pub enum EditReport {
 
 /// The members that the cluster lists, but that were not in the file of this run.
 pub(crate) fn unlisted_members(cx: &Context) -> Vec<KnownMember> {
-    let (mut members, _) = member_table::members(&cx.run);
+    let (mut members, _) = member_table::latest(cx);
     members.retain(|member| {
         let mut nodes = cx.run.nodes.iter().map(|node| &node.plan);
         !nodes.any(|node| node.id == member.id || node.name.as_str() == member.name)

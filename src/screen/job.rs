@@ -12,13 +12,14 @@ use super::{
     edits::{EditJob, EditReport},
     importing::{ImportJob, ImportReport},
     input::form::Completion,
-    live::Exercise,
+    live::{Exercise, outlook::Outlook},
     pages::welcome::ClusterSummary,
 };
 use crate::{
     cluster::{Address, Cluster, MemberName},
     practice::Check,
     status::Status,
+    survey::journal::JournalTail,
     training::faults::InjectedFault,
 };
 
@@ -67,6 +68,11 @@ pub enum Job {
     ProbeFault { fault: InjectedFault, node: MemberName },
     /// Ask all members for their status; responds with [`JobResult::Refreshed`].
     Refresh,
+    /// Read etcd's journal on a node, unless it still ends at `cursor`; responds with
+    /// [`JobResult::JournalRead`].
+    ReadJournal { node: MemberName, cursor: String },
+    /// Check the cluster in the background; responds with [`JobResult::RepairChecked`].
+    CheckRepair,
     /// Work with backups. Reports [`JobProgress::Transfer`], and responds with
     /// [`JobResult::Backup`].
     Backup(BackupJob),
@@ -125,6 +131,12 @@ pub enum JobResult {
         passed: Vec<bool>,
     },
     Refreshed(Box<Status>),
+    /// The tail is `None` if nothing is new. The error is a lower-case clause.
+    JournalRead {
+        node: MemberName,
+        tail: Result<Option<JournalTail>, String>,
+    },
+    RepairChecked(Outlook),
     Backup(Box<BackupReport>),
     Edit(EditReport),
     /// The path of the saved report.

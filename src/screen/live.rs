@@ -2,7 +2,10 @@
 //! seconds with read-only client requests.
 
 pub mod exercise;
+pub mod journal;
+pub mod outlook;
 pub mod repair_shell;
+pub mod vitals;
 
 use std::time::Duration;
 
@@ -10,10 +13,14 @@ pub use self::{exercise::Exercise, repair_shell::RepairShell};
 pub use crate::status::{Health, MemberStatus, Status};
 use crate::{
     cluster::MemberName,
-    event::{observation::NodeSeen, state::NodeState},
+    event::{
+        observation::{MemberSeen, NodeSeen},
+        state::NodeState,
+    },
     history::exercises::{self, ExerciseRecord},
     screen::{Context, Effect, Job, PageId, RunCommand},
     status::DownCause,
+    view::{FRESH_MS, cluster::ClusterHealth},
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
@@ -31,6 +38,9 @@ pub struct State {
     pub last_repair: Option<String>,
     /// Set while a shell is open to repair a member.
     pub shell: Option<RepairShell>,
+    pub vitals: vitals::Vitals,
+    journal: journal::State,
+    outlook: outlook::State,
 }
 
 impl State {
@@ -45,8 +55,14 @@ impl State {
 fn is_visible(cx: &Context) -> bool {
     let has_source = cx.capabilities.refresh || cx.live.is_recorded;
     let pages = [PageId::Cluster, PageId::Changes, PageId::Backups, PageId::Edit];
-    let is_open = pages.contains(&cx.page) || cx.live.shell.is_some();
+    // A drill watches the members itself.
+    let awaits_drill = cx.page == PageId::Drill && !is_drilling(cx);
+    let is_open = pages.contains(&cx.page) || awaits_drill || cx.live.shell.is_some();
     has_source && is_open && cx.run.ended.is_some() && cluster_exists(cx)
+}
+
+fn is_drilling(cx: &Context) -> bool {
+    cx.run.drill.as_ref().is_some_and(|drill| !drill.ended)
 }
 
 fn can_poll(cx: &Context) -> bool {
@@ -60,8 +76,12 @@ fn cluster_exists(cx: &Context) -> bool {
     cx.succeeded() || cx.run.was_running || cx.run.nodes.iter().any(is_running)
 }
 
-/// Starts a poll if one is due.
+/// Starts the reads that are due.
 pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
+    poll(cx).into_iter().chain(journal::tick(cx)).collect()
+}
+
+fn poll(cx: &mut Context) -> Vec<Effect> {
     if !can_poll(cx) || time_until_poll(cx) > Duration::ZERO {
         return Vec::new();
     }
@@ -69,22 +89,31 @@ pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
     [Effect::Job(Job::Refresh)].into_iter().chain(repair_shell::probe(cx)).collect()
 }
 
-/// The time until the next poll, if one is scheduled.
+/// The time until the next read, or until the last sighting expires.
 pub(crate) fn redraw_after(cx: &Context) -> Option<Duration> {
-    can_poll(cx).then(|| time_until_poll(cx))
+    let expiry = cx.cluster().seen_ms.filter(|_| is_visible(cx));
+    let expiry = expiry.and_then(|seen_ms| (seen_ms + FRESH_MS).checked_sub(cx.clock_ms()));
+    let expiry = expiry.map(|ms| Duration::from_millis(ms + 1));
+    let poll = can_poll(cx).then(|| time_until_poll(cx));
+    [poll, journal::time_until_read(cx), expiry].into_iter().flatten().min()
 }
 
-/// The time until the next poll. The run's verdict counts as the first poll.
+/// The time until the next poll. A healthy verdict counts as the first poll.
 fn time_until_poll(cx: &Context) -> Duration {
     let verdict_at = || {
         let after = Duration::from_millis(cx.run.judged_ms.unwrap_or_default());
-        cx.run_started_at.map(|started_at| started_at + after)
+        let is_healthy = cx.cluster().health == ClusterHealth::Healthy;
+        cx.run_started_at.filter(|_| is_healthy).map(|started_at| started_at + after)
     };
     let last = cx.live.polled_at.or_else(verdict_at);
     last.map_or(Duration::ZERO, |last| (last + POLL_INTERVAL).saturating_sub(cx.now))
 }
 
 pub(crate) fn on_status(cx: &mut Context, status: Status) -> Vec<Effect> {
+    cx.live.poll_pending = false;
+    if is_drilling(cx) && cx.page == PageId::Drill {
+        return Vec::new();
+    }
     let health = status.health();
     let is_news = match &cx.run.status {
         Some((_, previous)) => !status.has_same_state(previous),
@@ -92,11 +121,15 @@ pub(crate) fn on_status(cx: &mut Context, status: Status) -> Vec<Effect> {
         None => health != Health::Healthy || !cx.succeeded(),
     };
     let record = is_news.then(|| Effect::Send(RunCommand::Record(vec![status.clone().into()])));
-    cx.run.set_status(cx.clock_ms(), status);
-    cx.live.poll_pending = false;
+    let (ms, is_first_poll) = (cx.clock_ms(), cx.run.status.is_none());
+    if health != Health::Unknown {
+        cx.live.vitals.add(ms, &status);
+    }
+    cx.run.set_status(ms, status);
     let exercise =
         (health != Health::Unknown).then(|| exercise::on_poll(cx, health == Health::Healthy));
-    record.into_iter().chain(exercise.into_iter().flatten()).collect()
+    let check = outlook::on_poll(cx, is_first_poll);
+    record.into_iter().chain(exercise.into_iter().flatten()).chain(check).collect()
 }
 
 /// Shows the status and the exercise that a recorded run has at this moment.
@@ -105,25 +138,24 @@ pub(crate) fn follow_recording(cx: &mut Context) {
     cx.live = State { is_recorded: true, ..State::resume(exercise) };
 }
 
-/// Whether a run of `up` may help a cluster that a poll has found unhealthy.
+/// Whether the planner has a change for the fault that the polls show.
 #[must_use]
-pub fn may_repair(cx: &Context) -> bool {
-    if_unhealthy(cx).is_some_and(|status| !status.is_partitioned())
+pub fn can_repair(cx: &Context) -> bool {
+    outlook::current(cx).is_some_and(|outlook| outlook.can_repair)
 }
 
-/// The leader at the last poll, or else at the end of the run.
-fn leader(cx: &Context) -> Option<MemberName> {
-    let polled = status(cx).into_iter().flat_map(|status| &status.members);
-    let polled = polled.filter_map(|member| member.response.as_ref().ok());
-    let mut reports = polled.chain(cx.run.nodes.iter().filter_map(|node| node.member.as_ref()));
-    reports.find(|seen| seen.leader == Some(seen.id)).map(|seen| seen.node.clone())
+/// `None` during an election, and if it is not known.
+pub(crate) fn leader(cx: &Context) -> Option<MemberName> {
+    let cluster = cx.cluster();
+    cluster.members.get(cluster.leader()?)?.name.parse().ok()
 }
 
-/// The latest status; `None` if no member could be queried.
+/// The latest status; `None` if no member could be queried, or not lately.
 #[must_use]
 pub fn status(cx: &Context) -> Option<&Status> {
     let (_, status) = cx.run.status.as_ref().filter(|_| is_visible(cx))?;
-    (status.health() != Health::Unknown).then_some(status)
+    (status.health() != Health::Unknown && cx.cluster().health != ClusterHealth::Unknown)
+        .then_some(status)
 }
 
 /// The last status, unless the cluster is healthy.
@@ -195,4 +227,18 @@ pub fn last_poll_time(cx: &Context) -> Option<String> {
 #[must_use]
 pub fn recovered(cx: &Context) -> bool {
     cx.run.was_unhealthy && status(cx).is_some_and(|status| status.health() == Health::Healthy)
+}
+
+/// Whether polls feed the vital signs. A log has only the polls that found a change.
+#[must_use]
+pub fn has_vitals(cx: &Context) -> bool {
+    cx.capabilities.refresh && !cx.live.is_recorded
+}
+
+/// What the member `name` last reported: to a poll, or else to the run.
+#[must_use]
+pub fn report<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberSeen> {
+    let verified =
+        || cx.run.nodes.iter().find(|node| node.plan.name.as_str() == name)?.member.as_ref();
+    member(cx, name).map_or_else(verified, |status| status.response.as_ref().ok())
 }

@@ -3,7 +3,7 @@
 use super::{
     Dialog, DialogKind, Model, Overlay, PageId,
     input::keymap::{Command, key_of},
-    replay,
+    live, replay,
 };
 use crate::ssh::prompt::HostKeyStatus;
 
@@ -18,6 +18,10 @@ pub fn status_line(model: &Model) -> String {
     match model.overlay {
         Some(Overlay::Help) => {
             return "In a text field, letter keys type text.".to_owned();
+        }
+        Some(Overlay::Log) if live::journal::is_available(model) => {
+            return "etcd's newest entries, as `journalctl -u etcd -f` shows them on the node."
+                .to_owned();
         }
         Some(Overlay::Log) => {
             return "The last 500 lines. The full log is on disk.".to_owned();

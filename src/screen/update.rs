@@ -134,6 +134,8 @@ fn on_job_progress(Model { cx, pages, .. }: &mut Model, progress: JobProgress) -
 fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Effect> {
     match result {
         JobResult::Refreshed(status) => return pages.cluster.on_status(cx, *status),
+        JobResult::JournalRead { node, tail } => live::journal::on_read(cx, &node, tail),
+        JobResult::RepairChecked(outlook) => pages.cluster.on_repair_checked(cx, outlook),
         JobResult::FaultInjected(result) => live::exercise::on_injected(cx, result),
         JobResult::FaultProbed { node, passed } => live::repair_shell::on_probed(cx, &node, passed),
         JobResult::Backup(report) => return pages.backups.on_report(cx, *report),

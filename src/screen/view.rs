@@ -5,9 +5,9 @@
 use ratatui::{Frame, layout::Rect};
 
 use super::{
-    Model, Overlay, pages,
+    Model, Overlay, live, pages,
     widgets::{
-        ascii, dialog, diffs, header, help, hints,
+        ascii, dialog, diffs, header, help, hints, journal,
         layout::{self, Extras, Parts},
         log, member_table,
         panel::Panel,
@@ -79,6 +79,7 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
     match overlay {
         Overlay::Help => help::draw(model, theme, writer),
         Overlay::Why => sidebar::draw(model, theme, writer),
+        Overlay::Log if live::journal::is_available(model) => journal::draw(model, theme, writer),
         Overlay::Log => log::draw(model, theme, writer),
         Overlay::Diffs => diffs::draw(model, theme, writer),
         Overlay::Checks => {
@@ -86,7 +87,7 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
         }
         Overlay::Script => script::draw(model, theme, writer),
         Overlay::Kubernetes => {
-            pages::cluster::view::draw_kubernetes_help(&model.pages.cluster, model, writer);
+            pages::cluster::view::draw_kubernetes_help(&model.pages.cluster, model, theme, writer);
         }
         Overlay::Table => member_table::draw(model, theme, writer),
     }

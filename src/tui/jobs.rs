@@ -51,6 +51,8 @@ pub(super) fn thread_name(job: &Job) -> String {
         Job::InjectFault(_) => "inject-fault",
         Job::ProbeFault { .. } => "probe-fault",
         Job::Refresh => "status",
+        Job::ReadJournal { .. } => "journal",
+        Job::CheckRepair => "check-repair",
         Job::Backup(_) => "backup",
         Job::Edit(_) => "edit",
         Job::Report => "report",

@@ -16,7 +16,7 @@ use crate::{
         change::{Difference, PlannedChange, Subject, Voter, VoterStatus},
         exercise::{ExerciseAction, ExerciseEvent, ExerciseId},
     },
-    status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Status},
+    status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
     steps::OperationKind,
 };
 
@@ -172,7 +172,14 @@ fn polled_member(run: &RunState, node: &NodeState) -> Option<MemberStatus> {
         }
     };
     let (name, address) = (node.plan.name.to_string(), node.plan.address);
-    Some(MemberStatus { name, address, response, quota_bytes: None, cause })
+    Some(MemberStatus {
+        name,
+        address,
+        response,
+        quota_bytes: None,
+        cause,
+        readings: Readings::default(),
+    })
 }
 
 fn polled_error(problem: &Finding) -> (NoAnswer, Option<DownCause>) {

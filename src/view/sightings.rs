@@ -289,9 +289,8 @@ impl Sightings {
         let limit_ms = if is_changing { FRESH_DURING_CHANGE_MS } else { FRESH_MS };
         let is_fresh = |sighting: &&Sighting| {
             // The run holds the nodes' locks, and reports every start.
-            let is_settled = run.ended.is_none()
-                && !self.has_existed
-                && !matches!(sighting.state, MemberState::Up);
+            let is_settled =
+                !run.over && !self.has_existed && !matches!(sighting.state, MemberState::Up);
             is_watched || is_settled || now_ms.is_none_or(|now| now <= sighting.ms + limit_ms)
         };
         let fresh = |name: &str| self.by_name.get(name).filter(is_fresh);

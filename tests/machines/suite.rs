@@ -149,6 +149,7 @@ fn tui() -> Vec<Test> {
         by_hand::f3_and_enter_complete_every_step_and_repair_every_fault => bare(5),
         by_hand::in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt => bare(5),
         common_mistakes::each_mistake_in_the_labs_commands_is_explained_within_3_s => bare(5).alone(),
+        dashboard::the_dashboard_is_cheap_follows_the_journal_and_offers_only_real_repairs => cluster(5),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone().gate(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Trixie).alone(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Bullseye).alone(),

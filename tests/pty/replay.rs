@@ -139,7 +139,7 @@ fn an_invalid_log_is_refused_with_a_message() {
 fn plain_output_has_the_narrow_table_only_on_a_narrow_terminal() {
     let (program, words) =
         (Path::new(env!("CARGO_BIN_EXE_quorate")), ["replay", HEALTHY, "--plain"]);
-    for (columns, heading) in [(80, "PEER AND CLIENT ADDRS"), (120, "| IS LEARNER |")] {
+    for (columns, heading) in [(80, "clients: the same addresses"), (120, "| IS LEARNER |")] {
         let (code, screen) = Session::start(program, &words, (columns, 40)).wait_for_exit();
         assert!(code == 0 && screen.contains(heading), "{screen}");
     }

@@ -382,3 +382,22 @@ fn what_an_older_release_stored_is_on_the_first_page() {
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();
 }
+
+#[test]
+fn deleted_practice_machines_are_not_listed_but_a_missing_cluster_file_is() {
+    let home = Home::new();
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-0.1/state");
+    let copied = Command::new("cp").arg("-r").arg(stored).arg(home.path("state")).status();
+    assert!(copied.expect("cp starts").success());
+    for name in ["practice", "kubernetes"] {
+        let file = home.path(&format!("{name}/cluster.toml"));
+        fs::write(home.path(&format!("state/clusters/{name}")), file).expect("a file");
+    }
+    let mut session = home.open(&[], (100, 30));
+    session.wait_until("only the real cluster", 1, |screen| {
+        let missing: Vec<_> =
+            screen.lines().filter(|line| line.contains("file is missing")).collect();
+        matches!(missing[..], [line] if line.contains("kubernetes"))
+            && !screen.contains("reading its")
+    });
+}

@@ -34,7 +34,7 @@ fn evidence(chapter: &str) -> &'static [&'static str] {
         "certificates" | "install" | "configure" => &["0 of 5 up"],
         "start" => &["of 5 up"],
         "verify" => &["5 of 5 up"],
-        "end" | "Repaired by quorate" => &["PEER AND CLIENT ADDRS"],
+        "end" | "Repaired by quorate" => &["PEER ADDRS"],
         // The fault takes a moment to show, and then the machines are checked.
         "Fault: Lose a member's data" => {
             &["Your cluster is up", "Writes still work", "▸ Preflight"]
@@ -92,8 +92,7 @@ fn the_demo_shows_live_progress_then_the_table_a_failure_and_its_repair() {
     let live = frames.iter().filter(|(page, _)| *page == PageId::Run).count();
     assert!(2 * live > frames.len(), "{live} of {} frames show live progress", frames.len());
     let mut screens = frames.iter().map(|(_, screen)| screen);
-    for text in ["install", "PEER AND CLIENT ADDRS", "is down.", "4 of 4 up", "Your cluster is up"]
-    {
+    for text in ["install", "PEER ADDRS", "is down.", "4 of 4 up", "Your cluster is up"] {
         assert!(screens.any(|screen| screen.contains(text)), "{text} is missing, or too early");
     }
     let (_, last) = frames.last().expect("a frame");

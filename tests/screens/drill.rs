@@ -186,7 +186,7 @@ fn a_stop_that_fails_is_told() {
 #[test]
 fn the_run_once_more_and_back() {
     let mut model = result();
-    (0..3).for_each(|_| key(&mut model, KeyCode::Right));
+    (0..5).for_each(|_| key(&mut model, KeyCode::Right));
     assert!(matches!(enter(&mut model).as_slice(), [Effect::OpenReplay(ReplaySource::CurrentRun)]));
     let early = model_at(DRILL, 3_000);
     let opened =
@@ -213,7 +213,7 @@ fn the_run_once_more_and_back() {
 #[test]
 fn a_report_is_written_and_where_is_said() {
     let mut model = result();
-    key(&mut model, KeyCode::Right);
+    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Report)]));
     update(&mut model, Msg::Done(JobResult::ReportWritten(Ok("/root/quorate-report-1.md".into()))));
     assert!(
@@ -256,4 +256,16 @@ fn the_farewell_after_a_drill() {
     let model = drill(u64::MAX);
     let lines = exit_summary::lines(&model).join("\n");
     assert!(lines.contains("healthy: 5 of 5"), "{lines}");
+}
+
+#[test]
+fn the_gaps_have_a_legend_and_a_second_visit_shows_no_old_results() {
+    let mut model = drill(160_000);
+    let screen = super::ui_text(&model);
+    assert!(screen.contains("no answer") && screen.contains("None was lost"), "{screen}");
+    key(&mut model, KeyCode::Esc);
+    key(&mut model, KeyCode::Enter);
+    let screen = super::ui_text(&model);
+    assert!(screen.contains("▸ Stop icc-etcd-1") && screen.contains("▸ choose"), "{screen}");
+    assert!(!screen.contains("was lost") && !screen.contains(" ok, "), "{screen}");
 }

@@ -212,7 +212,7 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
     assert_eq!((model.overlay, model.node), (Some(Overlay::Log), 2));
     let mut model = on_member();
     (0..3).for_each(|_| key(&mut model, KeyCode::Down));
-    assert!(ui_text(&model).contains("▸ Member table"), "{}", ui_text(&model));
+    assert!(ui_text(&model).contains("▸ Make changes"), "{}", ui_text(&model));
 }
 
 #[test]
@@ -270,4 +270,67 @@ fn data_in_the_way_can_be_moved_aside_but_not_by_enter_alone() {
     assert!(ui_text(&model).contains("▸ Move aside on icc-etcd-1"));
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
     assert_eq!(model.request.consents.move_aside, [model.run.nodes[0].plan.name.clone()].into());
+}
+
+fn written(effects: &[Effect]) -> (&str, &str, Option<&str>) {
+    let [Effect::Job(Job::Edit(EditJob::Write { before, after, new_member }))] = effects else {
+        panic!("no edit")
+    };
+    (before, after, new_member.as_ref().map(quorate::cluster::MemberName::as_str))
+}
+
+#[test]
+fn two_members_are_added_with_one_plan_or_not_at_all() {
+    let report = |model: &mut Model, report| update(model, Msg::Done(JobResult::Edit(report)));
+    for has_failed in [false, true] {
+        let mut model = answered(EditKind::AddMember, "\n141.22.30.37, 141.22.30.38");
+        let (first, second) = (enter(&mut model), report(&mut model, EditReport::Done));
+        let (first, second) = (written(&first), written(&second));
+        assert_eq!((first.0, first.2), (SAMPLE, Some("icc-etcd-6")));
+        assert_eq!((second.0, second.2), (first.1, Some("icc-etcd-7")));
+        assert!(second.1.contains("141.22.30.38"));
+        if has_failed {
+            let undo = report(&mut model, EditReport::Failed("No certificate.".to_owned()));
+            assert_eq!(written(&undo), (first.1, SAMPLE, None));
+        }
+        let effects = report(&mut model, EditReport::Done);
+        assert_eq!(matches!(effects[..], [Effect::Exit(Exit::Requested)]), !has_failed);
+    }
+}
+
+#[test]
+fn a_renewal_shows_the_new_date() {
+    let screen = ui_text(&answered(EditKind::Renew, "10"));
+    assert!(
+        screen.contains("The new certificates expire 2 Dec 2026. No member restarts."),
+        "{screen}"
+    );
+}
+
+#[test]
+fn an_upgrade_does_not_propose_the_folder_of_the_old_release() {
+    let mut model = menu();
+    (0..2).for_each(|_| key(&mut model, KeyCode::Down));
+    enter(&mut model);
+    let release = "\n[etcd]\nversion = \"3.4.23\"\nsource = \"/srv/v3.4.23\"\n";
+    read_file(&mut model, &SAMPLE.replace("\n[etcd]\n", release));
+    assert!(ui_text(&model).contains("Release from   /srv/v3.5.36"), "{}", ui_text(&model));
+}
+
+#[test]
+fn the_plan_to_add_a_member_does_not_warn_that_it_is_missing() {
+    let (mut model, node) = (Model::default(), "icc-etcd-3".parse().expect("a name"));
+    for line in include_str!("repair.ndjson").lines() {
+        let record: quorate::record::Record = serde_json::from_str(line).expect("an event");
+        let is_ready = record.event == quorate::event::RunEvent::Ready;
+        if is_ready {
+            model.run.state.findings.push(found("not-a-member", Some(&node), &[]).look().finding());
+        }
+        update(&mut model, Msg::Run(Box::new(record)));
+        if is_ready {
+            break;
+        }
+    }
+    assert_eq!(model.page, PageId::Review);
+    assert!(!ui_text(&model).contains("not in the cluster"), "{}", ui_text(&model));
 }

@@ -152,8 +152,17 @@ impl Lab {
 
     #[track_caller]
     fn assert_export_matches(&self) {
-        let exported = render_still(&self.log, u64::MAX, &RenderOptions::default());
-        assert_eq!(draw(&self.model, 80, 24).backend().buffer(), &exported);
+        let mut exported = render_still(&self.log, u64::MAX, &RenderOptions::default());
+        let mut live = draw(&self.model, 80, 24).backend().buffer().clone();
+        // A log has neither the vital signs nor the background check, which are at the lower left.
+        let is_unlogged =
+            |row: &str| row.contains("Vital signs") || row.contains("Checking whether");
+        let first = self.text().lines().position(is_unlogged).unwrap_or(21);
+        for index in (first..21).flat_map(|row| row * 80..row * 80 + 52) {
+            live.content[index].reset();
+            exported.content[index].reset();
+        }
+        assert_eq!(live, exported);
     }
 }
 
@@ -168,13 +177,13 @@ fn a_surprise_gives_a_hint_and_only_then_the_answer() {
     lab.assert_shows(&["Breaking it now."], &["Repaired"]);
     lab.poll(&[3, 4]);
     let cause = "etcd is stopped";
-    lab.assert_shows(&["▸ Shell on", "Find out what is wrong"], &[cause, "Repair", "Hint:"]);
+    lab.assert_shows(&["▸ Shell", "Find out what is wrong"], &[cause, "Repair", "Hint:"]);
     lab.assert_export_matches();
     lab.press(&[Char('h')]);
-    lab.assert_shows(&["Hint: On icc-etcd-5", "Show the answer"], &[cause, "Repair", "Answer:"]);
+    lab.assert_shows(&["Hint: On icc-etcd-5", "Answer "], &[cause, "Repair", "Answer:"]);
     lab.assert_export_matches();
     lab.choose(ClusterAction::Help);
-    lab.assert_shows(&["Answer: etcd was stopped", cause, "▸ Repair: start etcd on both"], &[]);
+    lab.assert_shows(&["Answer: etcd was stopped", cause, "▸ Repair", "Start etcd on both"], &[]);
     lab.assert_export_matches();
     insta::assert_snapshot!("exercise-answer", lab.text());
 }
@@ -199,7 +208,7 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
     lab.break_with("Mistype a setting");
     let victim = lab.victim();
     lab.poll(&[victim]);
-    lab.assert_shows(&["▸ Shell on", "cannot repair this for you"], &["Repair"]);
+    lab.assert_shows(&["▸ Shell", "cannot repair this for you"], &["Repair"]);
     lab.passed = vec![false, false];
     lab.press(&[Enter]);
     lab.send(Msg::Shell(b"# ".to_vec()));
@@ -259,7 +268,7 @@ fn a_replay_shows_each_kind_of_problem_as_the_screen_did() {
             (None, response) => response.as_mut().expect("it is up").reads = false,
         }
         lab.send(Msg::Done(JobResult::Refreshed(Box::new(status.clone()))));
-        lab.assert_shows(&["DEGRADED", "Shell on icc-etcd-3"], &[]);
+        lab.assert_shows(&["DEGRADED", "shell on icc-etcd-3"], &[]);
         lab.assert_export_matches();
         let logged = lab.log.len();
         lab.send(Msg::Done(JobResult::Refreshed(Box::new(status))));
@@ -294,14 +303,17 @@ fn a_repair_that_failed_is_not_offered_again() {
 #[test]
 fn after_a_check_practice_machines_can_be_drilled_and_reset_but_live_ones_cannot() {
     let mut lab = Lab::new(AGREES);
-    lab.assert_shows(&["Drill: stop the leader", "Start the lab over"], &[]);
+    lab.assert_shows(&["▸ Drill"], &[]);
     lab.choose(ClusterAction::StartOver);
     lab.press(&[Enter]);
     assert_eq!(lab.exit, None, "the name has to be typed");
     lab.press(&"icc-etcd".chars().map(Char).chain([Enter]).collect::<Vec<_>>());
     assert_eq!(lab.exit, Some(Exit::StartOver));
     lab.model.mode = RunMode::Live;
-    lab.assert_shows(&[], &["Drill", "Start the lab over"]);
+    let offered = quorate::screen::pages::cluster::choices(&lab.model);
+    assert!(
+        !offered.contains(&ClusterAction::Drill) && !offered.contains(&ClusterAction::StartOver)
+    );
 }
 
 #[test]

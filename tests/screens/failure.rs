@@ -230,8 +230,9 @@ fn there_is_no_time_to_lose_while_members_are_down() {
     let running = |count| NO_PACKAGES.replacen("\"there\":[]", "\"there\":[\"etcd runs\"]", count);
     let says = |log: &str| quorate::screen::status_line(&super::model_at(log, u64::MAX));
     assert!(says(&running(0)).ends_with("You have all the time you want."));
-    assert_eq!(says(&running(2)), "Only 2 of 5 members are up, and writes need 3.");
-    assert_eq!(says(&running(4)), "4 of 5 members are up. Writes still work.");
+    assert_eq!(says(&running(2)), "At most 2 of 5 members are up, and writes need 3.");
+    // Four processes may or may not be a quorum.
+    assert_eq!(says(&running(4)), "Nothing changes until you say go.");
 }
 
 /// Stops a second run on a cluster that is already set up.

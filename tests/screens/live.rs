@@ -5,13 +5,16 @@ use std::time::Duration;
 use crossterm::event::KeyCode;
 use quorate::{
     engine::etcd::RequestError,
+    findings::found,
+    record::Record,
     screen::{
         Artifact, Dialog, Effect, Exit, Job, JobResult, Model, Msg,
+        live::outlook::Outlook,
         pages::cluster::{ClusterAction, choices},
         update,
     },
     ssh::https::TlsFault,
-    status::{DownCause, MemberStatus, Status},
+    status::{DownCause, MemberStatus, Readings, Status},
 };
 
 use super::{AGREES, HEALTHY, draw, model_at, snapshot};
@@ -46,6 +49,7 @@ pub(super) fn status(model: &Model, down: &[usize]) -> Status {
             response: output,
             quota_bytes: None,
             cause: why,
+            readings: Readings::default(),
         }
     });
     Status { members: asked.collect() }
@@ -60,7 +64,11 @@ fn report_status(model: &mut Model, down: &[usize]) {
     assert!(matches!(after(model, 3).as_slice(), [Effect::Job(Job::Refresh)]));
     assert!(after(model, 3).is_empty(), "one question at a time");
     let status = status(model, down);
-    update(model, Msg::Done(JobResult::Refreshed(Box::new(status))));
+    let effects = update(model, Msg::Done(JobResult::Refreshed(Box::new(status))));
+    if effects.iter().any(|effect| matches!(effect, Effect::Job(Job::CheckRepair))) {
+        let outlook = Outlook { can_repair: true, needs_restore: false };
+        update(model, Msg::Done(JobResult::RepairChecked(outlook)));
+    }
 }
 
 #[test]
@@ -79,7 +87,11 @@ fn a_member_that_dies_later_is_seen_and_enter_repairs_it() {
     // The member recovers without a repair.
     report_status(&mut model, &[]);
     let screen = draw(&model, 80, 24).backend().to_string();
-    let lines = |screen: &str| screen.lines().skip(2).map(str::to_owned).collect::<Vec<_>>();
+    let lines = |screen: &str| {
+        // The vital signs remember the fault.
+        let rows = screen.lines().enumerate().filter(|(row, _)| !(11..20).contains(row));
+        rows.skip(2).map(|(_, text)| text.to_owned()).collect::<Vec<_>>()
+    };
     assert_eq!(lines(&screen), lines(&before));
 }
 
@@ -108,11 +120,11 @@ fn the_database_is_shown_with_its_quota_and_a_warning_before_it_is_full() {
         }
         update(&mut model, Msg::Done(JobResult::Refreshed(Box::new(status))));
         let screen = draw(&model, 80, 24).backend().to_string();
-        let row = screen.lines().find_map(|line| line.split_once("Database   "));
-        row.expect("the database").1.trim_matches([' ', '"']).to_owned()
+        let row = screen.lines().find_map(|line| line.split_once("database   "));
+        row.expect("the database").1.trim().split("  ").next().expect("a size").to_owned()
     };
     assert_eq!(shown(612_000_000), "612 MB of 8 GB");
-    assert_eq!(shown(7_000_000_000), "7 GB of 8 GB !");
+    assert_eq!(shown(7_000_000_000), "! 7 GB of 8 GB");
 }
 
 /// Practice machines, with the menu *Break something* open.
@@ -201,6 +213,9 @@ fn a_failed_check_is_about_the_cluster_again_once_all_members_answer() {
     let mut model = model_at(&failed, u64::MAX);
     (model.capabilities.refresh, model.capabilities.rerun) = (true, true);
     assert!(!model.succeeded());
+    let node = model.run.nodes[3].plan.name.clone();
+    let down = found("no-answer/failed", Some(&node), &[("reason", &"refused")]);
+    model.run.apply(&Record::new(0, down.with_remedy_of("no-answer/repairable")));
     report_status(&mut model, &[3]);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("icc-etcd-4 is down. Writes still work"), "{screen}");
@@ -231,6 +246,6 @@ fn a_disk_is_marked_only_if_it_is_provably_slow() {
         let mut model = result();
         model.run.state.nodes[0].fsync = Some(fsync);
         let screen = draw(&model, 80, 24).backend().to_string();
-        assert_eq!(screen.contains("ms ! (goal: 10 ms"), is_marked, "{screen}");
+        assert_eq!(screen.contains("! 99% within"), is_marked, "{screen}");
     }
 }

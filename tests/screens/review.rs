@@ -191,8 +191,6 @@ fn members_that_run_are_not_said_to_be_started() {
 fn the_result_hands_the_cluster_over_to_kubernetes() {
     let mut model = super::model_at(super::AGREES, u64::MAX);
     model.capabilities.save = true;
-    // This etcd is too old for kubeadm, so Kubernetes is not preselected.
-    key(&mut model, KeyCode::Right);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     let [Effect::Job(Job::SaveArtifact(keep @ Artifact::Kubernetes))] = effects.as_slice() else {
         panic!("no files")

@@ -34,7 +34,7 @@ use crate::{
     pki::{Bundle, Verdict},
     plain::lines::Paint,
     screen::widgets::text::bytes_of,
-    status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Status},
+    status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
     steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
 };
 
@@ -148,6 +148,7 @@ fn switched_off_status(loaded: &LoadedCluster) -> Status {
         response: Err(NoAnswer::new(NoAnswerKind::Other, "the machine is switched off")),
         quota_bytes: None,
         cause: None,
+        readings: Readings::default(),
     };
     Status { members: loaded.cluster.members.iter().map(member).collect() }
 }

@@ -9,17 +9,19 @@ use super::{backups, edits::PendingEdits, faults::PracticeMachines};
 use crate::{
     cli::{
         commands::{export, kubernetes, replay},
-        support::{artifacts, find::LoadedCluster, renewal},
+        support::{artifacts, find::LoadedCluster, launch::run_config, renewal},
     },
     engine::{
-        RunCommand, Vault,
+        self, RunCommand, Vault,
         connector::ssh::SshConnector,
         status::{LogIn, StatusReader, log_in},
     },
+    event::Intent,
     history::run_log_reader::RunLogReader,
-    screen::{Artifact, Job, JobProgress, JobResult, ReplaySource},
+    screen::{Artifact, Job, JobProgress, JobResult, ReplaySource, live::outlook::Outlook},
     ssh::Cancel,
     tui::{ReplayOptions, Service, Services, ShellOpener},
+    view::RunView,
 };
 
 pub(super) struct RunServices {
@@ -55,6 +57,16 @@ impl RunServices {
     /// Lets the user break the machines. The log of `run` records the faults.
     pub(super) fn enable_faults(&mut self, run: Sender<RunCommand>) {
         self.faults = Some(PracticeMachines::new(&self.loaded, Arc::clone(&self.connector), run));
+    }
+
+    /// Runs a check that is neither shown nor logged, and never prompts.
+    fn check_repair(&self) -> color_eyre::Result<Outlook> {
+        let config = run_config(&self.loaded, Intent::Check)?;
+        let run = engine::start(config, Arc::new(self.connector.non_interactive()))?;
+        let mut view = RunView::default();
+        run.events.iter().for_each(|record| view.apply(&record));
+        run.join();
+        Ok(Outlook::of(&view))
     }
 
     /// Returns the artifact's path. The error is a lower-case clause.
@@ -110,6 +122,10 @@ impl Services for RunServices {
                 JobResult::FaultProbed { passed: self.faults.as_ref()?.probe(fault, &node), node }
             }
             Job::Refresh => JobResult::Refreshed(Box::new(self.status.poll_and_diagnose())),
+            Job::ReadJournal { node, cursor } => {
+                JobResult::JournalRead { tail: self.status.read_journal(&node, &cursor), node }
+            }
+            Job::CheckRepair => JobResult::RepairChecked(self.check_repair().unwrap_or_default()),
             Job::Backup(job) => {
                 let mut progress = |bytes, total| progress(JobProgress::Transfer { bytes, total });
                 let report = backups::run(&self.loaded, &self.connector, job, &mut progress);

@@ -106,6 +106,12 @@ pub(crate) fn emit_placeholders(options: &Options, emit: &mut dyn FnMut(ClusterS
 /// Lists previously used clusters, plus practice machines that have had no run yet.
 fn list_clusters(options: &Options) -> Vec<(ClusterName, PathBuf)> {
     let mut clusters = known::all();
+    // `practice delete` removes the file on purpose. It may run as root, with another state folder.
+    let was_practice = |name: &ClusterName| {
+        last_run(name)
+            .is_some_and(|run| run.started.as_ref().is_some_and(|started| started.practice))
+    };
+    clusters.retain(|(name, file)| file.exists() || !was_practice(name));
     let practice_file = options.dir.join(CLUSTER_FILE);
     if practice_file.exists()
         && !clusters

@@ -24,6 +24,7 @@ use crate::{
     plan::Access,
     sanitize,
     ssh::{Host, ScriptOutput, https::Request},
+    status::Readings,
     steps::verify::{self, Query},
     survey::{
         facts::RunningEtcd,
@@ -87,15 +88,21 @@ pub(crate) fn query_as_client(
     member: &Member,
     identity: TlsIdentity,
     with_quota: bool,
-) -> Result<(MemberSeen, Option<u64>), RequestError> {
+) -> Result<(MemberSeen, Readings, Option<u64>), RequestError> {
     with_certificate_fallback(identity, |identity| {
         let version = EtcdVersion::new(3, 5, 0);
         let mut client = EtcdClient { host, member, version, identity };
         let response: VersionResponse = client.open(CLIENT_PORT)?.call(&get("/version"))?;
         client.version = response.server.parse().unwrap_or(version);
         match client.query(with_quota) {
-            Ok(details) => Ok((details.observation, details.metrics.quota_bytes)),
-            Err(error) => client.query_learner().map(|seen| (seen, None)).ok_or(error),
+            Ok(MemberDetails { observation, status, read_us, metrics, .. }) => {
+                let revision = Some(status.header.revision).filter(|revision| *revision != 0);
+                let readings = Readings { revision, read_us };
+                Ok((observation, readings, metrics.quota_bytes))
+            }
+            Err(error) => {
+                client.query_learner().map(|seen| (seen, Readings::default(), None)).ok_or(error)
+            }
         }
     })
 }
@@ -191,6 +198,8 @@ pub(crate) struct Metrics {
 pub(crate) struct MemberDetails {
     pub(crate) observation: MemberSeen,
     status: StatusResponse,
+    /// How long the linearizable read took, if it went through the gateway.
+    read_us: Option<u64>,
     /// Authentication is on, as inferred from the gateway's error message.
     auth_enabled: bool,
     pub(crate) metrics: Metrics,
@@ -274,6 +283,7 @@ impl EtcdClient<'_> {
         if with_metrics {
             requests.push(get("/metrics"));
         }
+        let read_started_at = Instant::now();
         // Without a leader, a linearizable read would only time out.
         let read = if status.leader().is_some() {
             let read = post(Query::Read.request(version));
@@ -283,6 +293,7 @@ impl EtcdClient<'_> {
             connection.pipeline(&requests)?;
             None
         };
+        let read_us = matches!(read, Some(Ok(_))).then(|| elapsed_micros(read_started_at));
         if matches!(read, Some(Err(RequestError::TimedOut))) {
             drop(connection);
             connection = self.open(CLIENT_PORT)?;
@@ -309,6 +320,7 @@ impl EtcdClient<'_> {
         Ok(MemberDetails {
             observation: MemberSeen { took_us, errors, ..seen },
             status,
+            read_us,
             auth_enabled: false,
             metrics,
         })
@@ -325,6 +337,7 @@ impl EtcdClient<'_> {
         Ok(MemberDetails {
             observation: seen,
             status,
+            read_us: None,
             auth_enabled: false,
             metrics: Metrics::default(),
         })

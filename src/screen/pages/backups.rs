@@ -5,14 +5,20 @@ mod view;
 use ratatui::buffer::Buffer;
 
 use crate::{
+    findings::Fix,
     screen::{
         BottomPane, Context, Destination, Effect, Exit, Job, Page, PageId,
         backups::{self, BackupJob, BackupReport},
         input::{key_hints::KeyHint, keymap::Command},
-        widgets::{self, layout::Parts, member_table, row_writer::RowWriter, theme::Theme},
+        live::outlook,
+        widgets::{self, layout::Parts, row_writer::RowWriter, theme::Theme},
     },
-    steps::{Operation, backup::status::BackupEntry},
+    steps::{
+        Operation,
+        backup::status::{BackupEntry, BackupStatus},
+    },
     training::lesson,
+    view::cluster::ClusterHealth,
 };
 
 #[derive(Debug, Default)]
@@ -20,6 +26,8 @@ pub struct Backups {
     /// The selected backup; `None` selects *Back up now*. A new listing never changes it to another.
     selected: Option<BackupEntry>,
     action: BackupAction,
+    /// The cluster has lost its data, so the first listing selects the newest backup's restore.
+    suggests_restore: bool,
     job: Option<RunningJob>,
     /// The result of the last job.
     result: Option<Result<String, String>>,
@@ -44,6 +52,14 @@ fn entries(cx: &Context) -> &[BackupEntry] {
     backups::listing(cx).map_or(&[], |(status, _)| &status.backups)
 }
 
+/// Whether a backup is the way back: a check or the exercise says so, or no member is left to back up.
+fn needs_restore(cx: &Context) -> bool {
+    let cluster = cx.cluster();
+    outlook::current(cx).is_some_and(|outlook| outlook.needs_restore)
+        || cluster.health != ClusterHealth::Healthy && cx.run.fixes().contains(&Fix::Restore)
+        || cluster.health == ClusterHealth::NoQuorum && cluster.up() == 0
+}
+
 impl Backups {
     pub(crate) fn on_progress(&mut self, bytes: u64, total: u64) {
         if let Some(job) = &mut self.job {
@@ -55,6 +71,9 @@ impl Backups {
         match report {
             BackupReport::Listed { status, now_unix } => {
                 self.selected.take_if(|selected| !status.backups.contains(selected));
+                if std::mem::take(&mut self.suggests_restore) {
+                    self.suggest_restore(&status);
+                }
                 backups::on_listed(cx, status, now_unix);
             }
             BackupReport::Finished(result) => {
@@ -66,6 +85,12 @@ impl Backups {
             }
         }
         Vec::new()
+    }
+
+    fn suggest_restore(&mut self, status: &BackupStatus) {
+        if let Some(newest) = status.last_good().or(status.backups.first()) {
+            (self.selected, self.action) = (Some(newest.clone()), BackupAction::Restore);
+        }
     }
 
     fn selected_index(&self, cx: &Context) -> Option<usize> {
@@ -117,6 +142,7 @@ impl Page for Backups {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        self.suggests_restore = false;
         let index = self.selected_index(cx);
         let entry = |index: usize| entries(cx).get(index).cloned();
         match command {
@@ -134,8 +160,11 @@ impl Page for Backups {
         Vec::new()
     }
 
-    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
-        *self = Self::default();
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        *self = Self { suggests_restore: needs_restore(cx), ..Self::default() };
+        if let Some((status, _)) = backups::listing(cx).filter(|_| self.suggests_restore) {
+            self.suggest_restore(status);
+        }
         vec![Effect::Job(Job::Backup(BackupJob::List))]
     }
 
@@ -152,6 +181,6 @@ impl Page for Backups {
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(member_table::draw)
+        None
     }
 }

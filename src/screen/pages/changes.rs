@@ -9,7 +9,7 @@ use crate::{
         input::{key_hints::KeyHint, keymap::Command},
         operations,
         widgets::{
-            buttons, layout::Parts, member_table, panel::Panel, row_writer::RowWriter, sidebar,
+            buttons, cluster_overview, layout::Parts, panel::Panel, row_writer::RowWriter, sidebar,
             theme::Theme,
         },
     },
@@ -92,16 +92,15 @@ impl Page for Changes {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer = RowWriter::new(parts.body, buf);
-        let mut writer = Panel::new("Make changes").active(true).fill(theme, &mut writer, 0);
         let entries: Vec<_> = entries(cx).iter().map(Entry::title_and_description).collect();
-        if writer.rows_left() > entries.len() {
-            writer.blank();
-        }
-        buttons::choices(&mut writer, theme, entries, self.choice);
+        let panel = Panel::new("Make changes").active(true);
+        let mut list = panel.around(theme, &mut writer, entries.len());
+        buttons::choices(&mut list, theme, entries, self.choice);
+        cluster_overview::draw(cx, theme, &mut writer);
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(member_table::draw)
+        None
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

@@ -1,7 +1,11 @@
 //! The Cluster page: current health and available actions.
 
+mod charts;
 mod choices;
+mod facts;
 pub mod failure;
+mod headline;
+mod problem;
 mod selection;
 pub(crate) mod view;
 
@@ -13,20 +17,22 @@ use self::failure::FailurePanel;
 use crate::{
     event::{RunState, Step, words::number},
     screen::{
-        Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
-        OpenedFrom, Overlay, Page, PageId, ReplaySource,
+        Artifact, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, OpenedFrom,
+        Overlay, Page, PageId, ReplaySource,
         edits::EditKind,
         health::shows_failure,
         input::{key_hints::KeyHint, keymap::Command},
-        live::{self, Exercise, Status, exercise},
+        live::{
+            self, Exercise, Status, exercise,
+            outlook::{self, Outlook},
+        },
         operations::COMPACT,
-        verification::{VerificationLevel, verification_level},
-        widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
 pub use self::choices::{ClusterAction, choices};
-use self::choices::{can_drill, choices_per_row, should_offer_renewal};
+use self::choices::{can_drill, should_offer_renewal};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
@@ -61,13 +67,21 @@ impl Cluster {
                 None
             }
             (_, true) => (!cx.succeeded()).then_some(ClusterAction::CheckAgain),
-            _ => selected,
+            _ => selected.filter(|_| self.choice > 0 || !is_unhealthy),
         };
         self.choice = after.iter().position(|action| Some(*action) == target).unwrap_or_default();
         if cx.page == PageId::Cluster && cx.overlay.is_none() && !self.in_table {
             live::select_down_member(cx);
         }
         effects
+    }
+
+    /// Takes in whether quorate can repair the fault. Repair is selected, unless the user has moved on.
+    pub(crate) fn on_repair_checked(&mut self, cx: &mut Context, result: Outlook) {
+        let selected = choices(cx).get(self.choice).copied().filter(|_| self.choice > 0);
+        outlook::on_checked(cx, result);
+        self.choice =
+            choices(cx).iter().position(|action| Some(*action) == selected).unwrap_or_default();
     }
 
     /// Gives the next help. The answer can add Repair to the choices, which then is the first.
@@ -79,21 +93,13 @@ impl Cluster {
         effects
     }
 
-    /// Selects the default choice: on real machines, a harmless one.
+    /// Selects the renewal if it is due. The first choice is harmless on real machines.
     pub(crate) fn select_default(&mut self, cx: &mut Context) {
         if should_offer_renewal(cx) {
             let index = choices(cx).iter().position(|action| *action == ClusterAction::Renew);
             self.choice = index.unwrap_or_default();
-        } else if !cx.practice() && can_drill(cx) {
-            let choices = choices(cx);
-            let harmless = match choices.first() {
-                Some(ClusterAction::Kubernetes) => ClusterAction::Kubernetes,
-                _ if cx.capabilities.archive => ClusterAction::Report,
-                _ => ClusterAction::Leave,
-            };
-            let index = choices.iter().position(|action| *action == harmless);
-            self.choice = index.unwrap_or_default();
         }
+        self.choice = self.choice.min(choices(cx).len().saturating_sub(1));
     }
 
     /// Shows where the files for Kubernetes are, or the full error.
@@ -111,34 +117,11 @@ impl Page for Cluster {
         if let Some(line) = Self::member_status_line(cx).filter(|_| self.is_on_member(cx)) {
             return line;
         }
-        if let Some(line) = exercise::status_line(cx) {
+        // Once the fault shows, the Problem panel has the exercise's text.
+        if let Some(line) = exercise::status_line(cx).filter(|_| live::if_unhealthy(cx).is_none()) {
             return line.to_owned();
         }
-        if live::if_unhealthy(cx).is_some() {
-            let line = match choices(cx).first() {
-                Some(ClusterAction::Renew) => "Nothing changes on the members until you say go.",
-                _ => "Repair shows what it would change, and asks first.",
-            };
-            return line.to_owned();
-        }
-        if let Some(repair) = &cx.live.last_repair {
-            return repair.clone();
-        }
-        if !cx.succeeded() {
-            return "The members are up again. r checks everything else, too.".to_owned();
-        }
-        let time = cx.verdict_time().map(|time| format!(" {time}")).unwrap_or_default();
-        match verification_level(&cx.run) {
-            VerificationLevel::Healthy => {
-                format!("Last test write{time}: through one member, read through another.")
-            }
-            VerificationLevel::Consistent => {
-                "All members agree. No test write was made.".to_owned()
-            }
-            VerificationLevel::Unverified => {
-                "Not everything could be checked. l shows each node's output.".to_owned()
-            }
-        }
+        choices(cx).get(self.choice).map(|action| action.description(cx)).unwrap_or_default()
     }
 
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -151,18 +134,20 @@ impl Page for Cluster {
         let label = choices(cx).get(self.choice).map_or("leave", |action| action.enter_label());
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
-            KeyHint::new(&[Command::Up, Command::Down, Command::Left, Command::Right], "choose"),
+            KeyHint::new(&[Command::Left, Command::Right], "menu"),
+            KeyHint::new(&[Command::Up], "member"),
+            KeyHint::new(&[Command::Down], "").with_help(&["next menu entry"]),
         ];
         let help = cx.live.exercise.as_ref().and_then(Exercise::next_help_label);
         let help = help.filter(|_| live::if_unhealthy(cx).is_some());
         key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
+        if live::if_unhealthy(cx).is_some() && cx.capabilities.shell {
+            key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Log], "log"));
         key_hints.push(KeyHint::new(&[Command::Table], "table"));
         if cx.capabilities.rerun {
             key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
-        }
-        key_hints.push(KeyHint::new(&[Command::Log], ""));
-        if live::if_unhealthy(cx).is_some() && cx.capabilities.shell {
-            key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         if cx.capabilities.back.is_some_and(OpenedFrom::has_wizard) {
@@ -183,13 +168,8 @@ impl Page for Cluster {
         let index = self.choice;
         match command {
             Command::Left => self.choice = index.saturating_sub(1),
-            Command::Right => self.choice = (index + 1).min(choices.len().saturating_sub(1)),
-            Command::Up => self.choice = index.checked_sub(choices_per_row(cx)).unwrap_or(index),
-            Command::Down => {
-                let (row, last) = (choices_per_row(cx), choices.len().saturating_sub(1));
-                if index / row < last / row {
-                    self.choice = (index + row).min(last);
-                }
+            Command::Right | Command::Down => {
+                self.choice = (index + 1).min(choices.len().saturating_sub(1));
             }
             Command::Back => return vec![Effect::Exit(Exit::Back)],
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
@@ -213,7 +193,9 @@ impl Page for Cluster {
                     let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
                     cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
                 }
-                Some(ClusterAction::Log) => cx.overlay = Some(Overlay::Log),
+                Some(ClusterAction::Log) => {
+                    (cx.overlay, cx.scroll_offset) = (Some(Overlay::Log), 0);
+                }
                 Some(ClusterAction::Drill) => {
                     return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
                 }
@@ -227,7 +209,6 @@ impl Page for Cluster {
                 Some(ClusterAction::Replay) => {
                     return vec![Effect::OpenReplay(ReplaySource::CurrentRun)];
                 }
-                Some(ClusterAction::Table) => cx.overlay = Some(Overlay::Table),
                 Some(ClusterAction::Kubernetes) => {
                     return vec![Effect::Job(Job::SaveArtifact(Artifact::Kubernetes))];
                 }
@@ -249,20 +230,19 @@ impl Page for Cluster {
         if shows_failure(cx) {
             return failure::view::draw(&self.failure, cx, theme, RowWriter::new(parts.body, buf));
         }
-        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(self, cx, theme, parts.body, buf);
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
         if shows_failure(cx) { "Text for a support ticket" } else { "What to do next" }.to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        let lines = if shows_failure(cx) {
-            failure::view::ticket_text(&self.failure, cx)
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        if shows_failure(cx) {
+            sidebar::paragraphs(writer, &failure::view::ticket_text(&self.failure, cx), skip);
         } else {
-            view::next_steps(cx)
-        };
-        sidebar::paragraphs(writer, &lines, skip);
+            view::draw_sidebar(cx, theme, writer, skip);
+        }
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
@@ -286,8 +266,8 @@ impl Page for Cluster {
         }
     }
 
-    fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
-        Some(if shows_failure(cx) { log::draw } else { member_table::draw })
+    fn fills_window(&self, cx: &Context) -> bool {
+        !shows_failure(cx)
     }
 }
 

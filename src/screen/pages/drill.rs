@@ -11,12 +11,14 @@ use crate::{
     screen::{
         Context, Destination, Dialog, DrillStep, Effect, Exit, Page, RunCommand, StepStatus,
         input::{key_hints::KeyHint, keymap::Command},
+        live,
         widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
     },
     training::{
         drill::{StopPermission, may_stop},
         lesson::lesson,
     },
+    view::cluster::ClusterHealth,
 };
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -79,24 +81,11 @@ fn active_drill(cx: &Context) -> Option<&DrillState> {
     cx.run.drill.as_ref().filter(|drill| !drill.ended)
 }
 
-/// The last known leader.
-#[must_use]
-pub fn leader(cx: &Context) -> Option<MemberName> {
-    let drill = active_drill(cx);
-    if let Some((node, ..)) = drill.and_then(|d| d.leads.as_ref()) {
-        let down = drill.and_then(|d| d.member(node)).is_some_and(|m| m.stopped.is_some());
-        if !down {
-            return Some(node.clone());
-        }
-    }
-    cx.run.leader().and_then(|id| cx.run.name_of(id)).cloned()
-}
-
 /// The actions in display order. On real machines, Leave comes first until a member is stopped.
 #[must_use]
 pub fn choices(cx: &Context) -> Vec<DrillAction> {
     let Some(drill) = active_drill(cx) else {
-        let stop = leader(cx).map(DrillAction::Stop);
+        let stop = live::leader(cx).map(DrillAction::Stop);
         let mut choices: Vec<_> = stop.into_iter().chain([DrillAction::Leave]).collect();
         if !cx.practice() || cx.run.drill.is_some() {
             choices.reverse();
@@ -108,7 +97,7 @@ pub fn choices(cx: &Context) -> Vec<DrillAction> {
     let practice = cx.practice();
     let permission = may_stop(cx.run.nodes.len(), down, practice);
     // Wait for a new leader: stopping another member during the election would teach nothing.
-    let next = leader(cx)
+    let next = live::leader(cx)
         .filter(|node| !stopped.contains(node) && permission != StopPermission::Forbidden);
     let mut choices = Vec::new();
     if stopped.is_empty() {
@@ -155,7 +144,7 @@ impl Page for Drill {
             KeyHint::new(&[Command::Up, Command::Down, Command::Left, Command::Right], "choose"),
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Script], "commands"),
-            KeyHint::new(&[Command::Log], ""),
+            KeyHint::new(&[Command::Log], "log"),
             KeyHint::new(&[Command::Back], back),
             KeyHint::new(&[Command::Quit], quit),
         ]
@@ -250,7 +239,9 @@ impl Page for Drill {
         prose::write(writer, theme, &lesson(Step::Drill).background, &mut skip);
     }
 
-    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        // The log keeps the results of an earlier drill.
+        cx.run.state.drill.take_if(|drill| drill.ended);
         *self = Self { breaks_quorum: self.breaks_quorum, ..Self::default() };
         Vec::new()
     }
@@ -265,11 +256,9 @@ pub(crate) fn stop(node: MemberName, typed: Option<String>) -> Vec<Effect> {
     vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed }))]
 }
 
-/// Whether so many members are stopped that there is no quorum.
 #[must_use]
 pub fn no_quorum(cx: &Context) -> bool {
-    let stopped = active_drill(cx).map_or(0, |drill| drill.stopped().count());
-    stopped > 0 && cx.run.nodes.len() - stopped < cx.run.quorum()
+    cx.cluster().health == ClusterHealth::NoQuorum
 }
 
 /// The drill's stages, as breadcrumbs.

@@ -27,6 +27,10 @@ pub struct Edit {
     questions: Questions,
     /// The request for the plan, while the front end prepares the edit.
     writing: Option<Arc<Request>>,
+    /// The proposal's jobs that have not begun, the next one last.
+    queued: Vec<EditJob>,
+    /// The job that restores the file's text, if the running one fails after others have succeeded.
+    undo: Option<EditJob>,
     /// Why the last Enter was refused, until the next edit.
     error: Option<String>,
 }
@@ -46,6 +50,10 @@ impl Edit {
             }
             EditReport::Failed(message) => {
                 self.error = Some(message);
+                if let Some(undo) = self.undo.take() {
+                    self.queued.clear();
+                    return vec![Effect::Job(Job::Edit(undo))];
+                }
                 // Someone may have edited the file meanwhile.
                 return self
                     .writing
@@ -53,6 +61,19 @@ impl Edit {
                     .map(|_| Effect::Job(Job::Edit(EditJob::Read)))
                     .into_iter()
                     .collect();
+            }
+            EditReport::Done if self.error.is_some() => {
+                self.writing = None;
+                return vec![Effect::Job(Job::Edit(EditJob::Read))];
+            }
+            EditReport::Done if !self.queued.is_empty() => {
+                if let (Some(EditJob::Write { before, .. }), Some(file)) =
+                    (self.queued.last(), &self.file)
+                {
+                    let (before, after) = (before.clone(), file.text.clone());
+                    self.undo = Some(EditJob::Write { before, after, new_member: None });
+                }
+                return self.start_next_job();
             }
             EditReport::Done => {
                 let Some(request) = self.writing.clone() else { return Vec::new() };
@@ -68,14 +89,19 @@ impl Edit {
         Some(proposal::propose(self.kind, &self.questions, cx, self.file.as_ref()?))
     }
 
+    fn start_next_job(&mut self) -> Vec<Effect> {
+        self.queued.pop().map(|job| Effect::Job(Job::Edit(job))).into_iter().collect()
+    }
+
     fn submit(&mut self, cx: &Context) -> Vec<Effect> {
         self.error = None;
         match self.proposal(cx) {
             None => return vec![Effect::Job(Job::Edit(EditJob::Read))],
             Some(Err(message)) => self.error = Some(message),
-            Some(Ok(Proposal { job, request, .. })) => {
-                self.writing = Some(Arc::new(request));
-                return vec![Effect::Job(Job::Edit(job))];
+            Some(Ok(Proposal { jobs, request, .. })) => {
+                (self.writing, self.queued) =
+                    (Some(Arc::new(request)), jobs.into_iter().rev().collect());
+                return self.start_next_job();
             }
         }
         Vec::new()

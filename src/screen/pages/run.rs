@@ -38,7 +38,7 @@ impl Page for Run {
         if let Some(last_step) = cx.run_until {
             return format!("Paused: every node stops after {}. p continues.", last_step.title());
         }
-        let Some(step) = shown_step(cx) else { return "All steps are done.".to_owned() };
+        let Some(step) = shown_step(cx) else { return "Checking the result.".to_owned() };
         if cx.run.went && !cx.run.changes.is_empty() && step != Step::Verify {
             let running = cx.run.nodes.iter().find_map(|node| {
                 let task = node.tasks.iter().find(|task| task.running)?;

@@ -49,7 +49,13 @@ pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<
         Msg::Run(_)
         | Msg::EngineExited
         | Msg::Progress(JobProgress::Transfer { .. })
-        | Msg::Done(JobResult::Refreshed(_) | JobResult::Backup(_) | JobResult::FaultInjected(_))
+        | Msg::Done(
+            JobResult::Refreshed(_)
+            | JobResult::JournalRead { .. }
+            | JobResult::RepairChecked(_)
+            | JobResult::Backup(_)
+            | JobResult::FaultInjected(_),
+        )
         | Msg::Shell(_)
         | Msg::ShellEnded(_)
         | Msg::ShellFinding(_) => {

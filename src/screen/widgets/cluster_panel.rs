@@ -11,6 +11,9 @@ pub(crate) fn rows(width: u16) -> u16 {
 }
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    Panel::new("Cluster").summary(picture::summary(&cx.cluster(), theme)).draw(theme, area, buf);
+    let cluster = cx.cluster();
+    let mut summary = picture::summary(&cluster, theme);
+    summary.extend(cluster.term.map(|term| theme.muted(format!(" · term {term}"))));
+    Panel::new("Cluster").summary(summary).draw(theme, area, buf);
     picture::draw(cx, theme, Panel::inner(area), buf);
 }

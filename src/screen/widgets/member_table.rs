@@ -1,15 +1,15 @@
 //! etcdctl's member list, or the same facts in 80 columns if it does not fit.
 
-use ratatui::style::Style;
+pub(crate) mod live;
 
-use super::{row_writer::RowWriter, text, theme::Theme};
+use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     event::{
         RunState,
         observation::KnownMember,
         table::{member_table, predicted},
     },
-    screen::Context,
+    screen::{Context, Overlay},
 };
 
 /// Returns the first responder's member list, or the planned one if no member has responded. The
@@ -24,95 +24,101 @@ pub(crate) fn members(run: &RunState) -> (Vec<KnownMember>, bool) {
     (predicted(&planned), true)
 }
 
+/// The latest member list that etcd has reported, or else [`members`].
+pub(crate) fn latest(cx: &Context) -> (Vec<KnownMember>, bool) {
+    let (verified, has_learners) = members(&cx.run);
+    let listed: Vec<_> =
+        cx.cluster().members.into_iter().filter_map(|member| member.entry).collect();
+    (if listed.is_empty() { verified } else { listed }, has_learners)
+}
+
 /// The table with etcdctl's columns, or the narrow one if that is wider than `columns`.
 #[must_use]
 pub fn lines(run: &RunState, columns: usize) -> Vec<String> {
-    let (mut members, learners) = members(run);
-    let full: Vec<_> = member_table(&members, learners).lines().map(str::to_owned).collect();
+    format(members(run), columns)
+}
+
+fn format((mut members, has_learners): (Vec<KnownMember>, bool), columns: usize) -> Vec<String> {
+    let full: Vec<_> = member_table(&members, has_learners).lines().map(str::to_owned).collect();
     if full.iter().all(|line| text::width(line) <= columns) {
         return full;
     }
     members.sort_by_key(|member| member.id);
-    compact_lines(&members, learners.then_some(LEARNER), columns)
+    compact_lines(&members, has_learners, columns)
 }
 
-pub(crate) fn draw(cx: &Context, _: &Theme, mut writer: RowWriter<'_>) {
-    writer.rule("Member table", Style::new());
-    let width = writer.width();
-    for line in lines(&cx.run, width).into_iter().skip(cx.scroll_offset) {
-        // The narrow table has a margin of its own.
-        let has_margin = line.starts_with(' ') || text::width(&line) == width;
-        writer.line(if has_margin { line } else { format!(" {line}") });
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let panel = Panel::new("Member table").subtitle("etcdctl member list");
+    let is_overlay = cx.overlay == Some(Overlay::Table);
+    let mut writer = panel.active(is_overlay).fill(theme, &mut writer, 0);
+    let skip = if is_overlay { cx.scroll_offset } else { 0 };
+    for line in format(latest(cx), writer.width()).into_iter().skip(skip) {
+        writer.line(line);
     }
+    writer.overflow_hint(theme.muted(if is_overlay { "… PgDn: more" } else { "… t: more" }));
 }
 
-/// The margin and the column of the IDs, in cells.
-const ID_WIDTH: usize = 3 + 18;
+const ID_WIDTH: usize = 18;
+const LEARNER: &str = "LEARNER";
 
-/// The last column's title and cell formatter. The column is right-aligned.
-pub(crate) type LastColumn<'a> = (&'a str, &'a dyn Fn(&KnownMember) -> String);
-
-const LEARNER: LastColumn<'_> = ("LEARNER", &|member| member.learner.to_string());
-
-/// Formats the table to fit `width`. A member's peer and client URLs usually share an address,
-/// which is shown once. If they differ or do not fit, every member takes several rows.
-pub(crate) fn compact_lines(
-    members: &[KnownMember],
-    last: Option<LastColumn<'_>>,
-    width: usize,
-) -> Vec<String> {
+/// Formats the table to fit `width`. The client URLs are usually at the peer URLs' addresses, which a
+/// last line says. Otherwise, or if a row is too long, every member takes several rows.
+fn compact_lines(members: &[KnownMember], has_learners: bool, width: usize) -> Vec<String> {
     let status =
         |member: &KnownMember| if member.name.is_empty() { "unstarted" } else { "started" };
-    let status_width = members.iter().map(|m| status(m).len()).max().unwrap_or_default() + 2;
     let widest = |measure: &dyn Fn(&KnownMember) -> usize| {
-        members.iter().map(measure).max().unwrap_or_default()
+        members.iter().map(measure).max().unwrap_or_default() + 2
     };
-    let title = last.map_or("", |(title, _)| title);
-    let last = |member: &KnownMember| last.map(|(_, cell)| cell(member)).unwrap_or_default();
-    let longest = widest(&|m| text::width(&m.name)).max(4) + 2;
-    let name_width = longest.min(width.saturating_sub(ID_WIDTH + status_width + title.len()));
-    let address = widest(&|m| shared_address(m).map_or(usize::MAX, |a| a.len())).max(21);
-    let one_row = (ID_WIDTH + status_width + longest + 1 + widest(&|m| last(m).len()))
-        .saturating_add(address)
-        <= width;
-    let line = |cells: [&str; 5]| {
-        let [id, status, member_name, address, last] = cells;
-        let lead = format!(
-            "   {id:<18}{status:<status_width$}{}",
-            text::pad_to_width(member_name, name_width)
-        );
-        let rest = width.saturating_sub(text::width(&lead) + text::width(last));
-        format!("{lead}{}{last}", text::pad_to_width(address, rest)).trim_end().to_owned()
+    let title = if has_learners { LEARNER } else { "" };
+    let (status_width, longest) =
+        (widest(&|m| status(m).len()), widest(&|m| text::width(&m.name).max(4)));
+    let for_name = width.saturating_sub(ID_WIDTH + status_width + title.len());
+    let peers_width = widest(&|member| text::width(&member.peer_urls.join(",")));
+    let note = client_note(members).filter(|_| longest + peers_width <= for_name);
+    let name_width = longest.min(for_name).saturating_sub(2);
+    let peers_width = if note.is_some() { peers_width } else { 0 };
+    let line = |[id, status, name, peers, learner]: [&str; 5]| {
+        let name = text::pad_to_width(&text::fit_end(name, name_width), name_width + 2);
+        let peers = text::pad_to_width(peers, peers_width);
+        format!("{id:<ID_WIDTH$}{status:<status_width$}{name}{peers}{learner}")
+            .trim_end()
+            .to_owned()
     };
-    let addresses = if one_row { "PEER AND CLIENT ADDRS" } else { "" };
-    let mut lines = vec![line(["ID", "STATUS", "NAME", addresses, title])];
+    let mut lines = vec![line(["ID", "STATUS", "NAME", "PEER ADDRS", title])];
     for member in members {
-        let address = shared_address(member).filter(|_| one_row).unwrap_or_default();
-        let id = member.id.to_string();
-        lines.push(line([&id, status(member), &member.name, &address, &last(member)]));
-        if !one_row {
-            let truncated = text::width(&member.name) > name_width;
-            let detail_rows = [
+        let (id, peers) = (member.id.to_string(), member.peer_urls.join(","));
+        let learner = if has_learners { member.learner.to_string() } else { String::new() };
+        lines.push(line([&id, status(member), &member.name, &peers, &learner]));
+        if note.is_none() {
+            let is_whole = text::width(&member.name) <= name_width;
+            let details = [
                 ("name  ", member.name.clone()),
-                ("peer  ", member.peer_urls.join(",")),
+                ("peer  ", peers),
                 ("client", member.client_urls.join(",")),
             ];
-            for (label, text) in detail_rows.into_iter().skip(usize::from(!truncated)) {
-                let text = format!("     {label} {text}");
-                lines.extend(text::wrap_code(&text, width.saturating_sub(1)));
+            for (label, text) in details.into_iter().skip(usize::from(is_whole)) {
+                lines.extend(text::wrap_code(&format!("  {label} {text}"), width));
             }
         }
     }
+    lines.extend(note);
     lines
 }
 
-/// Merges a member's only peer and client URL if their hosts match: `https://192.0.2.1:2380,2379`.
-fn shared_address(member: &KnownMember) -> Option<String> {
-    let ([peer], [client]) = (member.peer_urls.as_slice(), member.client_urls.as_slice()) else {
-        return None;
+/// Says where clients connect, if that is one port at each started member's peer address.
+fn client_note(members: &[KnownMember]) -> Option<String> {
+    let port = |member: &KnownMember| {
+        let ([peer], [client]) = (member.peer_urls.as_slice(), member.client_urls.as_slice())
+        else {
+            return None;
+        };
+        let ((host, _), (client_host, port)) = (peer.rsplit_once(':')?, client.rsplit_once(':')?);
+        (host == client_host).then(|| port.to_owned())
     };
-    let ((host, _), (client_host, port)) = (peer.rsplit_once(':')?, client.rsplit_once(':')?);
-    (host == client_host).then(|| format!("{peer},{port}"))
+    let mut ports = members.iter().filter(|member| !member.client_urls.is_empty()).map(port);
+    let first = ports.next()??;
+    let is_shared = ports.all(|port| port.as_ref() == Some(&first));
+    is_shared.then(|| format!("clients: the same addresses, port {first}"))
 }
 
 #[cfg(test)]
@@ -133,10 +139,11 @@ mod tests {
     fn every_column_fits_in_80_cells() {
         let five = member("3085a2e022f4d9b4", "icc-etcd-5", "198.18.30.36", "198.18.30.36");
         let two = member("503dc7b516e412ac", "icc-etcd-2", "198.18.30.33", "198.18.30.33");
-        insta::assert_snapshot!(compact_lines(&[five, two], Some(LEARNER), 80).join("\n"), @r"
-        ID                STATUS   NAME        PEER AND CLIENT ADDRS          LEARNER
-        3085a2e022f4d9b4  started  icc-etcd-5  https://198.18.30.36:2380,2379   false
-        503dc7b516e412ac  started  icc-etcd-2  https://198.18.30.33:2380,2379   false
+        insta::assert_snapshot!(compact_lines(&[five, two], true, 80).join("\n"), @r"
+        ID                STATUS   NAME        PEER ADDRS                 LEARNER
+        3085a2e022f4d9b4  started  icc-etcd-5  https://198.18.30.36:2380  false
+        503dc7b516e412ac  started  icc-etcd-2  https://198.18.30.33:2380  false
+        clients: the same addresses, port 2379
         ");
     }
 
@@ -144,14 +151,14 @@ mod tests {
     fn a_member_takes_more_rows_if_it_does_not_fit_in_one() {
         let peer = "[2001:db8:1234:5678:9abc:def0:1234:5678]";
         let long = member("3085a2e022f4d9b4", "icc-etcd-5", peer, peer);
-        insta::assert_snapshot!(compact_lines(&[long], Some(LEARNER), 80).join("\n"), @r"
-        ID                STATUS   NAME                                       LEARNER
-        3085a2e022f4d9b4  started  icc-etcd-5                                   false
+        insta::assert_snapshot!(compact_lines(&[long], true, 80).join("\n"), @r"
+        ID                STATUS   NAME        LEARNER
+        3085a2e022f4d9b4  started  icc-etcd-5  false
           peer   https://[2001:db8:1234:5678:9abc:def0:1234:5678]:2380
           client https://[2001:db8:1234:5678:9abc:def0:1234:5678]:2379
         ");
         let two_addresses = member("503dc7b516e412ac", "icc-etcd-2", "198.18.30.33", "10.0.0.2");
-        insta::assert_snapshot!(compact_lines(&[two_addresses], None, 80).join("\n"), @r"
+        insta::assert_snapshot!(compact_lines(&[two_addresses], false, 80).join("\n"), @r"
         ID                STATUS   NAME
         503dc7b516e412ac  started  icc-etcd-2
           peer   https://198.18.30.33:2380
@@ -164,7 +171,7 @@ mod tests {
         let name = "a-member-with-a-rather-long-name";
         let long = member("3085a2e022f4d9b4", name, "198.18.30.36", "198.18.30.36");
         for width in 60..130 {
-            let lines = compact_lines(std::slice::from_ref(&long), Some(LEARNER), width);
+            let lines = compact_lines(std::slice::from_ref(&long), true, width);
             assert!(lines.iter().all(|line| text::width(line) <= width), "{width}: {lines:?}");
             let all = lines.concat();
             for part in ["3085a2e022f4d9b4", name, "198.18.30.36:2380", "2379", "false"] {

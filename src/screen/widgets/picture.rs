@@ -151,7 +151,7 @@ fn place(names: &[String], area: Rect) -> Option<Vec<Rect>> {
     let room = (area.width.checked_sub(width)?, area.height.checked_sub(1 + margin)?);
     // A cell is twice as high as wide. Beyond these proportions, the ring no longer looks like one.
     let columns = room.0.min(room.1.saturating_mul(3).saturating_add(width));
-    let rows = if count == 1 { 0 } else { room.1.min(columns.midpoint(width)) };
+    let rows = if count == 1 { 0 } else { room.1.min((columns + width) * 2 / 5) };
     let (left, top) = (area.x + (room.0 - columns) / 2, area.y + (area.height - 1 - rows) / 2);
     let label = |(x, y): &(f64, f64)| {
         let x = (f64::midpoint(x / reach, 1.0) * f64::from(columns) + 0.01).round() as u16;

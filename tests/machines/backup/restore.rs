@@ -82,7 +82,7 @@ pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
 
     // A repair from that screen must not restore again.
     lab.run_on(N3, "systemctl stop etcd\n");
-    screen.wait_longer("▸ Repair: start etcd on icc-etcd-3", 3);
+    screen.wait_longer("Start etcd on icc-etcd-3.", 3);
     screen.press("\r");
     screen.wait_longer("Bring back icc-etcd-3", 6);
     assert!(!screen.text().contains("Restore the snapshot"), "{}", screen.text());

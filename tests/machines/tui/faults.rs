@@ -26,6 +26,7 @@ use crate::{
     support::session::Session,
 };
 
+const LEFT: &str = "\x1b[D";
 const RIGHT: &str = "\x1b[C";
 
 pub(crate) fn every_fault_is_detected_and_can_be_repaired(lab: &Lab) {
@@ -119,7 +120,9 @@ fn restore_backup(session: &mut Session) {
     session.wait_for("▸ Backups");
     session.press("\r");
     session.wait_longer("on this computer.", STEP_TIMEOUT_FACTOR);
-    session.press(&format!("{DOWN}\r"));
+    session.wait_for("[Restore]");
+    assert!(session.text().contains(" NO QUORUM "), "{}", session.text());
+    session.press(&format!("{LEFT}\r"));
     session.wait_longer("The backup restores", STEP_TIMEOUT_FACTOR);
     session.press(&format!("{RIGHT}\r"));
     session.wait_longer("all members at once", STEP_TIMEOUT_FACTOR);
@@ -159,7 +162,7 @@ fn repair_by_hand(session: &mut Session, fault: InjectedFault) {
 /// offers, and the report lists the work.
 pub(super) fn every_fault_is_repaired_and_reported(lab: &Lab, state: &Path) {
     let mut session = open_cluster(state);
-    session.wait_longer("Drill: stop the leader", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("▸ Drill", STEP_TIMEOUT_FACTOR);
     for fault in InjectedFault::ALL {
         break_with(&mut session, fault);
         match fault {

@@ -104,6 +104,7 @@ pub(crate) fn a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard(l
 
     let (old, pids) = (certificate(), cluster.pids());
     plan(&mut session, "Renew certificates", &["90"], "90", "Renew the certificates");
+    session.wait_for("No member restarts.");
     run(&mut session, 5);
     assert_ne!(certificate(), old);
     assert_eq!(

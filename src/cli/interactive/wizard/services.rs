@@ -61,6 +61,8 @@ impl Services for WizardServices {
             | Job::InjectFault(_)
             | Job::ProbeFault { .. }
             | Job::Refresh
+            | Job::ReadJournal { .. }
+            | Job::CheckRepair
             | Job::Backup(_)
             | Job::Edit(_)
             | Job::Report => return None,

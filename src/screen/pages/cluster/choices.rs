@@ -7,14 +7,14 @@ use crate::{
     screen::{
         Context,
         edits::{selector, unlisted_members},
-        live::{self, Exercise},
+        live::{
+            self, Exercise,
+            outlook::{self, Outlook},
+        },
         operations::{self, COMPACT},
     },
-    view::Repair,
+    view::{Repair, cluster::ClusterHealth},
 };
-
-/// Choices per row, while the cluster is healthy. Otherwise, each has a row with an explanation.
-const CHOICES_PER_ROW: usize = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClusterAction {
@@ -34,8 +34,6 @@ pub enum ClusterAction {
     Log,
     /// Stop the leader, and watch the cluster recover.
     Drill,
-    /// Show the member table, as in the lab.
-    Table,
     /// Save a report to hand in.
     Report,
     /// Cause a fault, such as the loss of the quorum.
@@ -58,21 +56,19 @@ pub enum ClusterAction {
 impl ClusterAction {
     #[must_use]
     pub fn title(self, cx: &Context) -> String {
-        let node = || cx.selected().map(|node| node.plan.name.to_string()).unwrap_or_default();
         match self {
             Self::Renew => "Renew certificates".to_owned(),
-            Self::Repair => repair_title(cx),
+            Self::Repair => "Repair".to_owned(),
             Self::Compact => operations::label(&COMPACT).0,
             Self::Backups => "Backups".to_owned(),
-            Self::Shell => format!("Shell on {}", node()),
+            Self::Shell => "Shell".to_owned(),
             Self::Help => match cx.live.exercise.as_ref().and_then(Exercise::next_help) {
-                Some(Hint::Hint) => "Give me a hint".to_owned(),
-                _ => "Show the answer".to_owned(),
+                Some(Hint::Hint) => "Hint".to_owned(),
+                _ => "Answer".to_owned(),
             },
-            Self::StartOver => "Start the lab over".to_owned(),
-            Self::Log => "Show its log".to_owned(),
-            Self::Drill => "Drill: stop the leader".to_owned(),
-            Self::Table => "Member table".to_owned(),
+            Self::StartOver => "Start over".to_owned(),
+            Self::Log => "Log".to_owned(),
+            Self::Drill => "Drill".to_owned(),
             Self::Report => "Report".to_owned(),
             Self::InjectFault => "Break something".to_owned(),
             Self::Replay => "Replay".to_owned(),
@@ -87,20 +83,42 @@ impl ClusterAction {
         }
     }
 
-    /// The explanation beside the title, shown when each action has its own row.
-    pub(super) fn description(self, cx: &Context) -> &'static str {
-        match self {
-            Self::Renew => "then shows the plan",
-            Self::Repair if can_start(cx) => "touches nothing else",
-            Self::Repair => "shows the plan first",
-            Self::Compact => operations::label(&COMPACT).1,
-            Self::Backups => "save one, or restore one",
-            Self::Shell => "with a checklist above the shell",
-            Self::Help => "the report notes it",
-            Self::CheckAgain => "checks everything on every machine",
-            Self::Change => "members, version, settings",
-            _ => "",
-        }
+    /// The sentence below the menu while this action is selected.
+    pub(super) fn description(self, cx: &Context) -> String {
+        let node = cx.selected().map(|node| node.plan.name.as_str()).unwrap_or_default();
+        let sentence = match self {
+            Self::Renew => {
+                "Issue new certificates. Nothing changes on the members until you say go."
+            }
+            Self::Repair => return describe_repair(cx),
+            Self::Compact => "Discard old revisions to free space. The plan comes first.",
+            Self::Backups => "Save a verified snapshot, rehearse one, or restore one.",
+            Self::Shell => return format!("Open a shell on {node}, with a checklist above it."),
+            Self::Help => "Get help with the exercise. The report notes it.",
+            Self::Log => return format!("Follow etcd's journal on {node}."),
+            Self::Drill => "Stop the leader while a client writes, and watch the election.",
+            Self::Report => "Save a report of this run as Markdown.",
+            Self::InjectFault => {
+                "Cause a fault on the practice machines, then find it and repair it."
+            }
+            Self::Replay => "Watch this run again. No machine is contacted.",
+            Self::Kubernetes => match cx.version().filter(|version| !kubeadm::accepts(*version)) {
+                Some(version) => {
+                    return format!(
+                        "Create a client certificate. kubeadm refuses etcd {version}; w shows why."
+                    );
+                }
+                None => "Create a client certificate for Kubernetes, and show what to do with it.",
+            },
+            Self::Remove => "This member is not in the cluster file. The plan comes first.",
+            Self::Change => {
+                "Add or remove members, upgrade etcd, change settings or renew certificates."
+            }
+            Self::CheckAgain => "Check everything on every machine. Nothing is changed.",
+            Self::Leave => "Close quorate. Nothing changes on the machines.",
+            Self::StartOver => "Reset the practice machines, to do every step again.",
+        };
+        sentence.to_owned()
     }
 
     /// The key hint for Enter while this action is selected.
@@ -114,7 +132,6 @@ impl ClusterAction {
             Self::StartOver => "start over",
             Self::Log => "log",
             Self::Drill => "drill",
-            Self::Table => "table",
             Self::Report => "report",
             Self::InjectFault => "break it",
             Self::Replay => "replay",
@@ -134,64 +151,54 @@ fn can_start(cx: &Context) -> bool {
         && down.iter().all(|member| live::down_cause(cx, member).is_some_and(|w| w.can_start))
 }
 
-fn repair_title(cx: &Context) -> String {
-    let down = live::down_members(cx);
-    match down.as_slice() {
-        _ if !can_start(cx) => "Repair".to_owned(),
-        [one] => format!("Repair: start etcd on {}", one.name),
-        [_, _] => "Repair: start etcd on both".to_owned(),
-        more => format!("Repair: start etcd on all {}", number(more.len())),
-    }
+fn describe_repair(cx: &Context) -> String {
+    let members = match live::down_members(cx).as_slice() {
+        _ if !can_start(cx) => {
+            return "Repair shows what it would change, and asks first.".to_owned();
+        }
+        [one] => one.name.clone(),
+        [_, _] => "both".to_owned(),
+        more => format!("all {}", number(more.len())),
+    };
+    format!("Start etcd on {members}. The plan comes first.")
 }
 
-/// The available choices, in display order.
+/// The available choices, in display order: what needs doing, then the most used.
 #[must_use]
 pub fn choices(cx: &Context) -> Vec<ClusterAction> {
+    use ClusterAction as Action;
     if live::if_unhealthy(cx).is_some() {
         return unhealthy_choices(cx);
     }
-    // The drill replaces the table, which `t` shows anyway.
-    let first = if can_drill(cx) { ClusterAction::Drill } else { ClusterAction::Table };
-    let can_connect = cx.capabilities.save && cx.succeeded();
-    let mut choices = Vec::new();
-    choices.extend(
-        (cx.capabilities.rerun && cx.run.repair() != Repair::Nothing && cx.succeeded())
-            .then_some(ClusterAction::Repair),
-    );
-    let has_unlisted = cx.capabilities.edit && !unlisted_members(cx).is_empty();
-    choices.extend(has_unlisted.then_some(ClusterAction::Remove));
-    choices.extend(should_offer_renewal(cx).then_some(ClusterAction::Renew));
-    choices.extend((can_connect && is_for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
-    choices.push(first);
-    if cx.capabilities.archive {
-        choices.push(ClusterAction::Report);
-    }
-    if cx.practice() && cx.succeeded() && (cx.capabilities.inject_faults || can_drill(cx)) {
-        choices.push(ClusterAction::InjectFault);
-    }
-    if cx.capabilities.archive {
-        choices.push(ClusterAction::Replay);
-    }
-    if cx.capabilities.rerun {
-        choices.push(ClusterAction::CheckAgain);
-    }
-    choices.extend((can_connect && !is_for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
-    choices.extend(cx.capabilities.rerun.then_some(ClusterAction::Change));
-    choices.extend(cx.capabilities.backups.then_some(ClusterAction::Backups));
-    choices.push(ClusterAction::Leave);
-    choices.extend((cx.practice() && cx.capabilities.rerun).then_some(ClusterAction::StartOver));
-    choices
+    let (can, is_practice) = (cx.capabilities, cx.practice());
+    let can_connect = can.save && cx.succeeded();
+    let can_break = is_practice && cx.succeeded() && (can.inject_faults || can_drill(cx));
+    let choices = [
+        (can.rerun && cx.run.repair() != Repair::Nothing && cx.succeeded(), Action::Repair),
+        (can.edit && !unlisted_members(cx).is_empty(), Action::Remove),
+        (should_offer_renewal(cx), Action::Renew),
+        (can_connect && is_for_kubernetes(cx), Action::Kubernetes),
+        (is_practice && can_drill(cx), Action::Drill),
+        (can_break, Action::InjectFault),
+        (can.rerun, Action::Change),
+        (can.backups, Action::Backups),
+        (can.rerun, Action::CheckAgain),
+        (can.archive, Action::Report),
+        (!is_practice && can_drill(cx), Action::Drill),
+        (can.archive, Action::Replay),
+        (can_connect && !is_for_kubernetes(cx), Action::Kubernetes),
+        (is_practice && can.rerun, Action::StartOver),
+        (true, Action::Leave),
+    ];
+    choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
 }
 
 fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
-    let log =
-        cx.selected().is_some_and(|node| !live::etcd_log(cx, node.plan.name.as_str()).is_empty());
     // A repair would only deploy the expired local certificates again.
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
     let exercise = cx.live.exercise.as_ref();
-    let can_repair =
-        live::may_repair(cx) && exercise.is_none_or(|e| e.is_revealed() && e.fault.is_repairable());
-    let needs_backup = exercise.is_some_and(|e| e.is_revealed() && e.fault.needs_backup());
+    let Outlook { can_repair, needs_restore: needs_backup } =
+        outlook::current(cx).unwrap_or_default();
     let choices = [
         (cx.capabilities.backups && needs_backup, ClusterAction::Backups),
         (can_renew, ClusterAction::Renew),
@@ -199,7 +206,7 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
         (cx.capabilities.rerun && !can_renew && can_repair, ClusterAction::Repair),
         (cx.capabilities.shell, ClusterAction::Shell),
         (exercise.and_then(Exercise::next_help).is_some(), ClusterAction::Help),
-        (log, ClusterAction::Log),
+        (true, ClusterAction::Log),
         (cx.capabilities.rerun, ClusterAction::CheckAgain),
         (cx.capabilities.rerun, ClusterAction::Change),
         (cx.capabilities.backups && !needs_backup, ClusterAction::Backups),
@@ -211,10 +218,6 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
 /// Whether the database is full, which compaction may fix.
 pub(super) fn can_compact(cx: &Context) -> bool {
     cx.capabilities.rerun && live::status(cx).is_some_and(live::Status::is_full)
-}
-
-pub(super) fn choices_per_row(cx: &Context) -> usize {
-    if live::if_unhealthy(cx).is_some() { 1 } else { CHOICES_PER_ROW }
 }
 
 /// Whether the certificates expire soon, and can be renewed here.
@@ -230,7 +233,7 @@ fn is_for_kubernetes(cx: &Context) -> bool {
 
 /// Whether a member can be stopped on purpose.
 pub(super) fn can_drill(cx: &Context) -> bool {
-    let is_up = cx.succeeded() && live::if_unhealthy(cx).is_none();
+    let is_up = cx.succeeded() && cx.cluster().health == ClusterHealth::Healthy;
     // A check of live machines promises to change nothing.
     let is_check = cx.run.has_intent(Intent::Check);
     let is_allowed = cx.capabilities.drill && (cx.practice() || !is_check);

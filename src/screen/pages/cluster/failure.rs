@@ -4,7 +4,7 @@ pub(super) mod view;
 
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, Remedy, Step, observation::NodeSeen, state::NodeState},
+    event::{Ended, Intent, Remedy, Step},
     findings::Fix,
     screen::{
         Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, PageId,
@@ -19,7 +19,10 @@ use crate::{
         problems::{Problem, problems},
     },
     steps::{Operation, Request},
-    view::Repair,
+    view::{
+        Repair,
+        cluster::{ClusterHealth, MemberState},
+    },
 };
 
 /// The selected problem and choice.
@@ -82,16 +85,14 @@ impl FailurePanel {
     #[must_use]
     pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
         let mut actions = Vec::new();
-        // A repair is a run of `up`, so after one that was refused or failed, it would end the same.
         let is_up_run = cx.run.has_intent(Intent::Up);
-        let has_failed = is_up_run && cx.run.ended == Some(Ended::Incomplete);
         let refused = cx.run.ended == Some(Ended::Refused);
         let (fixes, rerun) = (cx.run.fixes(), cx.capabilities.rerun);
         let can_renew = rerun
             && cx.capabilities.renew
             && (cx.certificates_expired() || fixes.contains(&Fix::Renew));
-        let can_repair = matches!(cx.run.repair(), Repair::Partial | Repair::Complete)
-            || live::may_repair(cx) && !refused && !has_failed;
+        let can_repair =
+            matches!(cx.run.repair(), Repair::Partial | Repair::Complete) || live::can_repair(cx);
         let can_move_aside = rerun && fixes.iter().any(|fix| matches!(fix, Fix::MoveAside { .. }));
         let offers = [
             (can_compact(cx) || rerun && fixes.contains(&Fix::Compact), FailureAction::Compact),
@@ -196,21 +197,28 @@ impl FailurePanel {
 impl FailurePanel {
     /// Reassures the user, unless an existing cluster has lost members.
     pub(super) fn status_line(cx: &Context) -> String {
-        let (total, quorum) = (cx.run.nodes.len(), cx.run.quorum());
-        // Fall back to the survey until the members have been queried.
-        let is_running = |n: &&NodeState| n.up() || n.seen.as_ref().is_some_and(NodeSeen::runs);
-        let exists = cx.run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
-        match cx.run.nodes.iter().filter(is_running).count() {
-            // etcd is running everywhere, but does not serve clients.
-            up if up == total && live::if_unhealthy(cx).is_some() => {
-                return "Nothing changes until you say go.".to_owned();
+        let cluster = cx.cluster();
+        let (up, total, needed) = (cluster.up(), cluster.voters().count(), cluster.needed());
+        let unknown = cluster.count(MemberState::Unknown);
+        match cluster.health {
+            ClusterHealth::Healthy | ClusterHealth::NotStarted | ClusterHealth::Forming => {}
+            ClusterHealth::Degraded => {
+                return format!("{up} of {total} members are up. Writes still work.");
             }
-            up if up == total || up == 0 && !exists => {}
-            0 => return "No member is up: there are no reads and no writes.".to_owned(),
-            up if up < quorum => {
-                return format!("Only {up} of {total} members are up, and writes need {quorum}.");
+            ClusterHealth::NoQuorum if unknown > 0 => {
+                return format!(
+                    "At most {} of {total} members are up, and writes need {needed}.",
+                    up + unknown
+                );
             }
-            up => return format!("{up} of {total} members are up. Writes still work."),
+            ClusterHealth::NoQuorum if up == 0 => {
+                return "No member is up: there are no reads and no writes.".to_owned();
+            }
+            ClusterHealth::NoQuorum if up < needed => {
+                return format!("Only {up} of {total} members are up, and writes need {needed}.");
+            }
+            ClusterHealth::Unknown if !cx.run.was_running && cx.run.has_intent(Intent::Up) => {}
+            _ => return "Nothing changes until you say go.".to_owned(),
         }
         let activity =
             if cx.run.ended.is_some() { "Nothing is running." } else { "The others wait." };

@@ -1,6 +1,6 @@
 //! Selects a row of the member table, for that member's log, shell or replacement.
 
-use super::{Cluster, choices::choices_per_row, shows_failure};
+use super::{Cluster, shows_failure};
 use crate::{
     screen::{
         Context, Destination, Effect,
@@ -10,9 +10,8 @@ use crate::{
     steps::Operation,
 };
 
-/// Only a healthy cluster shows the table.
 fn has_table(cx: &Context) -> bool {
-    !shows_failure(cx) && live::if_unhealthy(cx).is_none() && !cx.run.nodes.is_empty()
+    !shows_failure(cx) && !cx.run.nodes.is_empty()
 }
 
 impl Cluster {
@@ -50,10 +49,10 @@ impl Cluster {
     ) -> Option<Vec<Effect>> {
         let last = cx.run.nodes.len().saturating_sub(1);
         if !self.is_on_member(cx) {
-            self.in_table =
-                command == Command::Up && self.choice < choices_per_row(cx) && has_table(cx);
+            self.in_table = command == Command::Up && has_table(cx);
             return self.in_table.then(|| {
-                cx.node = last;
+                // A member that is down is selected already.
+                cx.node = if live::if_unhealthy(cx).is_some() { cx.node } else { last };
                 Vec::new()
             });
         }

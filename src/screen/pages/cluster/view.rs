@@ -1,344 +1,325 @@
-//! Draws the cluster's health, its members or their problems, and the choices.
-
-use std::collections::BTreeSet;
+//! Lays out the dashboard. 80×24 has the headline, the members, one more row of panels and the menu.
+//! A larger window adds taller charts, the details and etcd's journal.
 
 use ratatui::{
-    style::Style,
+    buffer::Buffer,
+    layout::Rect,
     text::{Line, Span},
 };
 
+use super::{
+    Cluster,
+    charts::{self, Chart},
+    choices, facts, headline, manual_work_summary, problem,
+};
 use crate::{
-    cluster::fault_tolerance,
-    event::{Intent, observation::KnownMember, words::number},
-    pki::inspect::SOON,
     screen::{
-        Context, backups,
-        edits::member_count,
-        kubernetes,
-        live::{self, Health, Status},
-        pages::cluster::{Cluster, choices, choices_per_row, manual_work_summary},
-        verification::{VerificationLevel, verification_level},
+        Context, backups, kubernetes,
+        live::{self, journal::MIN_ROWS_FOR_PANEL},
         widgets::{
-            buttons::choice, header::cells, member_table, row_writer::RowWriter, text,
-            theme::Theme, warnings,
+            cluster_panel,
+            header::cells,
+            journal,
+            layout::{split_bottom, split_right, split_top},
+            member_table, menu,
+            panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
+            row_writer::RowWriter,
+            sidebar, text,
+            theme::Theme,
+            warnings,
         },
     },
-    status::healthy_headline,
-    steps::verify,
-    units,
+    view::cluster::ClusterHealth,
 };
 
-pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    writer.blank();
-    draw_headline(cx, theme, &mut writer);
-    writer.blank();
-    if live::if_unhealthy(cx).is_some() {
-        draw_causes(cx, &mut writer);
-        writer.blank();
-        if let Some(help) = cx.live.exercise.as_ref().and_then(live::Exercise::help_text) {
-            writer.wrapped("   ", "   ", &help, theme.warn);
-            writer.blank();
+/// The rows of a window that are not the page's: the header, the steps, the status and the keys.
+const WINDOW_ROWS: u16 = 4;
+/// The smallest panel below the members, in rows.
+const MIN_PANEL_ROWS: u16 = 6;
+/// The width from which the picture and the details have a column of their own.
+const WIDE: u16 = 170;
+
+struct Dashboard<'a> {
+    page: &'a Cluster,
+    cx: &'a Context,
+    theme: &'a Theme,
+    buf: &'a mut Buffer,
+}
+
+pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let is_tall = area.height + WINDOW_ROWS >= MIN_ROWS_FOR_PANEL;
+    let mut dashboard = Dashboard { page, cx, theme, buf };
+    let (rest, menu) = split_bottom(area, 1);
+    dashboard.menu(menu);
+    let rest = dashboard.messages(rest);
+    let has_spare_row = rest.height > member_table::live::height(cx) + MIN_PANEL_ROWS + 3;
+    let (panels, _) = split_bottom(rest, has_spare_row.into());
+    if is_tall { dashboard.tall(panels) } else { dashboard.short(panels) }
+}
+
+impl Dashboard<'_> {
+    /// Draws the headline and the warnings, and returns the area below them.
+    fn messages(&mut self, area: Rect) -> Rect {
+        let (cx, theme) = (self.cx, self.theme);
+        let width = usize::from(area.width).saturating_sub(2);
+        let mut lines = headline::lines(cx, theme, width);
+        let by_hand = manual_work_summary(&cx.run).map(|work| format!("Done by you: {work}."));
+        let note =
+            cx.live.last_repair.clone().or(by_hand).filter(|_| live::if_unhealthy(cx).is_none());
+        lines.extend(
+            note.iter().flat_map(|note| text::wrap(note, width, "  ", "  ")).map(Line::from),
+        );
+        let needed = member_table::live::height(cx) + MIN_PANEL_ROWS + cells(lines.len());
+        let max_rows = area.height.saturating_sub(needed).clamp(1, area.height / 5 + 1);
+        lines.extend(warnings::lines(
+            &current_warnings(cx),
+            "",
+            theme,
+            (width + 1, max_rows.into()),
+        ));
+        let (top, rest) = split_top(area, cells(lines.len()));
+        let mut writer =
+            RowWriter::new(Rect { x: top.x + 1, width: cells(width), ..top }, self.buf);
+        for line in lines {
+            writer.line(line);
         }
-        return draw_choice_list(page, cx, theme, &mut writer);
+        rest
     }
-    draw_members(page, cx, theme, &mut writer);
-    writer.blank();
-    draw_facts(cx, theme, &mut writer);
-    writer.skip_to_last(cells(choice_rows(cx)));
-    draw_choice_grid(page, cx, theme, &mut writer);
-}
 
-fn choice_rows(cx: &Context) -> usize {
-    choices(cx).len().div_ceil(choices_per_row(cx)).max(2)
-}
+    fn menu(&mut self, area: Rect) {
+        let titles: Vec<_> =
+            choices(self.cx).into_iter().map(|action| action.title(self.cx)).collect();
+        let selected = (!self.page.is_on_member(self.cx)).then_some(self.page.choice);
+        let line =
+            menu::line(self.theme, &titles, selected, usize::from(area.width).saturating_sub(2));
+        RowWriter::new(area, self.buf).put(1, line);
+    }
 
-fn draw_choice_grid(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let titles: Vec<_> = choices(cx).into_iter().map(|action| action.title(cx)).collect();
-    let row = choices_per_row(cx);
-    for (nth, chunk) in titles.chunks(row).enumerate() {
-        let mut line = Line::default();
-        for (index, title) in (nth * row..).zip(chunk) {
-            let (pointer, style) = theme.pointer(index == page.choice && !page.is_on_member(cx));
-            let column = titles.iter().skip(index % row).step_by(row);
-            let column_width = column.map(|title| text::width(title)).max().unwrap_or_default();
-            line.push_span(pointer);
-            line.push_span(Span::styled(title.clone(), style));
-            line.push_span(" ".repeat(column_width.saturating_sub(text::width(title))));
+    fn short(&mut self, area: Rect) {
+        // In the smallest windows, the problem matters more than the last members.
+        let problem_rows = self.problem_rows(area.width).min(area.height / 2);
+        let rest = self.members(area, area.height - problem_rows);
+        if rest.height <= FRAME_ROWS {
+            return;
         }
-        writer.line(line);
-    }
-}
-
-fn draw_choice_list(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    for (index, action) in choices(cx).into_iter().enumerate() {
-        let entry = (action.title(cx), action.description(cx).into());
-        choice(writer, theme, index == page.choice, entry, 38);
-    }
-}
-
-pub(super) fn draw_health(status: &Status, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let symbol = match status.health() {
-        Health::Healthy => theme.ok(),
-        Health::Degraded => theme.warning(),
-        Health::NoWrites | Health::Unknown => theme.error(),
-    };
-    writer.put(3, Line::from(symbol));
-    writer.wrapped("     ", "     ", &status.headline(), theme.strong);
-}
-
-/// Lists the members that are down, grouped by cause.
-fn draw_causes(cx: &Context, writer: &mut RowWriter<'_>) {
-    let mut causes: Vec<(String, Vec<&str>)> = Vec::new();
-    for member in live::down_members(cx) {
-        let Some(cause) = live::describe_problem(cx, member) else { continue };
-        match causes.iter_mut().find(|(known, _)| *known == cause) {
-            Some((_, members)) => members.push(&member.name),
-            None => causes.push((cause, vec![&member.name])),
+        let (left, right) = split_right(rest, (area.width * 7 / 20).min(48));
+        let has_picture = area.width >= 72 && self.problem_rows(left.width) <= rest.height;
+        let left = if has_picture { left } else { rest };
+        if has_picture {
+            cluster_panel::draw(self.cx, self.theme, right, self.buf);
         }
-    }
-    let causes: Vec<_> =
-        causes.into_iter().map(|(cause, members)| (join_names(&members), cause)).collect();
-    let widest = causes.iter().map(|(names, _)| text::width(names)).max().unwrap_or_default();
-    for (names, cause) in causes {
-        let lead = format!("   {}   ", text::pad_to_width(&names, widest));
-        writer.wrapped(&lead, &" ".repeat(text::width(&lead)), &cause, Style::new());
-    }
-}
-
-/// Joins names without repeating their prefix: `icc-etcd-3, -4, -5`.
-fn join_names(names: &[&str]) -> String {
-    let split_names: Vec<_> =
-        names.iter().map(|name| name.rsplit_once('-').unwrap_or(("", name))).collect();
-    let same_prefix = split_names
-        .windows(2)
-        .all(|pair| matches!(pair, [(a, _), (b, _)] if a == b && !a.is_empty()));
-    match names {
-        [first, ..] if same_prefix => {
-            let rest = split_names.iter().skip(1).map(|(_, end)| format!(", -{end}"));
-            (*first).to_owned() + &rest.collect::<String>()
-        }
-        _ => names.join(", "),
-    }
-}
-
-fn draw_headline(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let run = &cx.run;
-    // The polled status is newer than the run's result.
-    if let Some(status) =
-        live::status(cx).filter(|_| live::if_unhealthy(cx).is_some() || !cx.succeeded())
-    {
-        return draw_health(status, theme, writer);
-    }
-    let is_new = run.has_intent(Intent::Up);
-    let total = member_count(cx);
-    let (symbol, text) = match verification_level(run) {
-        VerificationLevel::Unverified => (
-            theme.warning(),
-            "Not every member answered as it should. The table shows which.".to_owned(),
-        ),
-        VerificationLevel::Healthy if is_new => {
-            (theme.ok(), format!("Your cluster is up. {}", describe_tolerance(total)))
-        }
-        VerificationLevel::Healthy | VerificationLevel::Consistent => {
-            (theme.ok(), healthy_headline(total))
-        }
-    };
-    writer.put(3, Line::from(symbol));
-    writer.wrapped("     ", "     ", &(run.restore_result() + &text), theme.strong);
-}
-
-fn describe_tolerance(total: usize) -> String {
-    match (total, fault_tolerance(total)) {
-        (1, _) => "It has one member, which must not fail.".to_owned(),
-        (2, _) => "Neither of its two members may fail.".to_owned(),
-        (_, spare) => format!("You can lose {} of its {} members.", number(spare), number(total)),
-    }
-}
-
-/// Draws the members in the order of the cluster file.
-fn draw_members(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let (mut members, _) = member_table::members(&cx.run);
-    let position =
-        |name: &str| cx.run.nodes.iter().position(|node| node.plan.name.as_str() == name);
-    members.sort_by_key(|member| (position(&member.name).is_none(), position(&member.name)));
-    let widest =
-        members.iter().map(|member| role(cx, member).len()).max().unwrap_or_default().max(4);
-    let role = |member: &KnownMember| format!("{:widest$}", role(cx, member));
-    let title = format!("{:widest$}", "ROLE");
-    let lines = member_table::compact_lines(&members, Some((&title, &role)), writer.width());
-    let mut lines = lines.into_iter();
-    writer.line(Span::styled(lines.next().unwrap_or_default(), theme.strong));
-    let selected = cx.selected().filter(|_| page.is_on_member(cx));
-    let selected = members.iter().find(|m| selected.is_some_and(|node| node.plan.id == m.id));
-    let selected = selected.map(|member| member.id.to_string());
-    for line in lines {
-        match selected.as_ref().and_then(|id| line.trim_start().strip_prefix(id).zip(Some(id))) {
-            Some((rest, id)) => {
-                let (pointer, style) = theme.pointer(true);
-                writer.line(vec![pointer, Span::styled(format!("{id}{rest}"), style)]);
+        match (problem_rows > 0, left.width >= 96) {
+            (true, _) => {
+                let rows = self.problem_rows(left.width);
+                let has_room = left.height > rows + FRAME_ROWS;
+                let (problem, rest) = split_top(left, if has_room { rows } else { left.height });
+                self.problem(problem);
+                self.vital_signs(rest);
             }
-            None => writer.line(line),
+            (false, true) if live::has_vitals(self.cx) => {
+                let (left, middle) = split_right(left, 48);
+                self.charts(left);
+                self.details(middle);
+            }
+            (false, _) => self.vital_signs(left),
+        }
+    }
+
+    fn tall(&mut self, area: Rect) {
+        let side_width = (area.width * 2 / 5).min(60);
+        let (mut left, right) = if area.width >= WIDE {
+            let (left, right) = split_right(area, side_width);
+            (self.members(left, left.height), right)
+        } else {
+            let rest = self.members(area, area.height);
+            split_right(rest, if area.width >= 110 { side_width } else { 30 })
+        };
+        let problem;
+        (problem, left) = split_top(left, self.problem_rows(left.width));
+        self.problem(problem);
+        let details_rows = cells(facts::all(self.cx, self.theme, 0).len()) + FRAME_ROWS;
+        if !live::has_vitals(self.cx) {
+            let (left, right) = if right.width >= 44 { (left, right) } else { (right, left) };
+            let (details, rest) = split_top(right, details_rows.max(right.height * 2 / 5));
+            self.details(details);
+            self.next_steps(rest);
+            return cluster_panel::draw(self.cx, self.theme, left, self.buf);
+        }
+        let has_side_details = right.width >= 44 && right.height >= details_rows + MIN_PANEL_ROWS;
+        let (picture, details) =
+            split_bottom(right, if has_side_details { details_rows } else { 0 });
+        let (picture, next_steps) =
+            split_bottom(picture, if picture.height >= 28 { 10 } else { 0 });
+        cluster_panel::draw(self.cx, self.theme, picture, self.buf);
+        self.next_steps(next_steps);
+        self.details(details);
+        let chart_rows =
+            if left.height < 2 * MIN_PANEL_ROWS { left.height } else { (left.height / 2).min(15) };
+        let (charts, rest) = split_top(left, chart_rows);
+        if has_side_details {
+            self.charts(charts);
+        } else {
+            self.vital_signs(charts);
+        }
+        if !live::journal::has_panel(self.cx) {
+            self.next_steps(rest);
+        } else if !rest.is_empty() {
+            journal::draw(self.cx, self.theme, RowWriter::new(rest, self.buf));
+        }
+    }
+
+    /// Draws the member table in at most `max_rows`, and returns the area below it.
+    fn members(&mut self, area: Rect, max_rows: u16) -> Rect {
+        let (table, rest) = split_top(area, member_table::live::height(self.cx).min(max_rows));
+        let selected = self.page.is_on_member(self.cx).then_some(self.cx.node);
+        member_table::live::draw(self.cx, self.theme, selected, table, self.buf);
+        rest
+    }
+
+    /// The height of the Problem panel at this width; zero without a problem.
+    fn problem_rows(&self, width: u16) -> u16 {
+        match problem::lines(self.cx, self.theme, width.saturating_sub(FRAME_COLUMNS).into()).len()
+        {
+            0 => 0,
+            rows => cells(rows) + FRAME_ROWS,
+        }
+    }
+
+    fn problem(&mut self, area: Rect) {
+        let is_degraded = self.cx.cluster().health == ClusterHealth::Degraded;
+        let panel = Panel::new("Problem").emphasis(if is_degraded {
+            Emphasis::Warning
+        } else {
+            Emphasis::Failed
+        });
+        let mut writer = panel.draw(self.theme, area, self.buf);
+        for line in problem::lines(self.cx, self.theme, writer.width()) {
+            writer.line(line);
+        }
+        writer.overflow_hint(self.theme.muted("… w: more"));
+    }
+
+    /// One row for each chart, and the facts below them.
+    fn vital_signs(&mut self, area: Rect) {
+        let has_problem = live::if_unhealthy(self.cx).is_some();
+        let has_charts =
+            live::has_vitals(self.cx) && (has_problem || area.height >= MIN_PANEL_ROWS);
+        let summary = if has_charts { self.chart_span() } else { String::new() };
+        let mut writer =
+            Panel::new("Vital signs").summary(summary).draw(self.theme, area, self.buf);
+        let facts = facts::all(self.cx, self.theme, writer.width());
+        let mut charts = [Chart::Reads, Chart::Writes, Chart::Members];
+        charts.rotate_right(has_problem.into());
+        let count =
+            if has_charts { writer.rows_left().saturating_sub(facts.len()).max(2) } else { 0 };
+        for chart in charts.into_iter().take(count.min(writer.rows_left())) {
+            chart.draw(self.cx, self.theme, 1, &mut writer);
+        }
+        facts::draw(facts, self.theme, &mut writer);
+    }
+
+    fn charts(&mut self, area: Rect) {
+        let mut writer =
+            Panel::new("Vital signs").summary(self.chart_span()).draw(self.theme, area, self.buf);
+        let gap = usize::from(writer.rows_left() >= 7);
+        let rows = writer.rows_left().saturating_sub(1 + 2 * gap);
+        for (chart, rows) in
+            [(Chart::Reads, rows.div_ceil(2)), (Chart::Writes, rows / 2), (Chart::Members, 1)]
+        {
+            chart.draw(self.cx, self.theme, rows.min(writer.rows_left()), &mut writer);
+            writer.take(gap);
+        }
+    }
+
+    fn chart_span(&self) -> String {
+        format!("last {} min", charts::minutes(self.cx))
+    }
+
+    fn details(&mut self, area: Rect) {
+        let mut writer = Panel::new("Details").draw(self.theme, area, self.buf);
+        facts::draw(facts::all(self.cx, self.theme, writer.width()), self.theme, &mut writer);
+    }
+
+    fn next_steps(&mut self, area: Rect) {
+        if area.height > FRAME_ROWS {
+            let mut writer = Panel::new("What to do next").draw(self.theme, area, self.buf);
+            for (index, (purpose, command)) in commands(self.cx).into_iter().enumerate() {
+                let command = text::wrap_code(&command, writer.width().saturating_sub(2));
+                let purpose = text::wrap(purpose, writer.width(), "", "");
+                let gap = usize::from(index > 0);
+                if gap + purpose.len() + command.len() > writer.rows_left() {
+                    break;
+                }
+                writer.take(gap);
+                for row in purpose {
+                    writer.line(self.theme.muted(row));
+                }
+                for (prompt, row) in ["$ "].into_iter().chain(std::iter::repeat("  ")).zip(command)
+                {
+                    writer.line(vec![Span::styled(prompt, self.theme.busy), row.into()]);
+                }
+            }
         }
     }
 }
 
-fn role(cx: &Context, member: &KnownMember) -> &'static str {
-    let latest = live::member(cx, &member.name).map(|status| status.response.as_ref().ok());
-    let node = cx.run.nodes.iter().find(|node| node.plan.name.as_str() == member.name);
-    let report = latest.unwrap_or_else(|| node.and_then(|node| node.member.as_ref()));
-    match (report, node) {
-        _ if member.learner => "learner",
-        (None, Some(_)) => "down",
-        (Some(report), Some(node)) if report.id != node.plan.id => "new ID",
-        (Some(report), _) if report.leader == Some(report.id) => "leader",
-        _ => "",
+/// The run's findings while they still apply, and a failed backup.
+fn current_warnings(cx: &Context) -> Vec<String> {
+    if !cx.succeeded() || live::if_unhealthy(cx).is_some() {
+        return Vec::new();
     }
-}
-
-fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    // After a recovery, the failed run's observations are stale.
-    if !cx.succeeded() {
-        return draw_expiry_and_disk(cx, theme, writer, true);
-    }
-    let run = &cx.run;
-    let total = run.nodes.len();
-    draw_version(cx, theme, writer);
-    let listing = backups::listing(cx);
-    // Without a backup, the page stays as its recording will show it.
-    let last = listing.and_then(|(status, now)| Some(status.last_good()?.describe(now)));
-    if let Some(last) = &last {
-        writer.line(format!("   Last backup   {last}"));
-    }
-    let paths: Vec<_> = run.nodes.iter().flat_map(|n| &n.paths).collect();
-    let fault = paths.iter().find(|p| p.fault.is_some());
-    match fault {
-        _ if paths.is_empty() => {}
-        // Good news gives way to the backup and to warnings.
-        None if last.is_some() && writer.rows_left() < choice_rows(cx) + 5 => {}
-        None => writer.line(format!(
-            "   Connections   all {} work: every member can reach the other {}",
-            paths.len(),
-            number(total.saturating_sub(1))
-        )),
-        Some(p) => writer.line(Line::from(vec![
-            "   Connections   ".into(),
-            theme.error(),
-            format!(" {} to {}: {}", p.from, p.to, p.fault.as_deref().unwrap_or_default()).into(),
-        ])),
-    }
-    // Warnings come before the other facts. Keep one row for the certificates, and the choices.
-    let manual_rows = usize::from(manual_work_summary(run).is_some());
-    let max_rows = writer.rows_left().saturating_sub(choice_rows(cx) + manual_rows + 1).max(1);
-    let mut warnings: Vec<_> = run.findings.iter().map(|finding| finding.says.clone()).collect();
+    let mut warnings: Vec<_> = cx.run.findings.iter().map(|finding| finding.says.clone()).collect();
     // A check reports failed backups, too.
-    let backup = listing.filter(|(status, _)| {
-        !status.warnings.iter().any(|w| warnings.contains(&w.finding().says))
+    let backup = backups::listing(cx).filter(|(status, _)| {
+        !status.warnings.iter().any(|warning| warnings.contains(&warning.finding().says))
     });
     warnings.extend(backup.and_then(|(status, _)| status.warning()));
-    let warnings =
-        warnings::lines(&warnings, "   Warning       ", theme, (writer.width(), max_rows));
-    // Certificates and disk share a row if space is short.
-    let below = choice_rows(cx) + manual_rows + warnings.len();
-    draw_expiry_and_disk(cx, theme, writer, writer.rows_left() > below + 2);
-    if let Some(version) = cx.version().filter(|_| writer.rows_left() > below) {
-        writer.line(format!("   Kubernetes    {}", kubernetes::verdict(cx, version)));
-    }
-    if let Some(text) = manual_work_summary(run) {
-        let available = writer.width().saturating_sub(17);
-        writer.line(format!("   Done by you   {}", text::fit(&text, available)));
-    }
-    for line in warnings {
-        writer.line(line);
-    }
+    warnings
 }
 
-fn draw_version(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let members = || {
-        cx.run.nodes.iter().filter_map(|node| {
-            let latest = live::member(cx, node.plan.name.as_str());
-            latest.and_then(|status| status.response.as_ref().ok()).or(node.member.as_ref())
-        })
-    };
-    let versions: BTreeSet<_> = members().map(|member| member.version).collect();
-    let versions: Vec<_> = versions.iter().map(ToString::to_string).collect();
-    let Some(largest) = members().map(|member| member.db_bytes).max() else { return };
-    let etcd = format!("etcd {}", versions.join(" and "));
-    let quota = live::quota(cx);
-    let size = text::bytes_of(largest, quota);
-    let mut line = Line::from(format!("   Version       {etcd:<19}   Database   {size}"));
-    // Warn above 80% of the quota, because a full database rejects writes.
-    if quota.is_some_and(|quota| largest > quota / 5 * 4) {
-        line.push_span(Span::styled(" !", theme.warn));
-    }
-    writer.line(line);
+/// Commands to try next, each after its purpose.
+fn commands(cx: &Context) -> [(&'static str, String); 3] {
+    let cluster = cx.cluster_arg();
+    [
+        ("On any node, as root:", "etcdctl member list -w table".to_owned()),
+        (
+            "Save a backup, and prove that it restores:",
+            format!("quorate backup {cluster} --rehearse"),
+        ),
+        ("Create a client certificate for Kubernetes:", format!("quorate kubernetes {cluster}")),
+    ]
 }
 
-/// Draws the certificates' expiry date and the slowest disk's latency.
-fn draw_expiry_and_disk(
-    cx: &Context,
-    theme: &Theme,
-    writer: &mut RowWriter<'_>,
-    separate_rows: bool,
-) {
-    let mut line = Line::default();
-    if let Some((day, days_left)) = cx.certificate_expiry() {
-        let expires_soon = days_left < i64::from(SOON);
-        line.push_span("   Certificates  ");
-        line.push_span(match days_left {
-            ..0 => Span::styled(format!("expired {day}"), theme.bad),
-            _ if expires_soon => format!("expire {day}, in {days_left} days").into(),
-            _ => format!("expire {day}").into(),
-        });
-        line.push_span(if expires_soon { Span::styled("  ! ", theme.warn) } else { "    ".into() });
+/// The sidebar: the problem or the warnings in full, and commands to try.
+pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    let problem = problem::lines(cx, theme, writer.width());
+    let mut lines: Vec<_> = problem.iter().map(ToString::to_string).collect();
+    lines.extend((!problem.is_empty()).then(String::new));
+    lines.extend(warnings::paragraphs(&cx.run.findings));
+    for (purpose, command) in commands(cx) {
+        lines.extend([purpose.to_owned(), format!("  {command}"), String::new()]);
     }
-    if let Some((us, _)) = cx.run.nodes.iter().filter_map(|n| n.fsync).max() {
-        if separate_rows && !line.spans.is_empty() {
-            writer.line(std::mem::take(&mut line));
-        }
-        line.push_span(if line.spans.is_empty() { "   Disk          " } else { "Disk  " });
-        line.push_span(format!("99% of writes within {}", units::millis(us)));
-        if cx.run.nodes.iter().any(verify::has_slow_disk) {
-            line.push_span(Span::styled(" !", theme.warn));
-            if separate_rows {
-                let practice_note = if cx.practice() { "; fine for practice" } else { "" };
-                line.push_span(format!(" (goal: 10 ms{practice_note})"));
-            }
-        }
-    }
-    if !line.spans.is_empty() {
-        writer.line(line);
-    }
+    lines.extend(kubernetes::refusal(cx.version()));
+    sidebar::paragraphs(writer, &lines, skip);
 }
 
 /// Draws the instructions for connecting Kubernetes. Indented lines are file names and commands, so
 /// they are wrapped as code.
-pub(crate) fn draw_kubernetes_help(page: &Cluster, cx: &Context, mut writer: RowWriter<'_>) {
-    let available = writer.width().saturating_sub(4);
+pub(crate) fn draw_kubernetes_help(
+    page: &Cluster,
+    cx: &Context,
+    theme: &Theme,
+    mut writer: RowWriter<'_>,
+) {
+    let mut writer = Panel::new("Connect Kubernetes").active(true).fill(theme, &mut writer, 0);
+    let available = writer.width();
     let lines = page.kubernetes.lines().flat_map(|line| match line {
         "" => vec![String::new()],
         _ if line.starts_with(' ') => text::wrap_code(line, available),
         _ => text::wrap(line, available, "", ""),
     });
-    writer.blank();
     for line in lines.skip(cx.scroll_offset) {
-        writer.line(format!("   {line}"));
+        writer.line(line);
     }
-    writer.overflow_hint("   … PgDn: more".into());
-}
-
-/// Sidebar text with suggested commands, for a node and for Kubernetes.
-pub(super) fn next_steps(cx: &Context) -> Vec<String> {
-    let mut lines = warnings::paragraphs(&cx.run.findings);
-    lines.extend(kubernetes::refusal(cx.version()));
-    lines.extend([
-        "On any node, as root:".to_owned(),
-        "  etcdctl member list -w table".to_owned(),
-        String::new(),
-        "For Kubernetes: a client certificate, and what to do with it.".to_owned(),
-        format!("  quorate kubernetes {}", cx.cluster_arg()),
-        String::new(),
-    ]);
-    lines.push("Save a backup, and prove that it restores:".to_owned());
-    lines.push(format!("  quorate backup {} --rehearse", cx.cluster_arg()));
-    lines
+    writer.overflow_hint(theme.muted("… PgDn: more"));
 }

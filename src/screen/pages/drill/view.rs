@@ -15,11 +15,12 @@ use crate::{
     },
     screen::{
         Context,
-        pages::drill::{Drill, DrillAction, choices, leader, no_quorum},
+        live::{self, leader},
+        pages::drill::{Drill, DrillAction, choices, no_quorum},
         widgets::{
             cluster_panel,
             header::cells,
-            help,
+            help, journal,
             layout::{split_bottom, split_right, split_top},
             lesson, menu,
             panel::{FRAME_ROWS, Panel},
@@ -72,11 +73,17 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
     let (clients, rest) = split_top(rest, CLIENT_ROWS);
     draw_clients(cx, theme, clients, buf);
     if is_tall {
-        let (why, glossary) = split_right(rest, side_width);
+        let (left, right) = split_right(rest, side_width);
+        let has_journal = live::journal::has_panel(cx);
+        let why = if has_journal { right } else { left };
         let mut writer = Panel::new("Why").draw(theme, why, buf);
         prose::write(&mut writer, theme, &lesson::of(cx, Step::Drill).background, &mut 0);
         writer.overflow_hint(theme.muted("… w: more"));
-        help::draw_glossary(theme, &mut RowWriter::new(glossary, buf));
+        if has_journal {
+            journal::draw(cx, theme, RowWriter::new(left, buf));
+        } else {
+            help::draw_glossary(theme, &mut RowWriter::new(right, buf));
+        }
     }
 }
 
@@ -149,23 +156,25 @@ fn member_state(
         return ([theme.error(), Span::styled(label, theme.bad)], notes);
     }
     let up = |text: &'static str| ([Span::styled("● ", theme.good), text.into()], Vec::new());
+    let is_leader = leader(cx).as_ref() == Some(&node.plan.name);
     let leading = [Span::styled("★ ", theme.leader), Span::styled("leader", theme.leader)];
     match drill.and_then(|d| d.leads.as_ref()) {
         _ if no_quorum(cx) => (
             [Span::styled("◐ ", theme.warn), "running; no majority, so no leader".into()],
             Vec::new(),
         ),
-        Some((name, ms, term, followers)) if *name == node.plan.name => {
+        Some((name, ms, term, followers)) if *name == node.plan.name && is_leader => {
             let ends: Vec<_> =
                 followers.iter().filter_map(|f| f.as_str().rsplit('-').next()).collect();
             let followers = format!(", followed by {}", ends.join(", "));
             (leading, vec![format!("  term {term}"), followers, clock(*ms)])
         }
-        None if leader(cx).as_ref() == Some(&node.plan.name) => (leading, Vec::new()),
+        _ if is_leader => (leading, Vec::new()),
         _ => up(match state.map(|s| (s.back, s.caught_up)) {
             Some((Some(_), false)) => "back, catching up",
             Some((Some(true), true)) => "restarted by its timer, caught up",
             Some((Some(false), true)) => "back, caught up",
+            _ if leader(cx).is_none() => "waiting for a leader",
             _ => "follower",
         }),
     }

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use jiff::{SignedDuration, tz::Offset};
+
 use crate::{
     cluster::{
         EtcdVersion, MemberName, etcd,
@@ -22,7 +24,8 @@ use crate::{
 const MAX_DAYS: u32 = 3650;
 
 pub(super) struct Proposal {
-    pub(super) job: EditJob,
+    /// To run in this order. Each new member has its own, which also issues its certificate.
+    pub(super) jobs: Vec<EditJob>,
     pub(super) request: Request,
     /// The warnings that only the edited file has.
     pub(super) warnings: Vec<String>,
@@ -31,7 +34,13 @@ pub(super) struct Proposal {
 pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Questions {
     match kind {
         EditKind::AddMember => {
-            let name = next_name(file).unwrap_or_default();
+            let name = file
+                .spec
+                .cluster
+                .members
+                .last()
+                .and_then(|last| next_name(last.name.as_str(), file));
+            let name = name.unwrap_or_default();
             let has_hosts =
                 file.spec.cluster.members.iter().any(|member| member.ssh_host.is_some());
             let ssh_host = has_hosts.then_some(("SSH host", ""));
@@ -40,8 +49,20 @@ pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Que
         EditKind::RemoveMember => Questions::new([("Type its name", "")]),
         EditKind::Upgrade => {
             let version = cx.version().and_then(next_release).map(|next| next.to_string());
-            let (version, source) =
-                (version.unwrap_or_default(), written_source(&file.text).unwrap_or_default());
+            let version = version.unwrap_or_default();
+            let mut source = written_source(&file.text).unwrap_or_default();
+            // A folder that is named after the running release does not have the next one.
+            if let Some(running) = cx
+                .version()
+                .map(|running| running.to_string())
+                .filter(|running| source.contains(running))
+            {
+                source = if version.is_empty() {
+                    String::new()
+                } else {
+                    source.replace(&running, &version)
+                };
+            }
             Questions::new([("Version", version.as_str()), ("Release from", source.as_str())])
         }
         EditKind::Setting => Questions::new([("Setting", ""), ("Value", "")]),
@@ -54,7 +75,7 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
     match kind {
         EditKind::AddMember => {
             "The machine needs the same SSH login as the others. If it has no certificate, quorate \
-             issues one with the CA's key."
+             issues one with the CA's key. To add several members, separate their addresses with commas."
                 .to_owned()
         }
         EditKind::RemoveMember => {
@@ -79,7 +100,7 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
         EditKind::Renew => format!(
             "{}The new ones keep all names. The old files are renamed, with the date added.",
             cx.certificate_expiry()
-                .map(|(day, _)| format!("The certificates expire {day}. "))
+                .map(|(day, _)| format!("The current ones expire {day}. "))
                 .unwrap_or_default()
         ),
     }
@@ -95,7 +116,7 @@ pub(super) fn propose(
     let [first, second, third] = [0, 1, 2].map(|index| questions.answer(index));
     let mut request = Request::default();
     let edit = match kind {
-        EditKind::AddMember => Edit::AddMember { name: first, address: second, ssh_host: third },
+        EditKind::AddMember => return add_members([first, second, third], file),
         EditKind::RemoveMember => {
             check_removal(first, cx, file)?;
             request.consents.remove.push(first.to_owned());
@@ -110,19 +131,51 @@ pub(super) fn propose(
         EditKind::Renew => {
             let days = first.parse().ok().filter(|days| (1..=MAX_DAYS).contains(days));
             let days = days.ok_or(format!("Type a number of days from 1 to {MAX_DAYS}."))?;
-            return Ok(Proposal { job: EditJob::Renew { days }, request, warnings: Vec::new() });
+            return Ok(Proposal {
+                jobs: vec![EditJob::Renew { days }],
+                request,
+                warnings: Vec::new(),
+            });
         }
     };
     let after = edit.apply(&file.text).map_err(|error| sentence(&error.problem))?;
     if kind == EditKind::Setting && second.is_empty() && after == file.text {
         return Err(format!("Type a value: the file does not set {first}, so it has its default."));
     }
-    let (old, new) = (warnings(&file.text)?, warnings(&after)?);
-    let warnings =
-        new.iter().filter(|warning| !old.contains(warning)).map(|w| sentence(w)).collect();
-    let new_member = first.parse().ok().filter(|_| kind == EditKind::AddMember);
-    let job = EditJob::Write { before: file.text.clone(), after, new_member };
-    Ok(Proposal { job, request, warnings })
+    let warnings = new_warnings(&file.text, &after)?;
+    let jobs = vec![EditJob::Write { before: file.text.clone(), after, new_member: None }];
+    Ok(Proposal { jobs, request, warnings })
+}
+
+/// Each answer is a list. Members without a name continue the numbering of the one before.
+fn add_members(answers: [&str; 3], file: &ClusterFile) -> Result<Proposal, String> {
+    let [names, addresses, ssh_hosts] = answers
+        .map(|answer| answer.split([',', ' ']).filter(|word| !word.is_empty()).collect::<Vec<_>>());
+    let (mut text, mut name, mut jobs) = (file.text.clone(), String::new(), Vec::new());
+    for index in 0..names.len().max(addresses.len()).max(ssh_hosts.len()).max(1) {
+        let given = names.get(index).map(|name| (*name).to_owned());
+        name = given.or_else(|| next_name(&name, file)).unwrap_or_default();
+        let [address, ssh_host] =
+            [&addresses, &ssh_hosts].map(|list| list.get(index).copied().unwrap_or_default());
+        let edit = Edit::AddMember { name: &name, address, ssh_host };
+        let after = edit.apply(&text).map_err(|error| sentence(&error.problem))?;
+        let before = std::mem::replace(&mut text, after.clone());
+        jobs.push(EditJob::Write { before, after, new_member: name.parse().ok() });
+    }
+    Ok(Proposal { jobs, request: Request::default(), warnings: new_warnings(&file.text, &text)? })
+}
+
+/// What the proposal leads to, if its edit does not show that.
+pub(super) fn outcome(proposal: &Proposal, cx: &Context) -> Option<String> {
+    let [EditJob::Renew { days }] = proposal.jobs.as_slice() else { return None };
+    let end = cx.timestamp().checked_add(SignedDuration::from_hours(i64::from(*days) * 24)).ok()?;
+    let day = cx.offset.unwrap_or(Offset::UTC).to_datetime(end).strftime("%-d %b %Y");
+    Some(format!("The new certificates expire {day}. No member restarts."))
+}
+
+fn new_warnings(before: &str, after: &str) -> Result<Vec<String>, String> {
+    let (old, new) = (warnings(before)?, warnings(after)?);
+    Ok(new.iter().filter(|warning| !old.contains(warning)).map(|w| sentence(w)).collect())
 }
 
 /// Validates the text. No path is opened, so any base directory will do.
@@ -160,13 +213,13 @@ fn unlisted_names(cx: &Context, file: &ClusterFile) -> impl Iterator<Item = Stri
     names.into_iter()
 }
 
-/// Continues the numbering of the last member, with its leading zeros.
-fn next_name(file: &ClusterFile) -> Option<String> {
-    let last = file.spec.cluster.members.last()?.name.as_str();
+/// Continues the numbering of `last`, with its leading zeros.
+fn next_name(last: &str, file: &ClusterFile) -> Option<String> {
     let prefix = last.trim_end_matches(|c: char| c.is_ascii_digit());
     let digits = last.get(prefix.len()..)?;
     let (number, width) = (digits.parse::<u32>().ok()?, digits.len());
-    let mut names = (number..=u32::MAX).map(|number| format!("{prefix}{number:0width$}"));
+    let mut names =
+        (number.checked_add(1)?..=u32::MAX).map(|number| format!("{prefix}{number:0width$}"));
     names.find(|name| {
         name.parse::<MemberName>().ok().and_then(|n| file.spec.cluster.member(&n)).is_none()
     })

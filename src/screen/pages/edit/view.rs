@@ -1,58 +1,66 @@
 //! Draws the questions, and the lines of the cluster file that the answers change.
 
-use ratatui::text::Span;
+use ratatui::text::{Line, Span};
 use similar::{ChangeTag, TextDiff};
 
 use super::{Edit, proposal};
 use crate::screen::{
     Context,
     edits::EditJob,
-    widgets::{panel::Panel, questions, row_writer::RowWriter, text, theme::Theme},
+    widgets::{
+        cluster_overview,
+        panel::{FRAME_COLUMNS, Panel},
+        questions,
+        row_writer::RowWriter,
+        text,
+        theme::Theme,
+    },
 };
 
 pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let proposal = page.file.as_ref().and_then(|_| page.proposal(cx)?.ok());
-    let warnings =
-        proposal.as_ref().map(|proposal| proposal.warnings.as_slice()).unwrap_or_default();
-    let panel = Panel::new(page.kind.title()).active(true);
-    let Some(EditJob::Write { before, after, .. }) = proposal.as_ref().map(|edit| &edit.job) else {
-        return draw_questions(page, cx, warnings, theme, &mut panel.fill(theme, &mut writer, 0));
-    };
-    let rows =
-        Panel::measure(&mut writer, |inner| draw_questions(page, cx, warnings, theme, inner));
-    draw_questions(page, cx, warnings, theme, &mut panel.around(theme, &mut writer, rows));
-    let mut writer = Panel::new("The edit to the cluster file").fill(theme, &mut writer, 0);
-    draw_diff(before, after, theme, &mut writer);
+    let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
+    let proposal = page.proposal(cx).and_then(Result::ok);
+    let error = page.error.iter().map(|error| (theme.error(), error.clone(), theme.plain));
+    let help =
+        page.file.iter().map(|file| (" ".into(), proposal::help(page.kind, cx, file), theme.dim));
+    let outcome = proposal.iter().filter_map(|proposal| proposal::outcome(proposal, cx));
+    let outcome = outcome.map(|outcome| (" ".into(), outcome, theme.plain));
+    let warnings = proposal.iter().flat_map(|proposal| &proposal.warnings);
+    let warnings = warnings.map(|warning| (theme.warning(), warning.clone(), theme.plain));
+    let mut notes = Vec::new();
+    for (symbol, text, style) in error.chain(outcome).chain(help).chain(warnings) {
+        let leads = std::iter::once(symbol).chain(std::iter::repeat(" ".into()));
+        let rows = leads.zip(text::wrap(&text, width.saturating_sub(2), "", ""));
+        notes.extend(
+            rows.map(|(lead, row)| Line::from(vec![lead, " ".into(), Span::styled(row, style)])),
+        );
+    }
+    let rows = page.questions.form.fields.len() + 1 + notes.len();
+    let mut form = Panel::new(page.kind.title()).active(true).around(theme, &mut writer, rows);
+    questions::draw(&page.questions, theme, &mut form);
+    form.blank();
+    for line in notes {
+        form.line(line);
+    }
+    let jobs = proposal.map(|proposal| proposal.jobs).unwrap_or_default();
+    if let (Some(EditJob::Write { before, .. }), Some(EditJob::Write { after, .. })) =
+        (jobs.first(), jobs.last())
+    {
+        let lines = diff_lines(before, after, theme, width);
+        let mut diff =
+            Panel::new("The edit to the cluster file").around(theme, &mut writer, lines.len());
+        for line in lines {
+            diff.line(line);
+        }
+    }
+    cluster_overview::draw(cx, theme, &mut writer);
 }
 
-fn draw_questions(
-    page: &Edit,
-    cx: &Context,
-    warnings: &[String],
-    theme: &Theme,
-    writer: &mut RowWriter<'_>,
-) {
-    questions::draw(&page.questions, theme, writer);
-    if page.file.is_some() {
-        writer.blank();
-    }
-    if let Some(error) = &page.error {
-        writer.message(theme.error(), error);
-        writer.blank();
-    }
-    if let Some(file) = &page.file {
-        writer.paragraph(&proposal::help(page.kind, cx, file));
-    }
-    for warning in warnings {
-        writer.message(theme.warning(), warning);
-    }
-}
-
-fn draw_diff(before: &str, after: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn diff_lines(before: &str, after: &str, theme: &Theme, width: usize) -> Vec<Span<'static>> {
     if before == after {
-        return writer.line("None: the file already says so.");
+        return vec!["None: the file already says so.".into()];
     }
-    let diff = TextDiff::from_lines(before, after);
+    let (diff, mut lines) = (TextDiff::from_lines(before, after), Vec::new());
     for change in diff.grouped_ops(1).iter().flatten().flat_map(|op| diff.iter_changes(op)) {
         let (sign, style) = match change.tag() {
             ChangeTag::Insert => ('+', theme.good),
@@ -60,8 +68,8 @@ fn draw_diff(before: &str, after: &str, theme: &Theme, writer: &mut RowWriter<'_
             ChangeTag::Equal => (' ', theme.dim),
         };
         let content = change.value().trim_end().replace(char::is_control, " ");
-        for line in text::wrap_code(&format!("{sign} {content}"), writer.width()) {
-            writer.line(Span::styled(line, style));
-        }
+        let rows = text::wrap_code(&format!("{sign} {content}"), width);
+        lines.extend(rows.into_iter().map(|row| Span::styled(row, style)));
     }
+    lines
 }

@@ -20,6 +20,18 @@ use crate::{
 
 const ROLLBACK_NOTE: &str = "A member that does not serve after a restart is rolled back.";
 
+/// For a plan that copies new certificates, and restarts no member.
+fn renewal_note(cx: &Context) -> Option<String> {
+    let changed = || cx.run.files.iter().filter(|file| !file.diff.is_empty());
+    let is_renewal = changed().next().is_some()
+        && changed().all(|file| [layout::CERT, layout::KEY].contains(&file.path.as_str()))
+        && cx.run.operation_kind() == OperationKind::Apply
+        && cx.run.changes.rows().iter().all(|row| row.change.differences.is_empty())
+        && cx.run.changes.voters().iter().all(|voter| cx.run.changes.is_up(voter));
+    let (day, _) = cx.certificate_expiry()?;
+    is_renewal.then(|| format!("The new certificates expire {day}. No member restarts."))
+}
+
 pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if page.is_short(cx) {
         draw_overview(cx, theme, &mut writer);
@@ -106,7 +118,8 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
     } else {
         let is_rolling = !replaces_ids(cx) && cx.run.operation_kind() != OperationKind::Defragment;
         let is_rolling = is_rolling && !cx.run.changes.is_empty();
-        let mut note: Vec<_> = wrap(ROLLBACK_NOTE).filter(|_| is_rolling).collect();
+        let text = renewal_note(cx).unwrap_or_else(|| ROLLBACK_NOTE.to_owned());
+        let mut note: Vec<_> = wrap(&text).filter(|_| is_rolling).collect();
         for line in cx.run.restore_cost().iter().flat_map(|cost| &cost.evidence) {
             note.extend(hanging("    ".into(), line, width));
         }

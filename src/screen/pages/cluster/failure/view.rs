@@ -1,7 +1,7 @@
 //! Draws a failed run, the most urgent question first: what is wrong, why, the evidence, what was
 //! changed, and whether it is safe to leave.
 
-use ratatui::{style::Style, text::Line};
+use ratatui::text::Line;
 
 use super::{FailureAction, FailurePanel, move_aside_nodes};
 use crate::{
@@ -10,9 +10,17 @@ use crate::{
     screen::{
         Context, live,
         operations::{self, COMPACT},
-        pages::cluster::view,
+        pages::cluster::headline as cluster_headline,
         problems::{Problem, describe_changes, headline, problems},
-        widgets::{buttons::choice, row_writer::RowWriter, text, theme::Theme},
+        widgets::{
+            buttons::choice,
+            cluster_overview,
+            layout::split_left,
+            panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
     },
     steps::Operation,
 };
@@ -22,52 +30,76 @@ const MAX_EVIDENCE_LINES: usize = 4;
 /// Maximum lines of evidence about how the node differs from the others.
 const MAX_DIFFERENCE_LINES: usize = 2;
 
+const LABEL_WIDTH: usize = 10;
+
 pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let problem = page.problem(cx);
-    writer.blank();
+    let (problem, actions) = (page.problem(cx), page.actions(cx));
     let message = &problem.as_ref().map_or_else(|| headline(cx), |f| f.message.clone());
     let symbol = if problem.is_some() { theme.error() } else { theme.warning() };
-    if let Some(status) = live::if_unhealthy(cx) {
+    let width = writer.width().saturating_sub(2);
+    let lines = if live::if_unhealthy(cx).is_some() {
         // The impact on the cluster comes first.
-        view::draw_health(status, theme, &mut writer);
-        writer.wrapped("     ", "     ", message, Style::new());
+        let message = text::wrap(message, width, "  ", "  ").into_iter().map(Line::from);
+        cluster_headline::lines(cx, theme, width).into_iter().chain(message).collect()
     } else {
-        writer.put(3, Line::from(symbol));
-        writer.wrapped("     ", "     ", message, theme.strong);
+        cluster_headline::wrap(theme, symbol, [message, ""], width)
+    };
+    for line in lines {
+        writer.put(1, line);
+        writer.blank();
     }
-    writer.blank();
-    // Leave room for the choices and the last line.
-    let available = writer.rows_left().saturating_sub(page.actions(cx).len() + 1);
-    for line in describe_problem(problem.as_ref(), cx, writer.width(), available) {
-        writer.line(line);
-    }
-    for (index, action) in page.actions(cx).into_iter().enumerate() {
-        choice(&mut writer, theme, index == page.choice, describe_action(page, action, cx), 34);
-    }
-    let count = problems(cx).len();
-    let id = problem.map(|f| f.id).unwrap_or_default();
-    writer.skip_to_last(1);
-    let footer = match count {
-        0 | 1 if id.is_empty() => String::new(),
+    let available = writer.rows_left().saturating_sub(actions.len() + usize::from(FRAME_ROWS));
+    let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
+    let rows = describe_problem(problem.as_ref(), cx, width, available);
+    let id = problem.as_ref().map(|f| f.id.as_str()).unwrap_or_default();
+    let mut summary = Line::from(theme.muted(match problems(cx).len() {
+        0 | 1 if id.is_empty() => "l: log".to_owned(),
         0 | 1 => format!("quorate explain {id}"),
         total => format!("problem {} of {total} (←→)", page.problem + 1),
+    }));
+    summary.extend(cx.capabilities.save.then(|| theme.muted(" · b: save a support bundle")));
+    let (title, emphasis) = if problem.is_some() {
+        ("Problem", Emphasis::Failed)
+    } else {
+        ("Stopped", Emphasis::Warning)
     };
-    let bundle = if cx.capabilities.save { "   b: save a support bundle" } else { "" };
-    writer.line(format!("   {footer:<40}l: log{bundle}"));
+    let mut panel = Panel::new(title).emphasis(emphasis).summary(summary).around(
+        theme,
+        &mut writer,
+        rows.len(),
+    );
+    for (label, row) in rows {
+        panel.line(vec![theme.muted(label), row.into()]);
+    }
+    for (index, action) in actions.into_iter().enumerate() {
+        let (area, buf) = writer.take(1);
+        let mut row = RowWriter::new(split_left(area, 1).1, buf);
+        choice(&mut row, theme, index == page.choice, describe_action(page, action, cx), 34);
+    }
+    writer.blank();
+    cluster_overview::draw(cx, theme, &mut writer);
+}
+
+/// A padded label, and the text beside it.
+type Row = (String, String);
+
+fn labeled(label: &str, rows: Vec<String>) -> Vec<Row> {
+    let labels = std::iter::once(label).chain(std::iter::repeat(""));
+    labels.map(|label| text::pad_to_width(label, LABEL_WIDTH)).zip(rows).collect()
 }
 
 /// Lays out the problem in at most `available` lines. If space is short, drops the evidence first,
-/// then the remedy, then the blank line. The log has the full text.
+/// then the remedy. The log has the full text.
 fn describe_problem(
     problem: Option<&Problem>,
     cx: &Context,
     width: usize,
     available: usize,
-) -> Vec<String> {
-    let cells = width.saturating_sub(1);
+) -> Vec<Row> {
+    let cells = width.saturating_sub(LABEL_WIDTH);
     let labeled = |label: &str, text: &str| match text {
         "" => Vec::new(),
-        _ => text::wrap(text, cells, &format!("   {label:<10}"), &" ".repeat(13)),
+        _ => labeled(label, text::wrap(text, cells, "", "")),
     };
     let field = |get: fn(&Problem) -> &str| problem.map(get).unwrap_or_default();
     let cause = labeled("Cause", field(|f| &f.cause));
@@ -80,28 +112,25 @@ fn describe_problem(
     } else {
         format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))
     };
-    let safe_to_leave = text::wrap(&safe_to_leave, cells, "   ", "   ");
+    let safe_to_leave = text::wrap(&safe_to_leave, width, "", "").into_iter();
+    let safe_to_leave: Vec<_> = safe_to_leave.map(|row| (String::new(), row)).collect();
     let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
-    if others + remedy.len() + 3 > available {
+    if others + remedy.len() + 2 > available {
         remedy.clear();
     }
-    let max_rows = available.saturating_sub(others + remedy.len() + 1);
+    let max_rows = available.saturating_sub(others + remedy.len());
     let evidence = problem.map(|f| evidence_lines(f, cells, max_rows)).unwrap_or_default();
-    let mut lines: Vec<String> = [cause, evidence, ruled_out, remedy, changed, safe_to_leave]
+    let mut lines: Vec<Row> = [cause, evidence, ruled_out, remedy, changed, safe_to_leave]
         .into_iter()
         .flatten()
         .collect();
-    if lines.len() < available {
-        lines.push(String::new());
-    }
     lines.truncate(available);
     lines
 }
 
 /// Wraps the evidence into at most `max_rows`, leaving out the entries that do not fit. How the
 /// node differs from the others is the best clue, so that gets its rows first.
-fn evidence_lines(problem: &Problem, cells: usize, max_rows: usize) -> Vec<String> {
-    let cells = cells.saturating_sub(13);
+fn evidence_lines(problem: &Problem, cells: usize, max_rows: usize) -> Vec<Row> {
     let mut rows_left = max_rows;
     let mut take = |entries: &[String], limit: usize| {
         let mut rows = Vec::new();
@@ -122,8 +151,7 @@ fn evidence_lines(problem: &Problem, cells: usize, max_rows: usize) -> Vec<Strin
     let differences = take(&problem.differences, MAX_DIFFERENCE_LINES);
     let limit = MAX_EVIDENCE_LINES - problem.differences.len().min(MAX_DIFFERENCE_LINES);
     let rows = take(&problem.evidence, limit).into_iter().chain(differences);
-    let labels = std::iter::once("Evidence").chain(std::iter::repeat(""));
-    labels.zip(rows).map(|(label, row)| format!("   {label:<10}{row}")).collect()
+    labeled("Evidence", rows.collect())
 }
 
 fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {

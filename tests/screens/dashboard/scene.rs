@@ -1,0 +1,160 @@
+//! A cluster of any size on its Cluster page, and the polls that it can get.
+
+use std::time::Duration;
+
+use quorate::{
+    cluster::{MemberId, quorum},
+    event::{
+        Ended, MemberPlan, Observation, RunEvent,
+        observation::{KnownMember, MemberSeen, PathSeen},
+    },
+    record::Record,
+    screen::{Capabilities, Context, Effect, Job, JobResult, Model, Msg, RunMode, update},
+    status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+    survey::journal::JournalTail,
+};
+
+use crate::{HEALTHY, model_at};
+
+pub(super) const SHORT: &str = "icc-etcd-";
+pub(super) const LONG: &str = "sv-production-frankfurt-etcd-";
+
+const JOURNAL: &str = r#"cursor s=1
+1790000001.1 systemd[1]: Started etcd.service - etcd key-value store.
+1790000002.1 etcd[9]: {"level":"info","msg":"established TCP streaming connection with remote peer","remote-peer-id":"503dc7b516e412ac"}
+1790000003.1 etcd[9]: {"level":"info","msg":"ready to serve client requests"}
+1790000050.1 etcd[9]: {"level":"warn","msg":"apply request took too long","took":"112.4ms","expected-duration":"100ms"}
+1790000071.1 etcd[9]: {"level":"error","msg":"failed to save Raft hard state","error":"no space left on device"}
+"#;
+
+pub(super) struct Scene {
+    pub(super) model: Model,
+    reports: Vec<MemberSeen>,
+    revision: u64,
+}
+
+impl Scene {
+    /// A setup that has just succeeded, with the first member as its leader.
+    pub(super) fn new(count: usize, prefix: &str) -> Self {
+        let recorded = model_at(HEALTHY, u64::MAX);
+        let mut started = recorded.run.started.clone().expect("a run");
+        let plan = |number: u64| MemberPlan {
+            name: format!("{prefix}{number}").parse().expect("a name"),
+            address: format!("198.18.30.{}", 31 + number).parse().expect("an address"),
+            id: MemberId(number.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1 << 63),
+        };
+        started.members = (1..).take(count).map(plan).collect();
+        let entry = |plan: &MemberPlan| KnownMember {
+            id: plan.id,
+            name: plan.name.to_string(),
+            peer_urls: vec![format!("https://{}:2380", plan.address)],
+            client_urls: vec![format!("https://{}:2379", plan.address)],
+            learner: false,
+        };
+        let report = |plan: &MemberPlan| MemberSeen {
+            node: plan.name.clone(),
+            id: plan.id,
+            leader: Some(started.members[0].id),
+            knows: started.members.iter().map(entry).collect(),
+            db_bytes: 212_000_000,
+            ..recorded.run.nodes[0].member.clone().expect("a report")
+        };
+        let reports: Vec<_> = started.members.iter().map(report).collect();
+        let first = reports[0].node.clone();
+        let at_unix = started.at.parse::<jiff::Timestamp>().expect("a time").as_second();
+        let observations = reports.iter().cloned().map(Observation::Member).chain([
+            Observation::CertificatesEnd { at_unix: at_unix + 365 * 86_400 - 60 },
+            Observation::Fsync { node: first.clone(), p99_us: 8_000, of: 500 },
+            Observation::Written { by: first.clone(), took_us: 1 },
+            Observation::Read { by: first, same: true, took_us: 1 },
+        ]);
+        let all = Capabilities::for_intent(started.intent);
+        let capabilities =
+            Capabilities { refresh: true, edit: true, inject_faults: true, backups: false, ..all };
+        let cx = Context {
+            window: (80, 24),
+            mode: RunMode::Practice,
+            capabilities,
+            ..Context::default()
+        };
+        let mut model = Model::from(cx);
+        let events = [RunEvent::RunStarted(started), RunEvent::Went].into_iter();
+        let events = events.chain(observations.map(|what| RunEvent::Seen { what }));
+        for event in events.chain([RunEvent::Judged { ended: Ended::Well }]) {
+            update(&mut model, Msg::Run(Box::new(Record::new(0, event))));
+        }
+        Self { model, reports, revision: 1 }
+    }
+
+    /// One sign for each member: `+` serves if it has a quorum, `x` is down, `w` is cut off, `t` times
+    /// out, `l` is a learner, and `-` is down and removed.
+    pub(super) fn status(&self, signs: &str) -> Status {
+        let voters = signs.chars().filter(|sign| !"l-".contains(*sign)).count();
+        let has_quorum = signs.matches('+').count() >= quorum(voters);
+        let leader = signs.find('+').filter(|_| has_quorum).map(|index| self.reports[index].id);
+        let entries =
+            self.reports[0].knows.iter().zip(signs.chars()).filter(|(_, sign)| *sign != '-');
+        let knows: Vec<_> = entries
+            .map(|(entry, sign)| KnownMember { learner: sign == 'l', ..entry.clone() })
+            .collect();
+        let member = |((report, node), sign): ((&MemberSeen, &MemberPlan), char)| {
+            let (reads, leader) = (sign == '+' && has_quorum, leader.filter(|_| sign != 'w'));
+            let response = match sign {
+                'x' | '-' => {
+                    Err(NoAnswer::new(NoAnswerKind::NotListening, "nothing accepts connections"))
+                }
+                't' => Err(NoAnswer::new(NoAnswerKind::TimedOut, "the request timed out")),
+                _ => Ok(MemberSeen { reads, leader, knows: knows.clone(), ..report.clone() }),
+            };
+            let message = "etcd is stopped; the data is still there".to_owned();
+            let read_us = reads.then_some(2_000 + self.revision * 7_919 % 3_000);
+            MemberStatus {
+                name: node.name.to_string(),
+                address: node.address,
+                readings: Readings { revision: response.is_ok().then_some(self.revision), read_us },
+                response,
+                quota_bytes: Some(2_147_483_648),
+                cause: (sign == 'x').then_some(DownCause {
+                    message,
+                    can_start: true,
+                    log: Vec::new(),
+                }),
+            }
+        };
+        let plans = self.model.run.nodes.iter().map(|node| &node.plan);
+        Status { members: self.reports.iter().zip(plans).zip(signs.chars()).map(member).collect() }
+    }
+
+    pub(super) fn wait(&mut self, seconds: u64) -> Vec<Effect> {
+        let now = self.model.now + Duration::from_secs(seconds);
+        update(&mut self.model, Msg::Tick(now))
+    }
+
+    pub(super) fn finish(&mut self, result: JobResult) -> Vec<Effect> {
+        update(&mut self.model, Msg::Done(result))
+    }
+
+    /// Answers the next poll, and returns the effects of that.
+    pub(super) fn poll(&mut self, signs: &str) -> Vec<Effect> {
+        assert!(self.wait(3).iter().any(|effect| matches!(effect, Effect::Job(Job::Refresh))));
+        self.revision += 40 + (self.model.now.as_secs() % 45).abs_diff(22) * 6;
+        self.finish(JobResult::Refreshed(Box::new(self.status(signs))))
+    }
+
+    pub(super) fn break_path(&mut self, from: usize, to: usize) {
+        let (from, to) = (&self.model.run.nodes[from].plan, &self.model.run.nodes[to].plan);
+        let (from, to, address) = (from.name.clone(), to.name.clone(), to.address);
+        let path = PathSeen { from, to, address, fault: Some("timed out".to_owned()), took_us: 1 };
+        let record =
+            Record::new(self.model.clock_ms(), RunEvent::Seen { what: Observation::Path(path) });
+        update(&mut self.model, Msg::Run(Box::new(record)));
+    }
+
+    /// Gives the selected node a journal, as a large window would have read it.
+    pub(super) fn read_journal(&mut self) {
+        self.model.window = (120, 40);
+        self.wait(0);
+        let node = self.model.selected().expect("a node").plan.name.clone();
+        self.finish(JobResult::JournalRead { node, tail: Ok(JournalTail::parse(JOURNAL)) });
+    }
+}
