@@ -3,6 +3,7 @@
 mod data_dir;
 pub mod facts;
 pub mod inspect;
+pub mod journal;
 pub mod local_etcd;
 pub mod obstacles;
 pub mod process;
