@@ -24,6 +24,7 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 const EXIT_GRACE: Duration = Duration::from_secs(2);
 /// Ends a synchronized update, and thus a frame.
 pub(crate) const FRAME_END: &str = "\x1b[?2026l";
+const FRAME_START: &str = "\x1b[?2026h";
 
 /// A program running in a pty. Killed when dropped.
 pub(crate) struct Session {
@@ -140,6 +141,12 @@ impl Session {
                 self.last_read = arrived_at;
                 self.raw.extend(bytes);
                 let pending = self.raw.get(self.parsed..).unwrap_or_default();
+                // Like a terminal, show a frame only once it is complete.
+                let last = |mark: &str| {
+                    pending.windows(mark.len()).rposition(|own| own == mark.as_bytes())
+                };
+                let open_frame = last(FRAME_START).filter(|start| Some(*start) > last(FRAME_END));
+                let pending = open_frame.and_then(|start| pending.get(..start)).unwrap_or(pending);
                 // A UTF-8 sequence may be split across two reads.
                 let valid_len =
                     std::str::from_utf8(pending).map_or_else(|e| e.valid_up_to(), str::len);

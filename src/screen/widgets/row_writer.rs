@@ -153,17 +153,4 @@ impl<'a> RowWriter<'a> {
             self.overflow_hint(OVERFLOW_NOTICE.into());
         }
     }
-
-    /// Writes a rule with a title in it: `─ title ─────`.
-    pub(crate) fn rule(&mut self, title: &str, style: Style) {
-        let title = text::fit(title, self.width().saturating_sub(4));
-        let lead = if title.is_empty() { String::new() } else { format!("─ {title} ") };
-        let rest = "─".repeat(self.width().saturating_sub(text::width(&lead)));
-        if title.is_empty() {
-            self.line(rest);
-        } else {
-            let title = Span::styled(title, style);
-            self.line(Line::from(vec!["─ ".into(), title, " ".into(), rest.into()]));
-        }
-    }
 }

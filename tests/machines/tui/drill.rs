@@ -39,7 +39,7 @@ fn open_cluster(lab: &Lab, state: &Path) -> Session {
     let state = state.display().to_string();
     let mut session =
         Session::start_with_env(program, &words, (80, 24), &[("QUORATE_STATE", &state)]);
-    session.wait_longer("Enter run all", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("Enter verify", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     session
