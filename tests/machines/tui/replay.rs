@@ -1,8 +1,10 @@
-//! The last screen of a live run must equal that of its replay and its export, cell by cell.
+//! The last screen of a live run must equal that of its replay and its export, cell by cell. Only
+//! the vital signs differ, which are not logged.
 
 use std::{path::Path, time::Duration};
 
 use quorate::export::frames::{RenderOptions, render_still};
+use ratatui::layout::{Position, Rect};
 use tempfile::TempDir;
 
 use crate::{
@@ -51,6 +53,24 @@ fn exported_text(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
     rows.map(row).collect()
 }
 
+/// The cells that depend on live readings, counted from the row below the header: the vital signs,
+/// and in a large window the panels that take their place in a replay.
+fn unlogged_area(live: &[String], (columns, rows): (u16, u16)) -> Rect {
+    let top = live.iter().position(|row| row.contains("Vital signs")).expect("the panel");
+    let width = if columns > 80 { columns } else { 52 };
+    let top = u16::try_from(top).expect("a row");
+    Rect::new(0, top, width, rows - 4 - top)
+}
+
+/// The cells outside `area`, row by row.
+fn outside<T>(area: Rect, rows: impl IntoIterator<Item = impl IntoIterator<Item = T>>) -> Vec<Vec<T>> {
+    let row = |(y, cells)| {
+        let cells = (0..).zip(cells).filter(|(x, _)| !area.contains(Position::new(*x, y)));
+        cells.map(|(_, cell)| cell).collect()
+    };
+    (0..).zip(rows).map(row).collect()
+}
+
 fn open(args: &[&str], state: &Path, (columns, rows): (u16, u16)) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let state = state.display().to_string();
@@ -78,14 +98,20 @@ pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
         let (live_page, seen) = (page(&mut live_run, cells), text(&live_run));
         live_run.press("q");
         assert_eq!(live_run.wait_for_exit().0, 0);
-        assert_eq!(exported_text(state.path(), size), seen);
+        let unlogged = unlogged_area(&seen, size);
+        let logged_text = |rows: &[String]| -> Vec<String> {
+            let rows = outside(unlogged, rows.iter().map(|row| row.chars()));
+            rows.into_iter().map(String::from_iter).collect()
+        };
+        assert_eq!(logged_text(&exported_text(state.path(), size)), logged_text(&seen));
+        let live_page = outside(unlogged, live_page);
 
         let mut replay = open(&["replay", "last"], state.path(), replay_size);
         replay.wait_for("Space pause");
         replay.press("\x1b[F");
         replay.wait_for("Your cluster is up.");
         replay.wait_for("The end.");
-        let again = page(&mut replay, cells);
+        let again = outside(unlogged, page(&mut replay, cells));
         for (row, (live, again)) in live_page.iter().zip(&again).enumerate() {
             let differs = live.iter().zip(again).position(|(live, again)| live != again);
             let at = differs.map(|at| (at, &live[at], &again[at]));
