@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use rustix::fs::{Mode, OFlags, open};
+use rustix::{fs::{Mode, OFlags, open}, io::Errno};
 use zeroize::Zeroizing;
 
 use super::{BadBundle, Bundle, Need, Requirement, parse};
@@ -21,7 +21,13 @@ pub const LONGEST: u64 = 1 << 20;
 /// If the path is unreadable, is not a regular file, or is larger than [`LONGEST`].
 pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     let flags = OFlags::RDONLY | OFlags::CLOEXEC | OFlags::NONBLOCK;
-    let file = File::from(open(path, flags, Mode::empty())?);
+    let file = open(path, flags, Mode::empty()).map_err(|errno| {
+        if errno == Errno::NOENT && path.to_string_lossy().contains('\\') {
+            return io::Error::other("no such file; separate folders with /, not with a backslash");
+        }
+        errno.into()
+    });
+    let file = File::from(file?);
     let metadata = file.metadata()?;
     if metadata.is_dir() {
         return Err(io::ErrorKind::IsADirectory.into());
@@ -84,6 +90,8 @@ pub fn inspect_files(
 mod tests {
     use std::fs;
 
+    use openssl::{pkcs7::{Pkcs7, Pkcs7Flags}, stack::Stack, x509::X509};
+
     use super::*;
 
     #[test]
@@ -99,6 +107,34 @@ mod tests {
         }
         fs::write(&file, &cert).unwrap();
         assert_eq!(read_pem(file.path()).unwrap(), cert);
+    }
+
+    #[test]
+    fn a_bundle_or_a_fenced_certificate_is_refused_as_it_is_and_can_be_sorted() {
+        let ca = crate::pki::Authority::new("Lab CA", 1_795_000_000, 30).unwrap();
+        let pem = String::from_utf8(ca.cert_pem().unwrap()).unwrap();
+        let cert = X509::from_pem(pem.as_bytes()).unwrap();
+        let key = crate::pki::pem::private_key(&ca.key_pem().unwrap()).unwrap();
+        let bundle = Pkcs7::sign(&cert, &key, &Stack::new().unwrap(), b"", Pkcs7Flags::empty());
+        let bundle = String::from_utf8(bundle.unwrap().to_pem().unwrap()).unwrap();
+        let bundles = ["PKCS7", "CMS", "CERTIFICATE"].map(|label| {
+            (bundle.replace(" PKCS7-", &format!(" {label}-")), "it is a PKCS#7 bundle")
+        });
+        let fenced = [format!("```\n{}```\n", pem.trim()), format!("```{pem}```")];
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (text, message) in bundles.into_iter().chain(fenced.map(|text| (text, "it is in a code fence"))) {
+            fs::write(&file, &text).unwrap();
+            let error = read_pem(file.path()).unwrap_err().to_string();
+            assert!(error.starts_with(message) && error.contains("certs sort"), "{error}");
+            let contents = parse::parse(&text.clone().into(), &[]);
+            assert_eq!((contents.certs, contents.plain, contents.trouble), (vec![cert.clone()], false, None), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_missing_file_with_a_backslash_is_not_one_to_issue() {
+        let error = read(Path::new("certs\\ca.pem")).unwrap_err();
+        assert!(error.kind() != io::ErrorKind::NotFound && error.to_string().contains("backslash"));
     }
 
     #[test]

@@ -5,6 +5,7 @@
 use std::cell::Cell;
 
 use openssl::{
+    base64::decode_block,
     pkcs7::Pkcs7,
     pkcs12::Pkcs12,
     pkey::{PKey, Private},
@@ -66,8 +67,14 @@ fn is_archive(raw: &[u8]) -> bool {
 pub(crate) fn foreign_format(raw: &[u8]) -> Option<&'static str> {
     let text = Zeroizing::new(pem::normalize(raw));
     let is_begin = |line: &[u8]| line.starts_with(b"-----BEGIN ") && !contains(line, b"-----END ");
-    if text.split(|b| *b == b'\n').any(is_begin) {
-        None
+    let lines = || text.split(|b| *b == b'\n');
+    let is_marker = |line: &[u8]| contains(line, b"-----BEGIN ") || contains(line, b"-----END ");
+    if lines().any(|line| is_marker(line) && line.contains(&b'`')) {
+        Some("in a code fence")
+    } else if lines().any(is_begin) {
+        let is_bundle = |block: &&[u8]| pkcs7_in_pem(block).is_some();
+        let blocks = pem_blocks(&text);
+        blocks.iter().all(is_bundle).then_some("a PKCS#7 bundle")
     } else if sanitize::is_utf16(raw) {
         Some("UTF-16 text")
     } else if Pkcs12::from_der(raw).is_ok() {
@@ -140,20 +147,27 @@ fn parse_pem(raw: &[u8], passphrases: &[Secret]) -> Contents {
             }
         } else if contains(label, b"CERTIFICATE REQUEST") {
             // Skip signing requests, whose label would match the next branch.
+        } else if let Some(bundle) = pkcs7_in_pem(block) {
+            contents.certs.extend(pkcs7_certs(&bundle));
+            contents.plain = false;
+        } else if contains(label, b"PKCS7") || contains(label, b" CMS-") {
+            mark_damaged(&mut contents, "PKCS#7 bundle");
         } else if contains(label, b"CERTIFICATE") {
             match X509::from_pem(block) {
                 Ok(cert) => contents.certs.push(cert),
                 Err(_) => mark_damaged(&mut contents, "certificate"),
             }
-        } else if contains(label, b"PKCS7") {
-            match Pkcs7::from_pem(block) {
-                Ok(bundle) => contents.certs.extend(pkcs7_certs(&bundle)),
-                Err(_) => mark_damaged(&mut contents, "PKCS#7 bundle"),
-            }
-            contents.plain = false;
         }
     }
     contents
+}
+
+/// Reads a PKCS#7 bundle under any of its labels: `PKCS7`, `CMS`, or `CERTIFICATE` (RFC 7468, 8).
+fn pkcs7_in_pem(block: &[u8]) -> Option<Pkcs7> {
+    let mut lines = std::str::from_utf8(block).ok()?.lines();
+    lines.next().filter(|label| !label.contains("KEY"))?;
+    let body: String = lines.take_while(|line| !line.starts_with("-----")).collect();
+    Pkcs7::from_der(&decode_block(&body).ok()?).ok()
 }
 
 fn mark_damaged(contents: &mut Contents, what: &str) {

@@ -11,6 +11,7 @@ pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
     DrillStep, Effect, Exit, Model, RunCommand,
+    answers::nodes::PastedMembers,
     input::{key_hints::KeyHint, keymap::Command},
 };
 use crate::{
@@ -80,6 +81,8 @@ pub enum DialogKind {
     Remedy { node: MemberName, remedy: Remedy },
     /// Confirms moving an existing cluster file aside.
     MoveAside { file: String },
+    /// Asks which of several pasted lists has the members. Each has its title.
+    PastedLists(Vec<(String, PastedMembers)>),
 }
 
 /// An unanswered SSH prompt, with the user's input so far.
@@ -249,6 +252,9 @@ impl Dialog {
             Self::Choose { kind: DialogKind::Remedy { .. }, .. } => {
                 &[Choice::Cancel, Choice::Write]
             }
+            Self::Choose { kind: DialogKind::PastedLists(lists), .. } => {
+                Choice::LISTS.get(..lists.len()).unwrap_or(Choice::LISTS)
+            }
             Self::Input { .. } => &[Choice::Submit],
             Self::Prompt(_) if self.takes_text() => &[Choice::Submit],
             Self::Choose {
@@ -265,6 +271,18 @@ impl Dialog {
                 &[Choice::Cancel, Choice::Accept]
             }
         }
+    }
+
+    /// The label of one of [`Self::choices`].
+    #[must_use]
+    pub fn label(&self, choice: Choice) -> String {
+        if let (Self::Choose { kind: DialogKind::PastedLists(lists), .. }, Choice::List(index)) = (self, choice)
+            && let Some((title, PastedMembers { rows, .. })) = lists.get(index)
+            && let Some((_, first)) = rows.first()
+        {
+            return format!("{title}: {first} and {} more", rows.len() - 1);
+        }
+        choice.title().to_owned()
     }
 
     /// The index of the selected choice.

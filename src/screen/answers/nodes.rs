@@ -15,7 +15,7 @@ pub use self::{
 };
 pub(crate) use self::{
     login::{on_route_resolved, retry_logins, start_logins},
-    paste::{check_paste_size, split_user},
+    paste::{check_paste_size, parse_lists, split_user},
     rows::row,
 };
 use crate::{

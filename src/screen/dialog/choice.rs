@@ -29,11 +29,17 @@ pub enum Choice {
     InjectFault(InjectedFault),
     /// Inject a fault without saying which.
     Surprise,
+    /// Take the pasted list with this index.
+    List(usize),
     /// Submit the text input.
     Submit,
 }
 
 impl Choice {
+    /// As many as fit into a dialog.
+    pub(crate) const LISTS: &[Self] =
+        &[Self::List(0), Self::List(1), Self::List(2), Self::List(3), Self::List(4), Self::List(5), Self::List(6)];
+
     #[must_use]
     pub fn title(self) -> &'static str {
         match self {
@@ -51,6 +57,7 @@ impl Choice {
             Self::StopOneByOne => "Stop members one by one",
             Self::InjectFault(fault) => fault.title(),
             Self::Surprise => "Surprise me",
+            Self::List(_) => "This list",
             Self::Submit => "Continue",
         }
     }

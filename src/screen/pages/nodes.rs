@@ -11,7 +11,7 @@ use crate::screen::{
         access,
         nodes::{
             COLUMNS, LoginResult, PastedMembers, RowError, describe_tolerance, member, members,
-            parse_paste, retry_logins, row, rows, split_user, start_logins,
+            parse_lists, parse_paste, retry_logins, row, rows, split_user, start_logins,
         },
     },
     input::{
@@ -172,6 +172,13 @@ impl Page for Nodes {
     fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
         Some(paste(cx, text))
     }
+
+    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        let (DialogKind::PastedLists(lists), Choice::List(index)) = (kind, choice) else {
+            return Vec::new();
+        };
+        lists.into_iter().nth(index).map_or_else(Vec::new, |(_, list)| replace_rows(cx, list))
+    }
 }
 
 /// Where Tab goes: to the next incomplete row, or to Continue if there is none.
@@ -208,10 +215,20 @@ fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
     start_logins(cx)
 }
 
-/// Replaces the rows with the machines in pasted text.
+/// Takes the machines in pasted text, or asks which of its lists is meant.
 fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
-    let PastedMembers { rows, aliases, users, summary: message, notes } =
-        parse_paste(text).with_valid_names();
+    let (all, mut lists) = (parse_paste(text).with_valid_names(), parse_lists(text));
+    if lists.is_empty() {
+        return replace_rows(cx, all);
+    }
+    lists.truncate(Choice::LISTS.len() - 1);
+    lists.push(("All lists together".to_owned(), all));
+    cx.dialogs.push_front(Dialog::Choose { kind: DialogKind::PastedLists(lists), selected: 0 });
+    Vec::new()
+}
+
+fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
+    let PastedMembers { rows, aliases, users, summary: message, notes } = pasted;
     if rows.is_empty() {
         cx.notice = Some(message);
         return Vec::new();

@@ -60,7 +60,7 @@ pub(crate) fn draw(
     }
     for (index, choice) in dialog.choices().iter().enumerate() {
         let (pointer, style) = theme.pointer(index == dialog.selected());
-        writer.line(Line::from(vec![pointer, Span::styled(choice.title(), style)]));
+        writer.line(Line::from(vec![pointer, Span::styled(dialog.label(*choice), style)]));
     }
     None
 }
@@ -128,6 +128,10 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 format!("{file} differs from your answers."),
                 "It is never overwritten. You can keep it, or rename it with the date added.".to_owned(),
             ],
+        ),
+        Dialog::Choose { kind: DialogKind::PastedLists(_), .. } => (
+            "Which list has the members?",
+            vec!["Choose the addresses at which the members reach each other.".to_owned()],
         ),
         Dialog::Choose { kind: DialogKind::InjectFault { .. }, .. } => (
             "Break something",

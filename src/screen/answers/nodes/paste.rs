@@ -3,6 +3,7 @@
 //! `words` splits the text, `names` picks the names, and `machines` assigns the addresses to them.
 //! This module turns the result into rows, and reports every address that did not become one.
 
+mod lists;
 mod machines;
 mod names;
 #[cfg(test)]
@@ -70,6 +71,14 @@ pub(crate) fn check_paste_size(text: &str) -> Result<(), String> {
             "Nothing pasted: the text is {size} KiB, and the limit is {MAX_PASTE_KIB} KiB."
         )),
     }
+}
+
+/// The lists to choose from, each with its title. Empty unless the text has several.
+pub(crate) fn parse_lists(text: &str) -> Vec<(String, PastedMembers)> {
+    let uncommented = text.lines().map(|line| line.split_once('#').map_or(line, |(code, _)| code));
+    let text = uncommented.collect::<Vec<_>>().join("\n");
+    let lists = lists::find(&text).into_iter();
+    lists.map(|(title, list)| (title.to_owned(), parse_paste(list).with_valid_names())).collect()
 }
 
 #[must_use]

@@ -217,6 +217,9 @@ pub(crate) fn read_request_keys(cluster_dir: &Path) -> Vec<File> {
 pub(crate) fn describe_read_error(folder: &Path, error: &io::Error) -> String {
     let folder = folder.display();
     match error.kind() {
+        io::ErrorKind::NotFound if folder.to_string().contains('\\') => {
+            format!("No folder {folder}. Separate folders with /, not with a backslash.")
+        }
         io::ErrorKind::NotFound => format!("No folder {folder}."),
         io::ErrorKind::NotADirectory => format!(
             "{folder} is not a folder; give the folder it is \
@@ -346,6 +349,8 @@ mod tests {
         assert!(message.ends_with("is not a folder; give the folder it is in."), "{message}");
         let message = read(&dir.path().join("x")).err().unwrap();
         assert!(message.starts_with("No folder /"), "{message}");
+        let message = read(&dir.path().join("dl\\certs")).err().unwrap();
+        assert!(message.ends_with("not with a backslash."), "{message}");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Groups the addresses in pasted text by machine.
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeSet, net::IpAddr};
 
 use super::{
     names::{self, Name},
@@ -70,7 +70,16 @@ fn read_record<'a>(record: &'a [Word<'a>], name: Name) -> Vec<Machine<'a>> {
             |word: &Word<'_>| word.label.is_empty() || word.label == record[name.index].text;
         all.len() > 1 && all.iter().all(|(_, word)| is_plain(word))
     };
-    if is_title && !name.is_labeled {
+    // In `etcd 192.0.2.1, etcd 192.0.2.2`, one word describes several machines.
+    let repeats = |pair: &&[Word<'_>]| match (pair, name.follows) {
+        ([address, word], Some(true)) | ([word, address], _) => {
+            word.text == record[name.index].text && address.is_address
+        }
+        _ => false,
+    };
+    let described = record.windows(2).filter(repeats).flatten().filter_map(Word::ip);
+    let is_repeated = described.filter(IpAddr::is_ipv4).collect::<BTreeSet<_>>().len() > 1;
+    if is_repeated || is_title && !name.is_labeled {
         return all.into_iter().map(|(_, word)| Machine::unnamed(word)).collect();
     }
     let (separate, mut own): (Vec<_>, Vec<_>) = all.into_iter().partition(|(index, word)| {

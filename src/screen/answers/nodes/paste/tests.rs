@@ -1,5 +1,6 @@
 //! Tests lists in the layouts that people and tools write.
 
+use crossterm::event::KeyCode;
 use proptest::{prelude::*, sample::select, test_runner::RngSeed};
 use ratatui::{Terminal, backend::TestBackend};
 
@@ -191,6 +192,48 @@ fn screen_after_paste(text: String) -> String {
     let mut terminal = Terminal::new(TestBackend::new(80, 24)).unwrap();
     terminal.draw(|frame| view(&model, frame)).unwrap();
     terminal.backend().to_string()
+}
+
+#[test]
+fn one_word_before_every_address_gives_a_member_for_each() {
+    for entry in ["etcd $A\n", "etcd $A ", "etcd $A, ", "etcd: $A\n", "etcd=$A ", "$A etcd\n", "$A etcd ", "etcd\n$A\n", "name: etcd\nip: $A\n"] {
+        for names in [&["a", "b"][..], &["a", "b", "c"]] {
+            let text = render(("", entry, ""), &rows_named(names));
+            let (names, addresses): (BTreeSet<_>, Vec<_>) = parse_paste(&text).with_valid_names().rows.into_iter().unzip();
+            let count = text.matches("192.0.2.").count();
+            assert_eq!((names.len(), addresses.len()), (count, count), "{text}");
+        }
+    }
+}
+
+#[test]
+fn the_user_chooses_between_several_lists() {
+    let rows = rows_named(&["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"]);
+    for (header, entry, footer) in [
+        ("$T = [\n", "  \"$A\",\n", "]\n"),
+        ("$T = tolist([\n", "  \"$A\",\n", "])\n"),
+        ("$T = {\n", "  \"$N\" = \"$A\"\n", "}\n"),
+        ("$T:\n", "  - $A\n", ""),
+        ("$T:\n", "  $N: $A\n", ""),
+        ("\"$T\":{\"sensitive\":false,\"value\":[", "\"$A\",", "]},"),
+    ] {
+        let list = render((header, entry, footer), &rows);
+        let public = list.replace("$T", "etcd_public_ips").replace("192.0.2.", "203.0.113.");
+        let text = public + &list.replace("$T", "etcd_private_ips");
+        for (downs, first, count) in [(0, "192.0.2.1", 3), (1, "203.0.113.1", 3), (2, "203.0.113.1", 6)] {
+            let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
+            update(&mut model, Msg::Paste(text.clone()));
+            for code in std::iter::repeat_n(KeyCode::Down, downs).chain([KeyCode::Enter]) {
+                update(&mut model, Msg::Key(code.into()));
+            }
+            let form = &model.nodes.form;
+            assert_eq!((form.text(1), form.fields.len() / 2), (first, count), "{text}");
+        }
+        assert!(screen_after_paste(text).contains("etcd_private_ips: 192.0.2.1 and 2 more"));
+    }
+    for layout in LAYOUTS {
+        assert_eq!(parse_lists(&render(*layout, &rows)), [], "{layout:?}");
+    }
 }
 
 #[test]

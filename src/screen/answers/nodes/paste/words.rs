@@ -34,8 +34,10 @@ pub(super) struct Word<'a> {
     /// The punctuation and white space since the previous word.
     pub separator: &'a str,
     pub gap: Gap,
+    /// The number of braces around the word.
+    pub depth: usize,
     /// In bytes, from the start of the text.
-    offset: usize,
+    pub offset: usize,
 }
 
 impl Word<'_> {
@@ -96,6 +98,7 @@ pub(super) fn split(text: &str) -> Vec<Word<'_>> {
             label: "",
             separator,
             gap,
+            depth,
             offset,
         });
     }
