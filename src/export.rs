@@ -5,6 +5,7 @@
 
 pub mod anonymous;
 pub mod cast;
+mod footer;
 pub mod frames;
 pub mod html;
 mod markdown;

@@ -13,7 +13,11 @@ use self::{
     exercise::ExerciseEvent,
 };
 use crate::{
-    cluster::MemberId, event::RunEvent, findings::Diagnosis, status::Status, steps::OperationKind,
+    cluster::{MemberId, MemberName},
+    event::RunEvent,
+    findings::Diagnosis,
+    status::Status,
+    steps::OperationKind,
 };
 
 /// One line of a run log.
@@ -66,6 +70,11 @@ pub enum Detail {
         id: MemberId,
         /// The leader according to this member.
         leader: Option<MemberId>,
+    },
+    /// The text in a shell that the user has chosen to record; empty once that ends.
+    ShellScreen {
+        node: MemberName,
+        rows: Vec<String>,
     },
     /// A poll after the verdict, if its result differs from the previous one.
     StatusPolled(Status),

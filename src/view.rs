@@ -46,6 +46,8 @@ pub struct RunView {
     pub was_unhealthy: bool,
     /// Each with its time in milliseconds.
     pub exercise_events: Vec<(u64, ExerciseEvent)>,
+    /// The node and the rows of a shell that is being recorded.
+    pub shell_screen: Option<(MemberName, Vec<String>)>,
     sightings: Sightings,
     /// The source of each finding in `state`.
     diagnoses: Vec<(Finding, Diagnosis)>,
@@ -113,6 +115,7 @@ impl RunView {
                 let own = Some((*average_us, node.clone()));
                 self.slowest_disk = self.slowest_disk.take().max(own);
             }
+            RunEvent::Looked(looked) if !looked.by_hand => self.shell_screen = None,
             RunEvent::Watching { node, .. } => drop(self.mistakes.remove(node)),
             RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well }
                 if self.has_intent(Intent::Up) =>
@@ -154,6 +157,9 @@ impl RunView {
             (Detail::Changes { remaining, voters }, _) => {
                 self.changes.update(ms, remaining, voters);
                 self.sightings.set_voters(ms, &self.state, voters);
+            }
+            (Detail::ShellScreen { node, rows }, _) => {
+                self.shell_screen = Some((node.clone(), rows.clone()))
             }
             (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
             (Detail::Exercise(event), _) => self.exercise_events.push((ms, event.clone())),

@@ -4,6 +4,8 @@
 
 #[path = "export/browser.rs"]
 mod browser;
+#[path = "support/demo_frames.rs"]
+mod demo_frames;
 #[path = "export/players.rs"]
 mod players;
 #[expect(dead_code, reason = "each test program uses a part of the driver")]
@@ -17,7 +19,8 @@ use std::{
 
 use assert_cmd::cargo::cargo_bin;
 use quorate::{
-    export::frames::{RenderOptions, render_frames, render_still},
+    export::frames::{RenderOptions, render_frames, render_picture},
+    history::run_log_reader::chapters,
     record::Record,
 };
 use ratatui::buffer::Buffer;
@@ -70,7 +73,8 @@ fn rows(picture: &Buffer) -> Vec<String> {
 
 /// The screen at the end of a run.
 fn last_screen(log: &str) -> Vec<String> {
-    rows(&render_still(&events(log), u64::MAX, &RenderOptions::default()))
+    let events = events(log);
+    rows(&render_picture(&events, &chapters(&events), u64::MAX, &RenderOptions::default()))
 }
 
 #[test]
@@ -118,7 +122,10 @@ fn invalid_arguments_are_explained() {
         (&["export", "Cargo.toml", "a.cast"], "is not a run log"),
         (&["export", HEALTHY, "a.cast", "--at", "0:01"], "work only with .svg"),
         (&["export", HEALTHY, "a.svg", "--at", "9:00"], "the run ends at 0:08"),
-        (&["export", HEALTHY, "a.svg", "--at", "verfy"], "or name a chapter: preflight, ready"),
+        (
+            &["export", HEALTHY, "a.svg", "--at", "verfy"],
+            "a chapter:\n   0:00  Preflight\n   0:00  Review",
+        ),
         (&["export", HEALTHY, "a.svg", "--duration", "30"], "--animate"),
         (&["export", HEALTHY, "a.cast", "--size", "10x10"], "60x16"),
         (&["report", "--verify", "Cargo.toml"], "no row that begins with \"token\""),
@@ -250,6 +257,33 @@ fn the_picture_is_drawn_by_librsvg() {
         assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
         let bytes = std::fs::read(&png).expect("a picture");
         assert!(bytes.starts_with(b"\x89PNG") && bytes.len() > 20_000, "{} bytes", bytes.len());
+    }
+}
+
+#[test]
+fn a_presenters_captions_are_in_every_export_and_no_keys_are() {
+    let (dir, captions) = exported(HEALTHY, "run.toml", &[]);
+    let install = "title = \"Install\"\nsays = \"\"";
+    let own = "title = \"Packages\"\nsays = \"Debian serves icc-etcd-1 first.\"";
+    std::fs::write(&captions, read(&captions).replace(install, own)).expect("written");
+    let log = dir.path().join("run.ndjson");
+    std::fs::copy(root().join(HEALTHY), &log).expect("a copy");
+    let [log, captions] = [&log, &captions].map(|path| path.to_str().expect("a name"));
+    for (log, name, more, caption) in [
+        (log, "a.svg", &["--at", "packages"][..], "serves icc-etcd-1 first."),
+        (log, "a.svg", &["--animate"], "serves icc-etcd-1 first."),
+        (log, "a.cast", &[], "serves icc-etcd-1 first."),
+        (log, "a.html", &[], "serves icc-etcd-1 first."),
+        (HEALTHY, "a.md", &["--captions", captions], "serves icc-etcd-1 first."),
+        (log, "a.md", &["--anonymous"], "serves node-1 first."),
+    ] {
+        let (_dir, out) = exported(log, name, more);
+        let text = match name {
+            "a.cast" => players::screens(&read(&out)).concat().concat(),
+            _ => read(&out),
+        };
+        assert!(text.contains("Packages") && text.contains(caption), "{name} {more:?}");
+        assert!(!text.contains(" help") && !text.contains("q stops"), "{name} {more:?}");
     }
 }
 

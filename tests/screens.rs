@@ -18,6 +18,8 @@ mod damage;
 mod dashboard;
 #[path = "screens/demo.rs"]
 mod demo;
+#[path = "support/demo_frames.rs"]
+mod demo_frames;
 #[path = "screens/drill.rs"]
 mod drill;
 #[path = "screens/edits.rs"]
@@ -40,6 +42,8 @@ mod logs;
 mod operations;
 #[path = "screens/progress.rs"]
 mod progress;
+#[path = "screens/recorded_shell.rs"]
+mod recorded_shell;
 #[path = "screens/replay.rs"]
 mod replay;
 #[path = "screens/review.rs"]

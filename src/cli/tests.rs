@@ -142,7 +142,7 @@ fn subprocess_decide_and_replay() {
         serde_json::from_slice(&fs::read(folder.join("logs")).unwrap()).unwrap();
     for log in logs {
         let frame = render_still(&log, log.last().unwrap().ms, &RenderOptions::default());
-        writeln!(results, "{frame:?}\n{}", transcript::markdown(&log)).unwrap();
+        writeln!(results, "{frame:?}\n{}", transcript::markdown(&log, &[])).unwrap();
     }
     fs::write(folder.join("results"), results).unwrap();
     fs::write(folder.join("sample"), found("no-read", Some(&node), &[]).finding().says).unwrap();

@@ -14,6 +14,7 @@ use self::replacer::Replacer;
 use crate::{
     cluster::{Address, Identity, MemberName, Token},
     event::{RunEvent, RunStarted, observation::Observation},
+    history::chapters::Chapter,
     record::{Detail, Record},
 };
 
@@ -44,11 +45,14 @@ pub enum AnonymizeError {
     Json(#[from] serde_json::Error),
 }
 
-/// Returns an anonymized copy of the events.
+/// Returns an anonymized copy of the events, and makes the same replacements in `chapters`.
 ///
 /// # Errors
 /// If the start event is missing, or a replacement makes an event invalid.
-pub fn anonymize(events: &[Record]) -> Result<Vec<Record>, AnonymizeError> {
+pub fn anonymize(
+    events: &[Record],
+    chapters: &mut [Chapter],
+) -> Result<Vec<Record>, AnonymizeError> {
     let started = super::start_event(events).ok_or(AnonymizeError::NoRun)?;
     let mut replacer = Replacer::default();
     collect_names(&mut replacer, started, events);
@@ -58,10 +62,15 @@ pub fn anonymize(events: &[Record]) -> Result<Vec<Record>, AnonymizeError> {
     for value in &values {
         visit_strings(value, &mut |text| replacer.learn_domains(text));
     }
-    values
-        .into_iter()
-        .map(|value| Ok(serde_json::from_value(replace_strings(value, &mut replacer))?))
-        .collect()
+    let events = values.into_iter().map(|value| replace_strings(value, &mut replacer));
+    let events = events.map(serde_json::from_value).collect::<Result<_, _>>()?;
+    for Chapter { title, key, caption, .. } in chapters {
+        for text in [title, key].into_iter().chain(caption) {
+            replacer.learn_domains(text);
+            *text = serde_json::from_value(replace_strings(text.as_str().into(), &mut replacer))?;
+        }
+    }
+    Ok(events)
 }
 
 fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record]) {

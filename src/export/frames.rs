@@ -8,6 +8,7 @@ use std::{mem, time::Duration};
 use jiff::tz::Offset;
 use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
 
+use super::footer;
 use crate::{
     event::RunEvent,
     history::run_log_reader::Chapter,
@@ -96,6 +97,19 @@ pub fn render_still(events: &[Record], ms: u64, options: &RenderOptions) -> Buff
     render_at(&mut model, ms.min(end), options)
 }
 
+/// Like [`render_still`], with the chapter and its caption in place of the keys.
+#[must_use]
+pub fn render_picture(
+    events: &[Record],
+    chapters: &[Chapter],
+    ms: u64,
+    options: &RenderOptions,
+) -> Buffer {
+    let mut buffer = render_still(events, ms, options);
+    footer::draw(chapters, ms, &mut buffer);
+    buffer
+}
+
 fn new_model(options: &RenderOptions) -> Model {
     let (columns, rows) = (options.columns, options.rows);
     // A recording's clock starts with the run.
@@ -133,6 +147,8 @@ struct Recorder<'a, S> {
     on_frame: S,
     model: Model,
     chapters: &'a [Chapter],
+    /// How many of the chapters have begun.
+    begun: usize,
     /// Chapters that start at the next frame.
     pending_chapters: Vec<Chapter>,
     last: Option<Buffer>,
@@ -150,6 +166,7 @@ impl<'a, S> Recorder<'a, S> {
             on_frame,
             model: new_model(options),
             chapters,
+            begun: 0,
             pending_chapters,
             last,
             run_ms: 0,
@@ -184,10 +201,10 @@ impl<'a, S> Recorder<'a, S> {
     {
         self.run_ms = ms;
         let due = self.chapters.iter().take_while(|c| c.ms <= ms).count();
-        let (pending_chapters, upcoming) = self.chapters.split_at(due);
-        self.pending_chapters.extend_from_slice(pending_chapters);
-        self.chapters = upcoming;
-        let buffer = render_at(&mut self.model, ms, self.options);
+        self.pending_chapters.extend(self.chapters.iter().take(due).skip(self.begun).cloned());
+        self.begun = due;
+        let mut buffer = render_at(&mut self.model, ms, self.options);
+        footer::draw(self.chapters, ms, &mut buffer);
         let row = usize::from(self.options.columns);
         let body = |buffer: &Buffer| buffer.content.get(row..).map(<[_]>::to_vec);
         let body_changed = self.last.as_ref().is_none_or(|last| body(last) != body(&buffer));
@@ -265,6 +282,6 @@ mod tests {
             last = Some(frame.buffer.clone());
             Ok::<(), Infallible>(())
         });
-        assert_eq!(last, Some(render_still(&events, u64::MAX, &options)));
+        assert_eq!(last, Some(render_picture(&events, &[], u64::MAX, &options)));
     }
 }

@@ -1,13 +1,13 @@
 //! Exports a run as a self-contained HTML page that plays offline.
 //!
-//! The player comes from the `beecast-player` crate. The final frame is its poster, which shows
+//! The player comes from the `beecast-player` crate. The first frame is its poster, which shows
 //! even without JavaScript. The transcript follows below.
 
 use std::{fmt::Write, io};
 
 use super::{
     cast,
-    frames::{RenderOptions, render_frames, render_still},
+    frames::{RenderOptions, render_frames},
     palette, svg, transcript,
 };
 use crate::{history::run_log_reader::Chapter, record::Record, units::elapsed};
@@ -27,7 +27,13 @@ pub fn page(
     cast::write(events, chapters, options, &mut cast_bytes)?;
     let cast_text = String::from_utf8(cast_bytes).map_err(io::Error::other)?;
     let title = svg::escape(&super::start_event(events).map(super::title).unwrap_or_default());
-    let poster = svg::still(&render_still(events, u64::MAX, options), &title);
+    let mut poster = None;
+    let mut list = String::new();
+    render_frames(events, chapters, options, |frame| {
+        poster.get_or_insert_with(|| svg::still(frame.buffer, &title));
+        list.extend(frame.chapters.iter().map(|chapter| chapter_button(chapter, frame.at_ms)));
+        Ok::<(), io::Error>(())
+    })?;
     let values = [
         ("TITLE", title),
         ("COLOURS", color_variables()),
@@ -35,9 +41,9 @@ pub fn page(
         ("COLUMNS", options.columns.to_string()),
         ("PLAYER_CSS", beecast_player::PLAYER_CSS.to_owned()),
         ("PLAYER_JS", beecast_player::PLAYER_JS.to_owned()),
-        ("POSTER", poster),
-        ("CHAPTERS", chapter_list(events, chapters, options)?),
-        ("TRANSCRIPT", transcript::html_fragment(events)),
+        ("POSTER", poster.unwrap_or_default()),
+        ("CHAPTERS", list),
+        ("TRANSCRIPT", transcript::html_fragment(events, chapters)),
         // Escape `<` so that the cast cannot close its enclosing element.
         ("CAST", cast_text.replace('<', "\\u003c")),
     ];
@@ -63,24 +69,12 @@ fn color_variables() -> String {
     css
 }
 
-/// Renders a button for each chapter, with its playback time.
-fn chapter_list(
-    events: &[Record],
-    chapters: &[Chapter],
-    options: &RenderOptions,
-) -> io::Result<String> {
-    let mut list = String::new();
-    render_frames(events, chapters, options, |frame| {
-        for chapter in &frame.chapters {
-            let _ = writeln!(
-                list,
-                "<li><button type=\"button\" data-at=\"{}\"><span>{}</span> {}</button></li>",
-                cast::Seconds(frame.at_ms),
-                elapsed(frame.at_ms),
-                svg::escape(&chapter.title)
-            );
-        }
-        Ok::<(), io::Error>(())
-    })?;
-    Ok(list)
+/// `at_ms` is the chapter's playback time.
+fn chapter_button(chapter: &Chapter, at_ms: u64) -> String {
+    format!(
+        "<li><button type=\"button\" data-at=\"{}\"><span>{}</span> {}</button></li>\n",
+        cast::Seconds(at_ms),
+        elapsed(at_ms),
+        svg::escape(&chapter.title)
+    )
 }

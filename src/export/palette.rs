@@ -8,7 +8,7 @@ use ratatui::style::Color;
 pub(crate) const BACKGROUND: &str = "#171a20";
 pub(crate) const FOREGROUND: &str = "#d7dce4";
 /// The foreground with the dim attribute.
-pub(crate) const DIM: &str = "#7c8594";
+const DIM: &str = "#7c8594";
 pub(crate) const ANSI_COLORS: [&str; 16] = [
     "#2a2f38", "#ec7a73", "#7fc77a", "#d9b650", "#7aa8e6", "#c48fdb", "#5fbfc6", "#d7dce4",
     "#8a93a1", "#f29a94", "#a4dd9f", "#ecd07f", "#a3c6f2", "#d9b3ea", "#8fd9de", "#ffffff",
@@ -38,6 +38,15 @@ pub(crate) fn hex(color: Color) -> Option<String> {
         Color::White => 15,
     };
     Some(indexed(index))
+}
+
+/// Returns a color with the dim attribute: two thirds of the way from the background.
+pub(crate) fn dim(hex: Option<&str>) -> String {
+    let Some(hex) = hex else { return DIM.to_owned() };
+    let channel = |hex: &str, at: usize| u16::from_str_radix(hex.get(at..at + 2)?, 16).ok();
+    let mix = |at| Some(format!("{:02x}", (2 * channel(hex, at)? + channel(BACKGROUND, at)?) / 3));
+    let channels: Option<String> = [1, 3, 5].into_iter().map(mix).collect();
+    channels.map_or_else(|| DIM.to_owned(), |channels| format!("#{channels}"))
 }
 
 /// Looks up an xterm color: 16 ANSI colors, a 6×6×6 cube, then 24 grays.

@@ -64,7 +64,8 @@ fn header(buffer: &Buffer, title: &str, extra_css: &str) -> String {
          \"DejaVu Sans Mono\",\"Liberation Mono\",monospace;white-space:pre;\
          font-variant-ligatures:none}}\n\
          .quorate .b{{font-weight:bold}}.quorate .i{{font-style:italic}}\
-         .quorate .u{{text-decoration:underline}}\n{extra_css}</style>\n\
+         .quorate .u{{text-decoration:underline}}\
+         .quorate .d{{stroke-width:2.2;stroke-linecap:round}}\n{extra_css}</style>\n\
          <rect width=\"{width}\" height=\"{height}\" rx=\"8\" fill=\"{background}\"/>\n\
          <g class=\"quorate\" xml:space=\"preserve\" transform=\"translate({margin} {margin})\">\n"
     )
@@ -94,6 +95,15 @@ mod tests {
         let rows: Vec<_> = svg.lines().filter(|line| line.contains("translate(0 ")).collect();
         insta::assert_snapshot!(rows.join("\n"));
         assert!(svg.contains("<title>a &lt; b</title>"));
+    }
+
+    #[test]
+    fn braille_and_corners_are_shapes_and_dim_keeps_its_hue() {
+        let mut buffer = Buffer::empty(Rect::new(0, 0, 3, 1));
+        buffer.set_string(0, 0, "⢁╭x", Style::new().fg(Color::Green).add_modifier(Modifier::DIM));
+        let svg = still(&buffer, "");
+        assert!(svg.contains("d=\"M2.1 2.2h0M6.3 15.7h0\" stroke=\"#5c8d5c\""), "{svg}");
+        assert!(svg.is_ascii() && svg.contains("fill=\"#5c8d5c\">x<"), "{svg}");
     }
 
     #[test]

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     event::{Finding, Step, StepOutcome, TaskOutcome, observation::room, table::observed},
-    history::runs,
+    history::{chapters::Chapter, runs},
     plain::summary::{outcome_line, proof_lines},
     record::Record,
     units::elapsed,
@@ -17,14 +17,32 @@ use crate::{
 
 /// Renders the transcript as Markdown.
 #[must_use]
-pub fn markdown(events: &[Record]) -> String {
+pub fn markdown(events: &[Record], chapters: &[Chapter]) -> String {
     let Some(started) = super::start_event(events) else { return String::new() };
-    format!("# {}\n\n{}", escape_markdown(&super::title(started)), render_runs(events))
+    let title = escape_markdown(&super::title(started));
+    format!("# {title}\n\n{}{}", render_captions(chapters), render_runs(events))
 }
 
 /// Renders the transcript as an HTML fragment without a title.
-pub(super) fn html_fragment(events: &[Record]) -> String {
-    html(&render_runs(events))
+pub(super) fn html_fragment(events: &[Record], chapters: &[Chapter]) -> String {
+    html(&(render_captions(chapters) + &render_runs(events)))
+}
+
+/// Lists the chapters, if a presenter has written captions.
+fn render_captions(chapters: &[Chapter]) -> String {
+    if chapters.iter().all(|chapter| chapter.caption.is_none()) {
+        return String::new();
+    }
+    let mut out = table_header(&["time", "chapter", "caption"]);
+    for Chapter { ms, title, caption, .. } in chapters {
+        let caption = caption.as_deref().unwrap_or_default().replace('\n', " ");
+        out.push_str(&row([
+            elapsed(*ms).as_str(),
+            &escape_markdown(title),
+            &escape_markdown(&caption),
+        ]));
+    }
+    out + "\n"
 }
 
 fn render_runs(events: &[Record]) -> String {

@@ -12,9 +12,11 @@ pub struct Chapter {
     /// The start time, relative to the start of the run.
     pub ms: u64,
     pub title: String,
-    /// The key that narration refers to: a step ID, `ready`, a finding ID, a mark's text, `drill`
-    /// or `end`.
+    /// The key that narration refers to: a step ID, `ready`, a finding ID, a mark's text, `drill`,
+    /// `drill-restart` or `end`.
     pub key: String,
+    /// The presenter's text, from a narration.
+    pub caption: Option<String>,
 }
 
 /// Collects chapters from a stream of events.
@@ -47,6 +49,12 @@ impl ChapterBuilder {
             RunEvent::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
             RunEvent::Ready => self.push(ms, "Review", "ready"),
             RunEvent::Drill { what: Drilled::Began { .. } } => self.push(ms, "Drill", "drill"),
+            // Members that are restarted together share a chapter.
+            RunEvent::Drill { what: Drilled::Starting { .. } }
+                if self.all.last().is_some_and(|last| last.key == "drill") =>
+            {
+                self.push(ms, "Drill: the restart", "drill-restart");
+            }
             RunEvent::Marked { text } => self.push(ms, text, text),
             RunEvent::Found { finding }
                 if self.seen_findings.len() < MAX_FINDING_CHAPTERS && self.seen_findings.insert(finding.id.clone()) =>
@@ -55,7 +63,7 @@ impl ChapterBuilder {
             }
             RunEvent::Judged { ended } | RunEvent::RunEnded { ended }
                 // An end that follows a drill belongs to the drill's chapter.
-                if self.all.last().is_none_or(|last| last.key != "end" && last.key != "drill") =>
+                if self.all.last().is_none_or(|last| !matches!(last.key.as_str(), "end" | "drill" | "drill-restart")) =>
             {
                 let title = match ended {
                     Ended::Well | Ended::WithFindings => "Result",
@@ -75,7 +83,7 @@ impl ChapterBuilder {
     }
 
     fn push(&mut self, ms: u64, title: &str, key: &str) {
-        self.all.push(Chapter { ms, title: title.to_owned(), key: key.to_owned() });
+        self.all.push(Chapter { ms, title: title.to_owned(), key: key.to_owned(), caption: None });
     }
 }
 

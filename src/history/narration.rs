@@ -1,6 +1,6 @@
 //! Presenter notes for a run's chapters, from a TOML file next to the log. Pure.
 
-use std::collections::HashMap;
+use std::{collections::HashMap, fmt::Write};
 
 use serde::Deserialize;
 
@@ -27,7 +27,11 @@ pub struct ChapterCaption {
     #[serde(default)]
     pub title: Option<String>,
     /// The text to show during the chapter.
+    #[serde(default)]
     pub says: String,
+    /// Leaves the chapter out, so that the one before it continues.
+    #[serde(default)]
+    pub skip: bool,
 }
 
 impl Narration {
@@ -45,46 +49,69 @@ impl Narration {
         Ok(narration)
     }
 
-    /// Pairs each chapter with its narration, and applies title overrides.
+    /// Gives each chapter its title and caption, and drops those to skip.
     #[must_use]
-    pub fn annotate(&self, chapters: &[Chapter]) -> Vec<(Chapter, Option<String>)> {
+    pub fn annotate(&self, chapters: &[Chapter]) -> Vec<Chapter> {
         let mut occurrences: HashMap<&str, usize> = HashMap::new();
-        let narrated = chapters.iter().map(|chapter| {
+        let narrated = chapters.iter().filter_map(|chapter| {
             let nth = occurrences.entry(&chapter.key).and_modify(|nth| *nth += 1).or_insert(1);
-            let entry =
-                self.chapter.iter().filter(|entry| entry.at == chapter.key).take(*nth).last();
-            let title = entry.and_then(|entry| entry.title.clone());
-            let title = title.unwrap_or_else(|| chapter.title.clone());
-            (Chapter { title, ..chapter.clone() }, entry.map(|entry| entry.says.clone()))
+            let entries = self.chapter.iter().filter(|entry| entry.at == chapter.key);
+            let Some(entry) = entries.take(*nth).last() else { return Some(chapter.clone()) };
+            (!entry.skip).then(|| Chapter {
+                title: entry.title.clone().unwrap_or_else(|| chapter.title.clone()),
+                caption: Some(entry.says.clone()).filter(|says| !says.is_empty()),
+                ..chapter.clone()
+            })
         });
         narrated.collect()
     }
+}
+
+/// A narration file with an entry for each chapter, for a presenter to fill in.
+#[must_use]
+pub fn starter(chapters: &[Chapter]) -> String {
+    let mut text =
+        "# Captions for a recorded run. To leave a chapter out, add: skip = true\n".to_owned();
+    for Chapter { key, title, caption, .. } in chapters {
+        let [key, title, says] =
+            [key.as_str(), title, caption.as_deref().unwrap_or_default()].map(toml::Value::from);
+        let _ = write!(text, "\n[[chapter]]\nat = {key}\ntitle = {title}\nsays = {says}\n");
+    }
+    text
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn chapter(key: &str) -> Chapter {
+        Chapter { ms: 7, title: key.to_owned(), key: key.to_owned(), caption: None }
+    }
+
     #[test]
     fn captions_for_the_same_key_apply_in_order() {
         let text = "chapter = [{ at = 'end', says = 'up' }, { at = 'end', says = 'repaired' }]";
-        let end = Chapter { ms: 7, title: String::new(), key: "end".to_owned() };
-        let narrated = Narration::parse(text).unwrap().annotate(&[end.clone(), end.clone(), end]);
-        let captions: Vec<_> = narrated.into_iter().filter_map(|(_, says)| says).collect();
+        let narrated = Narration::parse(text).unwrap().annotate(&["end"; 3].map(chapter));
+        let captions: Vec<_> = narrated.into_iter().filter_map(|chapter| chapter.caption).collect();
         assert_eq!(captions, ["up", "repaired", "repaired"]);
     }
 
     #[test]
-    fn a_chapter_gets_its_title_and_text_from_the_file() {
-        let text =
-            "[[chapter]]\nat = \"start\"\ntitle = \"Watch the quorum\"\nsays = \"Three stand.\"\n";
-        let narration = Narration::parse(text).unwrap();
-        let chapter = |key: &str| Chapter { ms: 7, title: key.to_owned(), key: key.to_owned() };
-        let narrated = narration.annotate(&[chapter("install"), chapter("start")]);
-        assert_eq!(narrated.first(), Some(&(chapter("install"), None)));
-        let (start, says) = narrated.last().unwrap();
-        assert_eq!((start.ms, start.title.as_str()), (7, "Watch the quorum"));
-        assert_eq!(says.as_deref(), Some("Three stand."));
+    fn a_chapter_gets_its_title_and_text_from_the_file_or_is_skipped() {
+        let text = "chapter = [{ at = 'start', title = 'Quorum', says = 'Three are up.' }, \
+                    { at = 'verify', skip = true }]";
+        let chapters = ["install", "start", "verify"].map(chapter);
+        let (title, caption) = ("Quorum".to_owned(), Some("Three are up.".to_owned()));
+        assert_eq!(
+            Narration::parse(text).unwrap().annotate(&chapters),
+            [chapter("install"), Chapter { title, caption, ..chapter("start") }]
+        );
         assert!(Narration::parse("[[chapter]]\nat = \"start\"\nsay = \"x\"\n").is_err());
+    }
+
+    #[test]
+    fn a_starter_changes_nothing_until_it_is_filled_in() {
+        let chapters = ["ready", "Jo's \"mark\"", "ready"].map(chapter);
+        assert_eq!(Narration::parse(&starter(&chapters)).unwrap().annotate(&chapters), chapters);
     }
 }

@@ -6,7 +6,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use rustix::{fs::{Mode, OFlags, open}, io::Errno};
+use rustix::{
+    fs::{Mode, OFlags, open},
+    io::Errno,
+};
 use zeroize::Zeroizing;
 
 use super::{BadBundle, Bundle, Need, Requirement, parse};
@@ -90,7 +93,11 @@ pub fn inspect_files(
 mod tests {
     use std::fs;
 
-    use openssl::{pkcs7::{Pkcs7, Pkcs7Flags}, stack::Stack, x509::X509};
+    use openssl::{
+        pkcs7::{Pkcs7, Pkcs7Flags},
+        stack::Stack,
+        x509::X509,
+    };
 
     use super::*;
 
@@ -122,12 +129,18 @@ mod tests {
         });
         let fenced = [format!("```\n{}```\n", pem.trim()), format!("```{pem}```")];
         let file = tempfile::NamedTempFile::new().unwrap();
-        for (text, message) in bundles.into_iter().chain(fenced.map(|text| (text, "it is in a code fence"))) {
+        for (text, message) in
+            bundles.into_iter().chain(fenced.map(|text| (text, "it is in a code fence")))
+        {
             fs::write(&file, &text).unwrap();
             let error = read_pem(file.path()).unwrap_err().to_string();
             assert!(error.starts_with(message) && error.contains("certs sort"), "{error}");
             let contents = parse::parse(&text.clone().into(), &[]);
-            assert_eq!((contents.certs, contents.plain, contents.trouble), (vec![cert.clone()], false, None), "{text}");
+            assert_eq!(
+                (contents.certs, contents.plain, contents.trouble),
+                (vec![cert.clone()], false, None),
+                "{text}"
+            );
         }
     }
 

@@ -276,7 +276,8 @@ impl Dialog {
     /// The label of one of [`Self::choices`].
     #[must_use]
     pub fn label(&self, choice: Choice) -> String {
-        if let (Self::Choose { kind: DialogKind::PastedLists(lists), .. }, Choice::List(index)) = (self, choice)
+        if let (Self::Choose { kind: DialogKind::PastedLists(lists), .. }, Choice::List(index)) =
+            (self, choice)
             && let Some((title, PastedMembers { rows, .. })) = lists.get(index)
             && let Some((_, first)) = rows.first()
         {

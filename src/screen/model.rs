@@ -71,6 +71,9 @@ impl Model {
         if let Some(replay) = &self.replay {
             return replay.redraw_after();
         }
+        if let Some(delay) = self.pages.by_hand.recording_due_in(&self.cx) {
+            return Some(delay);
+        }
         if self.page == PageId::Access {
             return self.current_page().redraw_after(&self.cx);
         }

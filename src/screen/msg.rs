@@ -38,7 +38,7 @@ pub enum Msg {
     LogExtended {
         timeline: Timeline,
         /// The chapters, each with its narration.
-        chapters: Vec<(Chapter, Option<String>)>,
+        chapters: Vec<Chapter>,
         /// The run has not ended yet.
         running: bool,
         /// Warnings about unreadable parts of the log.

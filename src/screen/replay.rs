@@ -36,7 +36,7 @@ pub struct State {
     /// Run time of the first event; there is nothing to show before it.
     pub first_event_ms: u64,
     /// The chapters, with their times on the timeline and their narration.
-    pub chapters: Vec<(Chapter, Option<String>)>,
+    pub chapters: Vec<Chapter>,
     /// The current position, in playback time.
     pub position_ms: u64,
     /// When playback started, and the position then; `None` while paused.
@@ -91,8 +91,13 @@ impl State {
     /// The index of the current chapter. The short lead-in counts as part of the first one.
     #[must_use]
     pub fn chapter(&self) -> Option<usize> {
-        let index = self.chapters.iter().rposition(|(chapter, _)| chapter.ms <= self.position_ms);
+        let index = self.chapters.iter().rposition(|chapter| chapter.ms <= self.position_ms);
         index.or_else(|| (!self.chapters.is_empty()).then_some(0))
+    }
+
+    #[must_use]
+    pub fn current_chapter(&self) -> Option<&Chapter> {
+        self.chapters.get(self.chapter()?)
     }
 
     /// The time until the next event or clock tick; `None` while paused.
@@ -174,6 +179,10 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
     model.pages.by_hand.node = Some(node.clone());
     model.pages.by_hand.step = Some(*step);
     model.pages.by_hand.is_replay = true;
+    let recorded = model.cx.run.shell_screen.as_ref();
+    if let Some((_, rows)) = recorded.filter(|(on, rows)| on == node && !rows.is_empty()) {
+        model.pages.by_hand.show_recorded(&model.cx, rows);
+    }
     let open = model.pages.by_hand.open_task(model).map(|task| task.plan.id.clone());
     let hints = model.run.node(node).map(|n| n.hints.as_slice()).unwrap_or_default();
     model.pages.by_hand.hint =
@@ -191,7 +200,7 @@ pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
         let to = from.saturating_add(elapsed.saturating_mul(replay.speed.into()) / 100);
         let before = replay.position_ms;
         replay.position_ms = to.min(replay.length());
-        let stop = replay.chapters.iter().map(|(chapter, _)| chapter.ms);
+        let stop = replay.chapters.iter().map(|chapter| chapter.ms);
         let stop = stop
             .filter(|ms| replay.pause_at_chapters && *ms > before && *ms <= replay.position_ms)
             .min();
@@ -248,7 +257,7 @@ pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect>
 pub(crate) fn on_log_extended(
     model: &mut Model,
     timeline: Timeline,
-    chapters: Vec<(Chapter, Option<String>)>,
+    chapters: Vec<Chapter>,
     running: bool,
 ) -> Vec<Effect> {
     let Some(replay) = &mut model.replay else { return Vec::new() };
@@ -322,13 +331,13 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
         Command::Right => return seek(model, position_ms.saturating_add(SEEK_STEP_MS)),
         Command::PageUp => {
             let grace = if replay.playing_since.is_some() { CHAPTER_GRACE_MS } else { 0 };
-            let starts = replay.chapters.iter().map(|(chapter, _)| chapter.ms);
+            let starts = replay.chapters.iter().map(|chapter| chapter.ms);
             let to = starts.filter(|ms| ms + grace < position_ms).max().unwrap_or_default();
             return seek(model, to);
         }
         Command::PageDown => {
             let next = replay.chapter().map_or(0, |current| current + 1);
-            let to = replay.chapters.get(next).map_or(replay.length(), |(chapter, _)| chapter.ms);
+            let to = replay.chapters.get(next).map_or(replay.length(), |chapter| chapter.ms);
             return seek(model, to);
         }
         Command::First => return seek(model, 0),
@@ -358,8 +367,8 @@ pub(crate) fn status_line(model: &Model, replay: &State) -> String {
         return "You are watching a run in another terminal. Nothing can be changed here."
             .to_owned();
     }
-    if let Some(text) = replay.chapter().and_then(|index| replay.chapters.get(index)?.1.as_ref()) {
-        return format!("\"{text}\"");
+    if let Some(caption) = replay.current_chapter().and_then(|chapter| chapter.caption.clone()) {
+        return caption;
     }
     match (replay.playing_since.is_some(), replay.position_ms == replay.length()) {
         (true, _) => "A recording. Nothing runs, and no machine is contacted.".to_owned(),

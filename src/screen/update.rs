@@ -77,6 +77,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             let mut effects = replay::tick(model);
             effects.extend(live::tick(&mut model.cx));
             effects.extend(backups::tick(&mut model.cx));
+            effects.extend(model.pages.by_hand.record_if_due(&model.cx));
             return effects;
         }
         Msg::SeekDone(seek) => return replay::on_seek_done(model, *seek),

@@ -45,11 +45,11 @@ pub struct ReplayOptions {
 }
 
 impl ReplayOptions {
-    fn timeline(&self, reader: &RunLogReader) -> (Timeline, Vec<(Chapter, Option<String>)>) {
+    fn timeline(&self, reader: &RunLogReader) -> (Timeline, Vec<Chapter>) {
         let idle = self.max_idle_ms.filter(|_| !self.follow);
         let timeline = Timeline::new(reader.gaps(), reader.end_ms(), idle);
         let mut chapters = self.narration.annotate(reader.chapters());
-        for (chapter, _) in &mut chapters {
+        for chapter in &mut chapters {
             chapter.ms = timeline.to_playback_ms(chapter.ms);
         }
         (timeline, chapters)
@@ -98,13 +98,11 @@ fn initial_state(
 ) -> io::Result<(LoadedReplay, Events)> {
     let following = options.follow && reader.ended().is_none();
     let (timeline, chapters) = options.timeline(reader);
-    let from = options
-        .start_chapter
-        .as_ref()
-        .and_then(|from| chapters.iter().find(|(c, _)| c.key == *from));
+    let from =
+        options.start_chapter.as_ref().and_then(|from| chapters.iter().find(|c| c.key == *from));
     let position_ms = match from {
         _ if following => timeline.duration_ms(),
-        from => from.map_or(0, |(chapter, _)| chapter.ms),
+        from => from.map_or(0, |chapter| chapter.ms),
     };
     let first_event_ms = reader.events(0).next_ms()?.unwrap_or_default();
     let (run, mut events) = reader.seek(timeline.to_run_ms(position_ms).max(first_event_ms));

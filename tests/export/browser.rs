@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use quorate::export::frames::{RenderOptions, render_frames};
 
-use super::{HEALTHY, events, exported, last_screen, read, rows};
+use super::{HEALTHY, chapters, demo_frames, events, exported, last_screen, read, rows};
 
 /// The limit for a wait, generous enough for a busy computer.
 const TIMEOUT: Duration = Duration::from_mins(1);
@@ -138,7 +138,7 @@ fn the_page_plays_offline_in_a_real_browser() {
     let poster = "document.getElementById('poster')";
     assert_eq!(browser.evaluate(&format!("{poster}.hidden")), false);
     let words = browser.evaluate(&format!("{poster}.textContent"));
-    assert!(words.as_str().expect("text").contains("Your cluster is up."), "{words}");
+    assert!(words.as_str().expect("text").contains("Preflight1 of "), "the first frame: {words}");
     let times = "[...document.querySelectorAll('#chapters button')].map(b => Number(b.dataset.at))";
     let times: Vec<f64> = serde_json::from_value(browser.evaluate(times)).expect("times");
     assert!(times.len() >= 7, "{times:?}");
@@ -187,9 +187,36 @@ fn the_page_plays_offline_in_a_real_browser() {
     assert!(fetched.iter().all(|word| !page.contains(word)));
 }
 
+#[test]
+#[ignore = "needs chromium: run scripts/test --all"]
+fn every_second_of_the_demos_page_is_presentable() {
+    let (_dir, page) = exported("demo", "a.html", &[]);
+    let mut browser = Browser::open(&page);
+    browser
+        .wait_until("typeof film === 'object' && document.querySelector('#player pre') !== null");
+    let seconds =
+        browser.evaluate("Math.floor(film.getState().duration)").as_u64().expect("a time");
+    // What the page has drawn, and how far apart the right edges of its rows are.
+    let drawn = "(() => { const pre = document.querySelector('#player pre'); \
+        const ends = [...pre.querySelectorAll(':scope > span')].filter(s => /[│╮╯]$/.test(s.textContent)) \
+        .map(s => s.getBoundingClientRect()).map(r => [r.top, r.right]); \
+        const rights = [...new Map(ends).values()], edge = Math.max(...rights); \
+        return [pre.textContent, Math.max(0, ...rights.map(r => edge - r).filter(gap => gap < 30))]; })()";
+    let mut frames = Vec::new();
+    for second in 0..=seconds {
+        browser.evaluate(&format!("film.seek({second}.05)"));
+        let answer = browser.evaluate(drawn);
+        assert!(answer[1].as_f64().expect("pixels") < 1.5, "ragged at {second} s: {answer}");
+        frames.push(answer[0].as_str().expect("text").lines().map(str::to_owned).collect());
+    }
+    demo_frames::assert_presentable(&frames);
+}
+
 /// Returns a row's text without spaces, rules and bars. The last two are drawn as graphics.
 fn words(row: &str) -> String {
-    let drawn = |c: char| ('\u{2500}'..='\u{259f}').contains(&c) || c.is_whitespace();
+    let drawn = |c: char| {
+        matches!(c, '\u{2500}'..='\u{259f}' | '\u{2800}'..='\u{28ff}') || c.is_whitespace()
+    };
     row.chars().filter(|c| !drawn(*c)).collect()
 }
 
@@ -202,7 +229,8 @@ fn the_animated_svg_matches_the_recording() {
     browser.wait_until("document.getAnimations().length > 5");
     let mut shots = Vec::new();
     let options = RenderOptions { frame_interval_ms: 400, ..RenderOptions::default() };
-    let Ok(()) = render_frames(&events(HEALTHY), &[], &options, |shot| {
+    let events = events(HEALTHY);
+    let Ok(()) = render_frames(&events, &chapters(&events), &options, |shot| {
         shots.push((shot.at_ms, rows(shot.buffer)));
         Ok::<(), std::convert::Infallible>(())
     });

@@ -6,7 +6,7 @@ use std::{collections::HashSet, fs, io::Write, sync::LazyLock};
 use proptest::prelude::*;
 use quorate::{
     export::{
-        frames::{RenderOptions, render_frames, render_still},
+        frames::{RenderOptions, render_frames, render_picture},
         report, transcript,
     },
     history::{
@@ -167,11 +167,11 @@ fn render_all(bytes: &[u8]) -> Result<usize, RunLogError> {
         Ok::<(), std::convert::Infallible>(())
     });
     assert!(
-        last == Some(render_still(&events, u64::MAX, &few)),
+        last == Some(render_picture(&events, reader.chapters(), u64::MAX, &few)),
         "the last picture is that of the end"
     );
     assert!(
-        !transcript::markdown(&events).is_empty()
+        !transcript::markdown(&events, &[]).is_empty()
             && !report::markdown(&events, report::Detail::Commands).is_empty()
     );
     assert_eq!(events.len(), reader.len());

@@ -109,10 +109,10 @@ fn files_that_were_not_copied_are_not_counted() {
 
 #[test]
 fn the_transcript_has_the_plan_and_the_members_step() {
-    let text = transcript::markdown(&events(REPAIR));
+    let text = transcript::markdown(&events(REPAIR), &[]);
     let row = "| 1 | Remove icc-etcd-3's old entry | 0:00 | 2 of 3 up, 2 needed | done in ";
     assert!(text.contains(row), "{text}");
-    for text in [text, transcript::markdown(&events(OLD_REPAIR))] {
+    for text in [text, transcript::markdown(&events(OLD_REPAIR), &[])] {
         for part in [" Members\n", "member remove", "member add", "| 2 | Add icc-etcd-3"] {
             assert!(text.contains(part), "{part}\n{text}");
         }

@@ -10,7 +10,7 @@ use std::{
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use super::replay::open_log;
+use super::replay::{open_log, open_narration};
 use crate::{
     atomic_file,
     cli::{
@@ -21,16 +21,12 @@ use crate::{
     exit::Exit,
     export::{
         anonymous, cast,
-        frames::{RenderOptions, render_frames, render_still},
+        frames::{RenderOptions, render_frames, render_picture},
         html,
         report::{self, Detail},
         start_event, svg, title, transcript,
     },
-    history::{
-        find,
-        run_log_reader::{Chapter, chapters},
-        runs,
-    },
+    history::{find, narration, run_log_reader::Chapter, runs},
     record::Record,
     units::elapsed,
 };
@@ -42,15 +38,18 @@ const MIN_FRAME_INTERVAL_MS: u64 = 400;
 pub(crate) struct ExportArgs {
     /// The run: "last", "demo", a day (2026-11-22), or a file
     pub log: String,
-    /// The file to write: .cast, .html, .svg or .md
+    /// The file to write: .cast, .html, .svg or .md; or .toml, to write captions in
     pub out: PathBuf,
+    /// Take titles and captions from this file [default: the .toml beside the log]
+    #[arg(long, value_name = "FILE")]
+    pub captions: Option<PathBuf>,
     /// The size of the recorded screen
     #[arg(long, default_value = "80x24", value_name = "COLUMNSxROWS")]
     pub size: Size,
     /// The longest pause, in seconds
     #[arg(long, default_value_t = 2.0, value_name = "SECONDS")]
     pub idle: f64,
-    /// For .svg: the time or chapter to show, such as 2:31 or verify; with --animate, the still
+    /// For .svg: the time or chapter to show, such as 2:31 or Verify; with --animate, the still
     /// frame [default: the end]
     #[arg(long, value_name = "MOMENT")]
     pub at: Option<String>,
@@ -138,6 +137,7 @@ enum Format {
     Html,
     Svg,
     Md,
+    Captions,
 }
 
 impl Format {
@@ -148,8 +148,9 @@ impl Format {
             Some("html" | "htm") => Ok(Self::Html),
             Some("svg") => Ok(Self::Svg),
             Some("md") => Ok(Self::Md),
+            Some("toml") => Ok(Self::Captions),
             _ => Err(usage_error(format!(
-                "{} needs a name that ends in .cast, .html, .svg or .md",
+                "{} needs a name that ends in .cast, .html, .svg or .md; or .toml, for captions",
                 path.display()
             ))),
         }
@@ -165,7 +166,14 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
         return Err(usage_error("--idle must be 0 to 60 seconds"));
     }
     check_output_path(&args.out, args.force)?;
-    let run = Recording::open(global.quiet, &args.log, args.anonymous)?;
+    let mut run = Recording::open(global.quiet, &args.log)?;
+    // A starter has to list the skipped chapters too.
+    if kind != Format::Captions {
+        run.chapters = open_narration(&args.log, args.captions.as_deref())?.annotate(&run.chapters);
+    }
+    if args.anonymous {
+        run.anonymize()?;
+    }
     let Size(columns, rows) = args.size;
     #[expect(
         clippy::cast_possible_truncation,
@@ -182,7 +190,8 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
         }
         Format::Html => html::page(&run.events, &run.chapters, &options)?.into_bytes(),
         Format::Svg => render_svg(&run, args, &options)?.into_bytes(),
-        Format::Md => transcript::markdown(&run.events).into_bytes(),
+        Format::Md => transcript::markdown(&run.events, &run.chapters).into_bytes(),
+        Format::Captions => narration::starter(&run.chapters).into_bytes(),
     };
     write_and_announce(global, &args.out, &bytes, args.force)
 }
@@ -199,13 +208,13 @@ fn write_and_announce(global: &GlobalArgs, out: &Path, bytes: &[u8], force: bool
 
 fn render_svg(run: &Recording, args: &ExportArgs, options: &RenderOptions) -> Result<String> {
     let ms = args.at.as_deref().map_or(Ok(u64::MAX), |moment| run.time_of(moment))?;
-    let still = render_still(&run.events, ms, options);
+    let still = render_picture(&run.events, &run.chapters, ms, options);
     if !args.animate {
         return Ok(svg::still(&still, &run.title));
     }
     let options = RenderOptions { frame_interval_ms: MIN_FRAME_INTERVAL_MS, ..options.clone() };
     let mut animation = svg::Animation::new(still);
-    render_frames(&run.events, &[], &options, |frame| {
+    render_frames(&run.events, &run.chapters, &options, |frame| {
         animation.push_frame(frame.at_ms, frame.buffer);
         Ok::<(), io::Error>(())
     })?;
@@ -225,12 +234,12 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     if let Some(out) = &args.out {
         check_output_path(out, args.force)?;
     }
-    let mut events = Recording::open(global.quiet, &args.log, false)?.events;
+    let mut events = Recording::open(global.quiet, &args.log)?.events;
     if let Some(log) = find::log(&args.log).ok().filter(|log| *log != Path::new(&args.log)) {
         events = lab_events(&log);
     }
     if args.anonymous {
-        events = anonymize_events(&events)?;
+        events = anonymize_events(&events, &mut [])?;
     }
     let text =
         report::markdown(&events, if args.commands { Detail::Commands } else { Detail::Summary });
@@ -246,8 +255,8 @@ fn lab_events(log: &Path) -> Vec<Record> {
     runs::lab(runs::newest_first(log)).into_iter().flat_map(|run| run.events).collect()
 }
 
-fn anonymize_events(events: &[Record]) -> Result<Vec<Record>> {
-    anonymous::anonymize(events)
+fn anonymize_events(events: &[Record], chapters: &mut [Chapter]) -> Result<Vec<Record>> {
+    anonymous::anonymize(events, chapters)
         .map_err(|error| usage_error(format!("failed to remove the names: {error}")))
 }
 
@@ -288,7 +297,7 @@ struct Recording {
 }
 
 impl Recording {
-    fn open(quiet: bool, query: &str, anonymize: bool) -> Result<Self> {
+    fn open(quiet: bool, query: &str) -> Result<Self> {
         let log = open_log(query)?;
         if !quiet {
             for note in log.notes() {
@@ -300,21 +309,24 @@ impl Recording {
         while let Some(record) = reader.until(u64::MAX)? {
             events.push(record);
         }
-        if !anonymize {
-            let (chapters, title) = (log.chapters().to_vec(), title(log.started()));
-            return Ok(Self { events, chapters, end_ms: log.end_ms(), title });
-        }
-        Ok(Self::from_events(anonymize_events(&events)?, log.end_ms()))
+        let (chapters, title) = (log.chapters().to_vec(), title(log.started()));
+        Ok(Self { events, chapters, end_ms: log.end_ms(), title })
     }
 
-    /// Resolves a time, or the key of a chapter, to milliseconds since the start.
+    /// Resolves a time, or the title or key of a chapter, to milliseconds since the start.
     fn time_of(&self, moment: &str) -> Result<u64> {
-        if let Some(chapter) = self.chapters.iter().find(|chapter| chapter.key == moment) {
+        let by_title =
+            self.chapters.iter().find(|chapter| chapter.title.eq_ignore_ascii_case(moment));
+        if let Some(chapter) =
+            self.chapters.iter().find(|chapter| chapter.key == moment).or(by_title)
+        {
             return Ok(chapter.ms);
         }
         let TimeOffset(ms) = moment.parse().map_err(|error| {
-            let keys: Vec<_> = self.chapters.iter().map(|chapter| chapter.key.as_str()).collect();
-            usage_error(format!("{error}, or name a chapter: {}", keys.join(", ")))
+            let describe =
+                |chapter: &Chapter| format!("\n  {:>5}  {}", elapsed(chapter.ms), chapter.title);
+            let chapters: String = self.chapters.iter().map(describe).collect();
+            usage_error(format!("{error}, or name a chapter:{chapters}"))
         })?;
         if ms > self.end_ms {
             let end = elapsed(self.end_ms);
@@ -325,11 +337,10 @@ impl Recording {
         Ok(ms)
     }
 
-    /// Rebuilds the chapters and title from anonymized events, since both contain names.
-    fn from_events(events: Vec<Record>, end_ms: u64) -> Self {
-        let chapters = chapters(&events);
-        let title = start_event(&events).map(title).unwrap_or_default();
-        Self { events, chapters, end_ms, title }
+    fn anonymize(&mut self) -> Result<()> {
+        self.events = anonymize_events(&self.events, &mut self.chapters)?;
+        self.title = start_event(&self.events).map(title).unwrap_or_default();
+        Ok(())
     }
 }
 

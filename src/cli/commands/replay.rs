@@ -34,8 +34,6 @@ const DEMO: &[u8] = include_bytes!("../../../assets/demo/run.ndjson");
 const NARRATION: &str = include_str!("../../../assets/demo/narration.toml");
 /// Longer pauses are shortened to this by default.
 pub(crate) const MAX_IDLE_MS: u64 = 2000;
-/// The demo's pauses are there for reading its captions.
-const DEMO_IDLE_SECONDS: f64 = 4.0;
 /// How often `--follow` checks the log for new events.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How many events are indexed before the first frame. The rest are indexed during playback.
@@ -49,6 +47,9 @@ pub(crate) struct ReplayArgs {
     /// Follow a run that is still in progress
     #[arg(long)]
     pub follow: bool,
+    /// Take titles and captions from this file [default: the .toml beside the log]
+    #[arg(long, value_name = "FILE")]
+    pub captions: Option<PathBuf>,
     #[command(flatten)]
     pub pace: PlaybackArgs,
 }
@@ -58,7 +59,7 @@ pub(crate) struct PlaybackArgs {
     /// The speed; 2 is twice as fast
     #[arg(long, default_value_t = 1.0, value_parser = parse_speed)]
     pub speed: f64,
-    /// The longest pause, in seconds; 0 keeps the original pauses [default: 2; 4 for the demo]
+    /// The longest pause, in seconds; 0 keeps the original pauses [default: 2]
     #[arg(long, value_parser = parse_seconds, value_name = "SECONDS")]
     pub idle: Option<f64>,
     /// Pause at each chapter
@@ -77,14 +78,15 @@ fn parse_seconds(text: &str) -> Result<f64, String> {
 }
 
 pub(crate) fn replay(global: &GlobalArgs, args: &ReplayArgs) -> Result<Exit> {
+    let narration = open_narration(&args.log, args.captions.as_deref())?;
     if args.log == "demo" {
-        return demo(global, &args.pace);
+        return play(global, open_log("demo")?, narration, &args.pace, false);
     }
     let path = find::log(&args.log).map_err(|error| usage_error(error.to_string()))?;
     let max_events = if global.wants_tui() && !args.follow { INITIAL_EVENTS } else { usize::MAX };
     let log =
         RunLogReader::open_partial(&path, max_events).map_err(|error| open_error(error, &path))?;
-    play(global, log, read_narration(&path)?, &args.pace, args.follow)
+    play(global, log, narration, &args.pace, args.follow)
 }
 
 /// Opens the log that `query` selects: `last`, `demo`, a date or a path.
@@ -110,8 +112,21 @@ fn open_error(error: RunLogError, path: &Path) -> Report {
 
 /// Opens the bundled recording and its captions.
 pub(crate) fn open_demo() -> Result<(RunLogReader, Narration)> {
-    let narration = Narration::parse(NARRATION).wrap_err("failed to read the captions")?;
-    Ok((open_log("demo")?, narration))
+    Ok((open_log("demo")?, open_narration("demo", None)?))
+}
+
+/// Reads the captions in `file`, or else those of the log that `query` selects.
+pub(crate) fn open_narration(query: &str, file: Option<&Path>) -> Result<Narration> {
+    match file {
+        Some(file) => parse_narration(
+            file,
+            &read_text(file).map_err(|error| {
+                usage_error(format!("failed to read {}: {error}", file.display()))
+            })?,
+        ),
+        None if query == "demo" => parse_narration(Path::new(query), NARRATION),
+        None => read_narration(&find::log(query).map_err(|error| usage_error(error.to_string()))?),
+    }
 }
 
 /// Opens a run log and its captions, if any.
@@ -121,26 +136,26 @@ pub(crate) fn open_with_narration(log: &Path) -> Result<(RunLogReader, Narration
 
 pub(crate) fn demo(global: &GlobalArgs, pace: &PlaybackArgs) -> Result<Exit> {
     let (log, narration) = open_demo()?;
-    let pace = PlaybackArgs { idle: pace.idle.or(Some(DEMO_IDLE_SECONDS)), ..*pace };
-    play(global, log, narration, &pace, false)
+    play(global, log, narration, pace, false)
 }
 
 /// Plays the demo in the wizard's terminal session.
 pub(crate) fn play_demo(terminal: &mut tui::Session) -> Result<Exit> {
     let (log, narration) = open_demo()?;
-    let pace = PlaybackArgs { speed: 1.0, idle: Some(DEMO_IDLE_SECONDS), stops: false };
+    let pace = PlaybackArgs { speed: 1.0, idle: None, stops: false };
     play_in_tui(terminal, log, narration, &pace, false)
 }
 
 /// Reads captions from the `.toml` file next to a log, if there is one.
 fn read_narration(log: &Path) -> Result<Narration> {
     let path: PathBuf = log.with_extension("toml");
-    match read_text(&path) {
-        Ok(text) => Narration::parse(&text).map_err(|error| {
-            usage_error(format!("{} is not a file with captions: {error}", path.display()))
-        }),
-        Err(_) => Ok(Narration::default()),
-    }
+    read_text(&path).map_or_else(|_| Ok(Narration::default()), |text| parse_narration(&path, &text))
+}
+
+fn parse_narration(path: &Path, text: &str) -> Result<Narration> {
+    Narration::parse(text).map_err(|error| {
+        usage_error(format!("{} is not a file with captions: {error}", path.display()))
+    })
 }
 
 fn play(

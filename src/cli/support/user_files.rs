@@ -23,9 +23,10 @@ pub(crate) fn parse_path(text: &str) -> PathBuf {
     }
     let text = text.trim();
     // A shell escapes no letters or digits, so a backslash before one is from Windows.
-    let is_windows = text.split('\\').skip(1).any(|part| part.starts_with(|c: char| c.is_ascii_alphanumeric()));
-    let is_shell_word =
-        text.starts_with(['"', '\'']) || text.contains('\\') && !text.contains(":\\") && !is_windows;
+    let is_windows =
+        text.split('\\').skip(1).any(|part| part.starts_with(|c: char| c.is_ascii_alphanumeric()));
+    let is_shell_word = text.starts_with(['"', '\''])
+        || text.contains('\\') && !text.contains(":\\") && !is_windows;
     let words = shlex::split(text).filter(|_| is_shell_word);
     let path = match words.as_deref() {
         Some([word]) => word.as_str(),
@@ -94,7 +95,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let existing = dir.path().join("a\\ b");
         fs::create_dir(&existing).unwrap();
-        for text in [existing.to_str().unwrap(), "/jo's/kim's", "/a%20b", "C:\\certs", "dl\\certs"] {
+        for text in [existing.to_str().unwrap(), "/jo's/kim's", "/a%20b", "C:\\certs", "dl\\certs"]
+        {
             assert_eq!(parse_path(text), Path::new(text));
         }
     }

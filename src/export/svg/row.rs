@@ -19,7 +19,8 @@ const HALF_STROKE: u32 = 5;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Row {
     rects: Vec<Rect>,
-    corners: String,
+    /// Rounded corners and braille dots.
+    paths: String,
     text: String,
 }
 
@@ -43,7 +44,7 @@ struct TextStyle {
 
 impl Row {
     pub(super) fn is_empty(&self) -> bool {
-        self.rects.is_empty() && self.corners.is_empty() && self.text.is_empty()
+        self.rects.is_empty() && self.paths.is_empty() && self.text.is_empty()
     }
 
     pub(super) fn from_cells(cells: &[Cell]) -> Self {
@@ -131,7 +132,7 @@ impl Row {
         }
     }
 
-    /// Draws a box-drawing or block character as shapes. Returns false for any other symbol.
+    /// Draws a box-drawing, block or braille character as shapes. Returns false for any other symbol.
     fn draw_symbol(&mut self, column: u32, symbol: &str, text_style: &TextStyle) -> bool {
         let (left, right) = (column * CELL_WIDTH, (column + 1) * CELL_WIDTH);
         let (center_x, center_y) = (left + CELL_WIDTH / 2, CELL_HEIGHT / 2);
@@ -143,10 +144,14 @@ impl Row {
         if let Some((x, y)) = corner_ends(symbol) {
             let [x, y, center_x, center_y] = [left + x, y, center_x, center_y].map(format_tenths);
             let _ = write!(
-                self.corners,
+                self.paths,
                 "<path d=\"M{x} {center_y}Q{center_x} {center_y} {center_x} {y}\" fill=\"none\" \
                  stroke=\"{fill}\"/>"
             );
+            return true;
+        }
+        if let Some(dots) = braille_dots(symbol, left) {
+            let _ = write!(self.paths, "<path class=\"d\" d=\"{dots}\" stroke=\"{fill}\"/>");
             return true;
         }
         let Some([to_left, to_right, up, down]) = arms(symbol) else { return false };
@@ -187,7 +192,7 @@ impl fmt::Display for Rect {
 impl fmt::Display for Row {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.rects.iter().try_for_each(|rect| rect.fmt(f))?;
-        f.write_str(&self.corners)?;
+        f.write_str(&self.paths)?;
         if !self.text.is_empty() {
             write!(f, "<text y=\"{}\">{}</text>", format_tenths(BASELINE), self.text)?;
         }
@@ -210,6 +215,19 @@ fn block_shape(symbol: &str) -> Option<(&'static str, u32, u32)> {
             ("", CELL_HEIGHT - CELL_HEIGHT * eighths / 8, CELL_HEIGHT)
         }
     })
+}
+
+/// Returns a path with a point for each dot. Few monospace fonts have braille.
+fn braille_dots(symbol: &str, left: u32) -> Option<String> {
+    /// The column and row of each bit in a character's offset from U+2800.
+    const DOTS: [(u32, u32); 8] = [(0, 0), (0, 1), (0, 2), (1, 0), (1, 1), (1, 2), (0, 3), (1, 3)];
+    let bits = u8::try_from(u32::from(symbol.chars().next()?).checked_sub(0x2800)?).ok()?;
+    let mut path = String::new();
+    for (_, (column, row)) in (0..).zip(DOTS).filter(|(bit, _)| bits >> bit & 1 == 1) {
+        let (x, y) = (left + CELL_WIDTH * (2 * column + 1) / 4, CELL_HEIGHT * (2 * row + 1) / 8);
+        let _ = write!(path, "M{} {}h0", format_tenths(x), format_tenths(y));
+    }
+    Some(path)
 }
 
 /// Returns the cell edges at which a rounded corner ends: the x of one end, and the y of the other.
@@ -249,8 +267,8 @@ fn arms(symbol: &str) -> Option<[bool; 4]> {
 /// Returns the cell's text style, and its background color if it has one.
 fn cell_style(cell: &Cell) -> (TextStyle, Option<String>) {
     let (mut fill, mut background) = (palette::hex(cell.fg), palette::hex(cell.bg));
-    if cell.modifier.contains(Modifier::DIM) && fill.is_none() {
-        fill = Some(palette::DIM.to_owned());
+    if cell.modifier.contains(Modifier::DIM) {
+        fill = Some(palette::dim(fill.as_deref()));
     }
     if cell.modifier.contains(Modifier::REVERSED) {
         let text = fill.unwrap_or_else(|| palette::FOREGROUND.to_owned());

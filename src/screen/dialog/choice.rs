@@ -37,8 +37,15 @@ pub enum Choice {
 
 impl Choice {
     /// As many as fit into a dialog.
-    pub(crate) const LISTS: &[Self] =
-        &[Self::List(0), Self::List(1), Self::List(2), Self::List(3), Self::List(4), Self::List(5), Self::List(6)];
+    pub(crate) const LISTS: &[Self] = &[
+        Self::List(0),
+        Self::List(1),
+        Self::List(2),
+        Self::List(3),
+        Self::List(4),
+        Self::List(5),
+        Self::List(6),
+    ];
 
     #[must_use]
     pub fn title(self) -> &'static str {

@@ -46,6 +46,7 @@ pub enum Command {
     Guided,
     /// Add a bookmark to the run log.
     Bookmark,
+    RecordShell,
     /// Save a support bundle.
     Bundle,
     Add,
@@ -144,6 +145,7 @@ pub const KEYS: &[KeyBinding] = &[
     letter('t', Command::Table, "t", "the member table"),
     letter('g', Command::Guided, "g", "step by step"),
     letter('m', Command::Bookmark, "m", "a bookmark in the recording"),
+    letter('o', Command::RecordShell, "o", "record this shell for the replay, or stop"),
     letter('b', Command::Bundle, "b", "save a support bundle"),
     letter('a', Command::Add, "a", "add one"),
     plain(KeyCode::Delete, Command::Remove, "Del", "remove one"),

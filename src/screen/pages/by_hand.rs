@@ -3,6 +3,7 @@
 //! This page only holds the terminal emulator. The engine probes the node and diagnoses mistakes.
 
 mod keys;
+mod recording;
 mod repair;
 pub(crate) mod view;
 
@@ -58,8 +59,9 @@ pub struct ByHand {
     pub hint: Option<Hint>,
     /// The ID of the task that `hint` applies to.
     pub hinted_task: Option<String>,
-    /// Set in a replay: shell output is not recorded.
     pub is_replay: bool,
+    /// Set while the shell's screen goes into the log.
+    pub recording: Option<recording::Recording>,
     pub shell: Emulator,
 }
 
@@ -376,6 +378,10 @@ impl Page for ByHand {
         if self.watch_state(cx).is_some() {
             key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
         }
+        if self.can_record(cx) {
+            let label = if self.recording.is_some() { "stop recording" } else { "record" };
+            key_hints.push(KeyHint::new(&[Command::RecordShell], label));
+        }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.push(KeyHint::new(&[Command::Back], "back"));
         key_hints.push(KeyHint::new(&[Command::Quit], "stop"));
@@ -385,6 +391,7 @@ impl Page for ByHand {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
             Command::Focus => self.in_shell = !self.in_shell,
+            Command::RecordShell => return self.toggle_recording(),
             Command::TypeCommand => return self.type_command(cx),
             Command::Enter if !self.unstarted_peers(cx).is_empty() => {
                 let nodes = self.unstarted_peers(cx);

@@ -6,7 +6,7 @@ use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use crate::screen::{
-    BottomPane, Context, Destination, Effect, Exit, KeyHint, Page,
+    BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
     answers::{
         access,
         nodes::{

@@ -248,5 +248,5 @@ fn assert_replay_shows_fault_and_repair(state: &Path) {
     let frame = render_still(&events, repair.ms - 1, &RenderOptions::default());
     let frame: String = frame.content.iter().map(ratatui::buffer::Cell::symbol).collect();
     assert!(frame.contains("DEGRADED") && frame.contains("▸ Repair"), "{frame}");
-    assert!(transcript::markdown(&events).contains("member remove"));
+    assert!(transcript::markdown(&events, &[]).contains("member remove"));
 }

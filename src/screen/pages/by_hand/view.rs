@@ -36,7 +36,7 @@ const NOTE_LINES: usize = 2;
 /// The long label for the suggested command, used if it fits.
 const COMMAND_LABEL: &str = "Type this, or do it your own way:  ";
 /// Shown in place of the shell in a replay.
-const NOT_RECORDED: &str = "Keystrokes are not recorded, so no password ever is.";
+const NOT_RECORDED: &str = "This shell was not recorded.";
 
 pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
     let (above, below) = split_top(parts.body, by_hand::lesson_rows(cx.window.1) + 1);
@@ -50,6 +50,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
         (false, false) => "F2: type in this shell",
     };
     let panel = Panel::new(format!("root@{node}")).summary(focus_hint).joined(true);
+    let panel = if page.recording.is_some() { panel.subtitle("recording") } else { panel };
     let mut writer = panel.active(page.in_shell).draw(theme, below, buf);
     if !page.has_output && page.ended.is_none() {
         return writer.paragraph(if page.is_replay { NOT_RECORDED } else { "…" });

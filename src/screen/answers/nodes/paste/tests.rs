@@ -196,10 +196,21 @@ fn screen_after_paste(text: String) -> String {
 
 #[test]
 fn one_word_before_every_address_gives_a_member_for_each() {
-    for entry in ["etcd $A\n", "etcd $A ", "etcd $A, ", "etcd: $A\n", "etcd=$A ", "$A etcd\n", "$A etcd ", "etcd\n$A\n", "name: etcd\nip: $A\n"] {
+    for entry in [
+        "etcd $A\n",
+        "etcd $A ",
+        "etcd $A, ",
+        "etcd: $A\n",
+        "etcd=$A ",
+        "$A etcd\n",
+        "$A etcd ",
+        "etcd\n$A\n",
+        "name: etcd\nip: $A\n",
+    ] {
         for names in [&["a", "b"][..], &["a", "b", "c"]] {
             let text = render(("", entry, ""), &rows_named(names));
-            let (names, addresses): (BTreeSet<_>, Vec<_>) = parse_paste(&text).with_valid_names().rows.into_iter().unzip();
+            let (names, addresses): (BTreeSet<_>, Vec<_>) =
+                parse_paste(&text).with_valid_names().rows.into_iter().unzip();
             let count = text.matches("192.0.2.").count();
             assert_eq!((names.len(), addresses.len()), (count, count), "{text}");
         }
@@ -220,7 +231,9 @@ fn the_user_chooses_between_several_lists() {
         let list = render((header, entry, footer), &rows);
         let public = list.replace("$T", "etcd_public_ips").replace("192.0.2.", "203.0.113.");
         let text = public + &list.replace("$T", "etcd_private_ips");
-        for (downs, first, count) in [(0, "192.0.2.1", 3), (1, "203.0.113.1", 3), (2, "203.0.113.1", 6)] {
+        for (downs, first, count) in
+            [(0, "192.0.2.1", 3), (1, "203.0.113.1", 3), (2, "203.0.113.1", 6)]
+        {
             let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
             update(&mut model, Msg::Paste(text.clone()));
             for code in std::iter::repeat_n(KeyCode::Down, downs).chain([KeyCode::Enter]) {

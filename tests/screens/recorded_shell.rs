@@ -1,0 +1,82 @@
+//! A presenter can record the by-hand shell on practice machines.
+
+use std::time::Duration;
+
+use crossterm::event::KeyCode;
+use quorate::{
+    export::frames::{RenderOptions, render_still},
+    record::Record,
+    screen::{
+        Effect, Model, Msg, PageId, RunCommand, RunMode, pages::guided::GuidedChoice, update,
+    },
+};
+
+use super::{HEALTHY, TO_CERTIFICATES, key, play};
+
+const OUTPUT: &str = "# sha256sum key.pem; cat key.pem\r\n\
+    9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\r\n\
+    -----BEGIN PRIVATE KEY-----\r\n\
+    SecretAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\r\n\
+    Secret==\r\n\
+    -----END PRIVATE KEY-----\r\n";
+
+/// Opens a shell, presses `keys`, and shows [`OUTPUT`]. Returns the run's log.
+fn log_of(mode: RunMode, keys: &[KeyCode]) -> Vec<Record> {
+    let mut model: Model = play(HEALTHY, TO_CERTIFICATES, 500);
+    (model.mode, model.capabilities.shell) = (mode, true);
+    let choices = model.pages.guided.choices(&model);
+    let by_hand = choices.iter().position(|choice| matches!(choice, GuidedChoice::ByHand(_)));
+    (0..by_hand.expect("a choice")).for_each(|_| key(&mut model, KeyCode::Down));
+    let keys = [KeyCode::Enter, KeyCode::F(2)].into_iter().chain(keys.iter().copied());
+    let output = (0..).zip(OUTPUT.bytes()).flat_map(|(ms, byte)| {
+        [Msg::Shell(vec![byte]), Msg::Tick(Duration::from_millis(1000 + ms))]
+    });
+    let messages = keys.map(|code| Msg::Key(code.into())).chain(output);
+    let log = HEALTHY.lines().map(|line| serde_json::from_str::<Record>(line).expect("a record"));
+    let mut log: Vec<_> = log.take_while(|record| record.ms <= 500).collect();
+    for message in messages.chain([Msg::Tick(Duration::from_secs(9))]) {
+        for effect in update(&mut model, message) {
+            match effect {
+                Effect::Send(RunCommand::Record(entries)) => {
+                    log.extend(entries.into_iter().map(|entry| Record::new(600, entry)));
+                }
+                Effect::Send(RunCommand::RecordView(view)) => {
+                    log.push(Record::new(600, quorate::event::RunEvent::Looked(view)));
+                }
+                _ => {}
+            }
+        }
+    }
+    assert_eq!(model.page, PageId::ByHand);
+    log
+}
+
+fn replayed(log: &[Record]) -> String {
+    let frame = render_still(log, u64::MAX, &RenderOptions::default());
+    frame.content.iter().map(ratatui::buffer::Cell::symbol).collect()
+}
+
+#[test]
+fn a_recorded_shell_is_replayed_without_the_content_of_keys() {
+    let log = log_of(RunMode::Practice, &[KeyCode::Char('o')]);
+    let screen = replayed(&log);
+    for text in ["cat key.pem", "9f86d081884c", "(not recorded)", "END PRIVATE KEY"] {
+        assert!(screen.contains(text), "{text}\n{screen}");
+    }
+    let text = serde_json::to_string(&log).expect("a log");
+    assert!(!text.contains("Secret") && text.matches("shell_screen").count() < 6, "{text}");
+}
+
+#[test]
+fn a_shell_is_recorded_only_on_request_and_never_on_real_machines() {
+    let record = KeyCode::Char('o');
+    for (mode, keys) in [
+        (RunMode::Practice, &[][..]),
+        (RunMode::Practice, &[record, record]),
+        (RunMode::Live, &[record]),
+    ] {
+        let log = log_of(mode, keys);
+        assert!(!serde_json::to_string(&log).expect("a log").contains("cat key"), "{keys:?}");
+        assert!(replayed(&log).contains("This shell was not recorded."), "{keys:?}");
+    }
+}
