@@ -159,7 +159,7 @@ impl RunView {
                 self.sightings.set_voters(ms, &self.state, voters);
             }
             (Detail::ShellScreen { node, rows }, _) => {
-                self.shell_screen = Some((node.clone(), rows.clone()))
+                self.shell_screen = Some((node.clone(), rows.clone()));
             }
             (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
             (Detail::Exercise(event), _) => self.exercise_events.push((ms, event.clone())),

@@ -28,13 +28,10 @@ pub(crate) fn assert_presentable(frames: &[Vec<String>]) {
                 && entry.title.as_ref().is_some_and(|title| footer.contains(title))
         });
         let title = captioned.and_then(|entry| entry.title.as_deref());
-        let (title, evidence) = EVIDENCE
-            .iter()
-            .find(|(known, _)| Some(*known) == title)
-            .unwrap_or_else(|| panic!("no caption at {second} s:\n{screen}"));
-        let fits = evidence.iter().any(|text| page.contains(text));
-        assert!(fits, "not about \"{title}\" at {second} s:\n{screen}");
-        titles.push(*title);
+        let evidence = EVIDENCE.iter().filter(|(known, _)| Some(*known) == title);
+        let fits = evidence.flat_map(|(_, texts)| *texts).any(|text| page.contains(text));
+        assert!(fits, "not about {title:?} at {second} s:\n{screen}");
+        titles.extend(title);
     }
     titles.dedup();
     assert_eq!(titles, EVIDENCE.iter().map(|(title, _)| *title).collect::<Vec<_>>());

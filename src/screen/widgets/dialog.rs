@@ -129,10 +129,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 "It is never overwritten. You can keep it, or rename it with the date added.".to_owned(),
             ],
         ),
-        Dialog::Choose { kind: DialogKind::PastedLists(_), .. } => (
-            "Which list has the members?",
-            vec!["Choose the addresses at which the members reach each other.".to_owned()],
-        ),
+        Dialog::Choose { kind: DialogKind::PastedLists(_), .. } => lists_text(),
         Dialog::Choose { kind: DialogKind::InjectFault { .. }, .. } => (
             "Break something",
             vec!["Then find out what is wrong, and repair it.".to_owned()],
@@ -175,6 +172,11 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }
+}
+
+fn lists_text() -> (&'static str, Vec<String>) {
+    let advice = "Choose the addresses at which the members reach each other.";
+    ("Which list has the members?", vec![advice.to_owned()])
 }
 
 fn change_ca_text(name: &str) -> (&'static str, Vec<String>) {
