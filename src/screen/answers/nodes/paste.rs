@@ -42,7 +42,10 @@ impl PastedMembers {
     #[must_use]
     pub fn with_valid_names(mut self) -> Self {
         let names = || self.rows.iter().map(|(name, _)| name);
-        let is_one_name = self.rows.len() > 2 && names().collect::<BTreeSet<_>>().len() == 1;
+        // `n1` twice is a typo, unlike `etcd` twice.
+        let min_rows = if names().any(|name| vocabulary::is_numbered(name)) { 3 } else { 2 };
+        let is_one_name =
+            self.rows.len() >= min_rows && names().collect::<BTreeSet<_>>().len() == 1;
         let invalid = names().filter(|name| name.parse::<MemberName>().is_err()).count();
         // A name without an address has to match the SSH configuration.
         if !is_one_name && invalid < 2 || self.rows.iter().any(|(_, address)| address.is_empty()) {
@@ -78,7 +81,15 @@ pub(crate) fn parse_lists(text: &str) -> Vec<(String, PastedMembers)> {
     let uncommented = text.lines().map(|line| line.split_once('#').map_or(line, |(code, _)| code));
     let text = uncommented.collect::<Vec<_>>().join("\n");
     let lists = lists::find(&text).into_iter();
-    lists.map(|(title, list)| (title.to_owned(), parse_paste(list).with_valid_names())).collect()
+    lists.map(|(title, list)| (title.to_owned(), parse_list(list).with_valid_names())).collect()
+}
+
+/// Each address in a list is a machine. If its words say otherwise, they are not names.
+fn parse_list(text: &str) -> PastedMembers {
+    let (pasted, words) = (parse_paste(text), words::split(text));
+    let addresses: Vec<_> =
+        words.iter().filter(|word| word.is_address).map(|word| word.text).collect();
+    if pasted.rows.len() < addresses.len() { parse_paste(&addresses.join("\n")) } else { pasted }
 }
 
 #[must_use]
