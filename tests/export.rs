@@ -229,15 +229,11 @@ fn a_hundred_thousand_events_are_filmed_in_seconds() {
 /// CONTRIBUTING.md has the command that regenerates the picture.
 #[test]
 fn the_readmes_picture_is_that_of_the_recorded_run() {
-    let (_dir, made) = exported(
-        "demo",
-        "quorate.svg",
-        &["--animate", "--idle", "4", "--duration", "30", "--at", "verify"],
-    );
+    let (_dir, made) = exported("demo", "quorate.svg", &["--animate", "--at", "12"]);
     let kept = read(&root().join("assets/demo/quorate.svg"));
     assert!(kept == read(&made), "make it anew: CONTRIBUTING.md says how");
     assert!(read(&root().join("README.md")).contains("](assets/demo/quorate.svg)"));
-    assert!(kept.contains("animation:q0 30.000s"));
+    assert!(kept.contains("Drill: stop the leader") && kept.contains("A client keeps writing."));
     // Without the animation, the first variant of each row is visible.
     let still: String = kept.lines().filter(|line| line.contains("translate(0 0)")).collect();
     for words in ["Certs", "Install", "Cluster", "5 of 5 up"] {
@@ -283,7 +279,8 @@ fn a_presenters_captions_are_in_every_export_and_no_keys_are() {
             _ => read(&out),
         };
         assert!(text.contains("Packages") && text.contains(caption), "{name} {more:?}");
-        assert!(!text.contains(" help") && !text.contains("q stops"), "{name} {more:?}");
+        let keys = [" help", "q stops", ": more", "d shows"];
+        assert!(keys.iter().all(|key| !text.contains(key)), "{name} {more:?}");
     }
 }
 

@@ -89,7 +89,10 @@ pub fn render_frames<E>(
 /// Renders the screen as it was `ms` milliseconds into the run.
 #[must_use]
 pub fn render_still(events: &[Record], ms: u64, options: &RenderOptions) -> Buffer {
-    let mut model = new_model(options);
+    render_moment(new_model(options, false), events, ms, options)
+}
+
+fn render_moment(mut model: Model, events: &[Record], ms: u64, options: &RenderOptions) -> Buffer {
     for record in events.iter().take_while(|s| s.ms <= ms) {
         apply_event(&mut model, record);
     }
@@ -105,17 +108,21 @@ pub fn render_picture(
     ms: u64,
     options: &RenderOptions,
 ) -> Buffer {
-    let mut buffer = render_still(events, ms, options);
+    let mut buffer = render_moment(new_model(options, true), events, ms, options);
     footer::draw(chapters, ms, &mut buffer);
     buffer
 }
 
-fn new_model(options: &RenderOptions) -> Model {
+fn new_model(options: &RenderOptions, is_export: bool) -> Model {
     let (columns, rows) = (options.columns, options.rows);
     // A recording's clock starts with the run.
     let run_started_at = Some(Duration::ZERO);
-    let mut model =
-        Model::from(Context { offset: options.offset, run_started_at, ..Context::default() });
+    let mut model = Model::from(Context {
+        offset: options.offset,
+        run_started_at,
+        is_export,
+        ..Context::default()
+    });
     update(&mut model, Msg::Resized(columns, rows));
     model
 }
@@ -164,7 +171,7 @@ impl<'a, S> Recorder<'a, S> {
         Self {
             options,
             on_frame,
-            model: new_model(options),
+            model: new_model(options, true),
             chapters,
             begun: 0,
             pending_chapters,

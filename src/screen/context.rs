@@ -186,6 +186,8 @@ pub struct Context {
     pub etcd: etcd::State,
     /// `None` unless this is a replay.
     pub replay: Option<replay::State>,
+    /// The screen is drawn into a file.
+    pub is_export: bool,
     /// The size of the window, in columns and rows.
     pub window: (u16, u16),
     /// The current status of the cluster.

@@ -20,7 +20,7 @@ use super::{
 
 pub fn view(model: &Model, frame: &mut Frame<'_>) {
     let area = frame.area();
-    let theme = Theme::new(model.appearance.color);
+    let theme = Theme { has_keys: !model.is_export, ..Theme::new(model.appearance.color) };
     if layout::too_small(area) {
         let text = layout::too_small_message(area);
         RowWriter::new(area, frame.buffer_mut()).paragraph(&text);

@@ -98,11 +98,11 @@ fn initial_state(
 ) -> io::Result<(LoadedReplay, Events)> {
     let following = options.follow && reader.ended().is_none();
     let (timeline, chapters) = options.timeline(reader);
-    let from =
-        options.start_chapter.as_ref().and_then(|from| chapters.iter().find(|c| c.key == *from));
+    // The narration may skip that chapter.
+    let from = reader.chapters().iter().find(|c| Some(&c.key) == options.start_chapter.as_ref());
     let position_ms = match from {
         _ if following => timeline.duration_ms(),
-        from => from.map_or(0, |chapter| chapter.ms),
+        from => from.map_or(0, |chapter| timeline.to_playback_ms(chapter.ms)),
     };
     let first_event_ms = reader.events(0).next_ms()?.unwrap_or_default();
     let (run, mut events) = reader.seek(timeline.to_run_ms(position_ms).max(first_event_ms));

@@ -24,9 +24,9 @@ fn the_demo_needs_nothing_and_goes_where_the_presenter_wants() {
     session.wait_for("Five bare Debian machines");
     // To the next chapters, and back.
     session.press("\x1b[6~\x1b[6~");
-    session.wait_for("Each machine gets certificates");
+    session.wait_for("The members start together.");
     session.press("\x1b[5~");
-    session.wait_for("The plan comes first.");
+    session.wait_for("Each machine gets its certificates");
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();

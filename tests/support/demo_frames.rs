@@ -3,7 +3,19 @@
 use quorate::history::narration::Narration;
 
 /// Each chapter's title, and texts of which each of its frames has at least one.
-const EVIDENCE: &[(&str, &[&str])] = &[];
+const EVIDENCE: &[(&str, &[&str])] = &[
+    ("The plan", &["▸ Preflight", "in six steps"]),
+    ("Certs, install, config", &["▸ Certificates", "▸ Install", "▸ Configure"]),
+    ("Start", &["▸ Start", "▸ Verify"]),
+    ("The member table", &["PEER ADDRS"]),
+    ("Drill: stop the leader", &["▸ stop", "▸ election", "writes work again"]),
+    ("Drill: the member returns", &["▸ restart", "✓ restart"]),
+    // A poll notices the fault, and then the machines are checked.
+    ("A member loses its data", &["HEALTHY", "is down", "▸ Preflight"]),
+    ("The repair's plan", &["its data is gone", "Add icc-etcd-"]),
+    ("The repair", &["Add icc-etcd-"]),
+    ("Repaired", &["Your cluster is up"]),
+];
 
 /// This many equal samples, one per second, span 3 s.
 const STILL_SAMPLES: usize = 4;

@@ -67,7 +67,11 @@ fn steps(cx: &Context) -> Vec<Row<'_>> {
 fn change_row<'a>(cx: &Context, change: &'a ChangeRow) -> Row<'a> {
     let (status, note) = match change.status {
         ChangeStatus::Pending => (StepStatus::Pending, change.change.details()),
-        ChangeStatus::Running { .. } => (StepStatus::Current, activity(cx).to_owned()),
+        ChangeStatus::Running { since_ms } => {
+            let seconds = cx.run_ms().saturating_sub(since_ms) / 1000;
+            let time = if seconds > 0 { format!(" {seconds} s") } else { String::new() };
+            (StepStatus::Current, format!("{}{time}", activity(cx)))
+        }
         ChangeStatus::Done { took_ms } => {
             (StepStatus::Done, took_ms.map(units::seconds).unwrap_or_default())
         }

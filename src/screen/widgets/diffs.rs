@@ -22,7 +22,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
             prose::line(&mut writer, line, &mut skip);
         }
     }
-    writer.overflow_hint(theme.muted("… PgDn: more"));
+    writer.overflow_hint(theme.more("PgDn"));
 }
 
 /// The added and removed lines, each with the line before and after it. Gaps are counted.
@@ -60,7 +60,7 @@ pub(crate) fn draw_settings(cx: &Context, theme: &Theme, mut writer: RowWriter<'
     let mut writer =
         panel.summary(format!("{} · ↑↓ node", summarize(file))).fill(theme, &mut writer, 0);
     writer.lines(lines(&file.diff, theme, writer.width()));
-    writer.overflow_hint(theme.muted("… d: more"));
+    writer.overflow_hint(theme.more("d"));
 }
 
 /// Summarizes a diff, as in `17 lines added, none removed`.

@@ -55,7 +55,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     for line in format(latest(cx), writer.width()).into_iter().skip(skip) {
         writer.line(line);
     }
-    writer.overflow_hint(theme.muted(if is_overlay { "… PgDn: more" } else { "… t: more" }));
+    writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { "t" }));
 }
 
 const ID_WIDTH: usize = 18;

@@ -137,14 +137,14 @@ fn draw_details(
     } else {
         lesson::sections(&lesson_of(cx, step), theme, &mut writer, true, 0);
     }
-    writer.overflow_hint(theme.muted("… w: more"));
+    writer.overflow_hint(theme.more("w"));
 }
 
 fn draw_short_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
     let purpose =
         if is_rolling(cx, step) { ROLLING_CHANGE.into() } else { lesson_of(cx, step).purpose };
     let rows = usize::from(area.height.saturating_sub(FRAME_ROWS));
-    let mut writer = Panel::new("Why").summary("w: more").draw(theme, area, buf);
+    let mut writer = Panel::new("Why").summary(theme.key_hint("w: more")).draw(theme, area, buf);
     for line in lesson::first_sentences(&purpose, theme, writer.width(), rows) {
         writer.line(line);
     }

@@ -52,7 +52,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     if !node.tasks.iter().any(|task| is_shown(&task)) {
         writer.line("No commands yet.");
     }
-    writer.overflow_hint(theme.muted("… PgDn: more"));
+    writer.overflow_hint(theme.more("PgDn"));
 }
 
 /// The height at which a panel of this width shows the whole script of `task`.
@@ -70,5 +70,5 @@ pub(crate) fn draw_task(task: &TaskState, theme: &Theme, area: Rect, buf: &mut B
     let (width, rows) = (writer.width(), writer.rows_left());
     let lines = task.plan.change.lines().flat_map(|line| text::wrap_code(line, width));
     lines.take(rows + 1).for_each(|line| writer.line(Span::styled(line, style)));
-    writer.overflow_hint(theme.muted("… x: more"));
+    writer.overflow_hint(theme.more("x"));
 }

@@ -53,7 +53,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let mut writer = Panel::new(title(model)).active(is_overlay).fill(theme, &mut writer, 0);
     let skip = if is_overlay { model.scroll_offset } else { 0 };
     model.current_page().draw_sidebar(model, theme, &mut writer, skip);
-    writer.overflow_hint(theme.muted(if is_overlay { "… PgDn: more" } else { "… w: more" }));
+    writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { "w" }));
 }
 
 /// Writes paragraphs, skipping the first `skip`.

@@ -27,6 +27,8 @@ pub(crate) struct Theme {
     pub(crate) warn: Style,
     pub(crate) bad: Style,
     pub(crate) leader: Style,
+    /// False in an exported file, whose viewer cannot press keys.
+    pub(crate) has_keys: bool,
 }
 
 impl Theme {
@@ -47,6 +49,7 @@ impl Theme {
             warn: fg(Color::Yellow),
             bad: fg(Color::Red).add_modifier(Modifier::BOLD),
             leader: fg(Color::Magenta).add_modifier(Modifier::BOLD),
+            has_keys: true,
         }
     }
 
@@ -90,6 +93,16 @@ impl Theme {
 
     pub(crate) fn muted(&self, text: impl Into<String>) -> Span<'static> {
         Span::styled(text.into(), self.dim)
+    }
+
+    /// A text that offers a key, or nothing in an export.
+    pub(crate) fn key_hint(&self, text: &'static str) -> &'static str {
+        if self.has_keys { text } else { "" }
+    }
+
+    /// Marks text that is cut off, and names the key that shows the rest.
+    pub(crate) fn more(&self, key: &str) -> Span<'static> {
+        self.muted(if self.has_keys { format!("… {key}: more") } else { "…".to_owned() })
     }
 
     /// A thin bar of `cells`, filled in the role's color.

@@ -251,7 +251,7 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
             write_line(Line::raw(format!("  {line}")));
         }
     }
-    writer.overflow_hint(theme.muted("… PgDn: more"));
+    writer.overflow_hint(theme.more("PgDn"));
 }
 
 #[cfg(test)]

@@ -81,7 +81,7 @@ fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             table(cx, contents, theme, writer);
             writer.blank();
             draw_explanation(cx, contents, writer);
-            writer.overflow_hint(theme.muted("… w: more"));
+            writer.overflow_hint(theme.more("w"));
         }
     }
 }

@@ -196,7 +196,7 @@ impl Dashboard<'_> {
         for line in problem::lines(self.cx, self.theme, writer.width()) {
             writer.line(line);
         }
-        writer.overflow_hint(self.theme.muted("… w: more"));
+        writer.overflow_hint(self.theme.more("w"));
     }
 
     /// One row for each chart, and the facts below them.
@@ -321,5 +321,5 @@ pub(crate) fn draw_kubernetes_help(
     for line in lines.skip(cx.scroll_offset) {
         writer.line(line);
     }
-    writer.overflow_hint(theme.muted("… PgDn: more"));
+    writer.overflow_hint(theme.more("PgDn"));
 }

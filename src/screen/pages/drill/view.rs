@@ -78,7 +78,7 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
         let why = if has_journal { right } else { left };
         let mut writer = Panel::new("Why").draw(theme, why, buf);
         prose::write(&mut writer, theme, &lesson::of(cx, Step::Drill).background, &mut 0);
-        writer.overflow_hint(theme.muted("… w: more"));
+        writer.overflow_hint(theme.more("w"));
         if has_journal {
             journal::draw(cx, theme, RowWriter::new(left, buf));
         } else {

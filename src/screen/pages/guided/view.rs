@@ -65,11 +65,12 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     activity::draw(cx, theme, node, buf);
     let mut writer = Panel::new("More about this step").draw(theme, more, buf);
     lesson::sections(&lesson::of(cx, step), theme, &mut writer, false, 0);
-    writer.overflow_hint(theme.muted("… w: more"));
+    writer.overflow_hint(theme.more("w"));
 }
 
 fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut writer = Panel::new(step.title()).summary("w: more").draw(theme, area, buf);
+    let mut writer =
+        Panel::new(step.title()).summary(theme.key_hint("w: more")).draw(theme, area, buf);
     let size = (writer.width().saturating_sub(LABEL_WIDTH), writer.rows_left());
     let lesson = lesson::of(cx, step);
     let sections = match env_file_lines(cx).filter(|_| step == Step::Configure) {

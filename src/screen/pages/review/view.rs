@@ -57,7 +57,9 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     overview::steps(cx, theme, &mut writer, 3);
     writer.take(usize::from(writer.rows_left() > 2));
     writer.paragraph("Only the practice machines change; nothing of yours is touched.");
-    writer.line(theme.muted("d shows the whole plan: its number, the files, and the IDs."));
+    writer.line(
+        theme.muted(theme.key_hint("d shows the whole plan: its number, the files, and the IDs.")),
+    );
 }
 
 fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {

@@ -135,7 +135,7 @@ fn menu_line(
         MenuItem::Import => {
             ("Open an existing cluster", "from one SSH login; changes nothing", "~1 min")
         }
-        MenuItem::Watch => ("Watch a recorded run", "no machines, no network, no root", "~2 min"),
+        MenuItem::Watch => ("Watch a recorded run", "no machines, no network, no root", "~1 min"),
         MenuItem::ResumeDraft => {
             line.extend(draft_spans(page, style, theme));
             return line;

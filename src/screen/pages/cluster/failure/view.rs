@@ -53,11 +53,13 @@ pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer:
     let rows = describe_problem(problem.as_ref(), cx, width, available);
     let id = problem.as_ref().map(|f| f.id.as_str()).unwrap_or_default();
     let mut summary = Line::from(theme.muted(match problems(cx).len() {
-        0 | 1 if id.is_empty() => "l: log".to_owned(),
+        0 | 1 if id.is_empty() => theme.key_hint("l: log").to_owned(),
         0 | 1 => format!("quorate explain {id}"),
-        total => format!("problem {} of {total} (←→)", page.problem + 1),
+        total => format!("problem {} of {total}{}", page.problem + 1, theme.key_hint(" (←→)")),
     }));
-    summary.extend(cx.capabilities.save.then(|| theme.muted(" · b: save a support bundle")));
+    summary.extend(
+        cx.capabilities.save.then(|| theme.muted(theme.key_hint(" · b: save a support bundle"))),
+    );
     let (title, emphasis) = if problem.is_some() {
         ("Problem", Emphasis::Failed)
     } else {
