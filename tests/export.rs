@@ -229,7 +229,7 @@ fn a_hundred_thousand_events_are_filmed_in_seconds() {
 /// CONTRIBUTING.md has the command that regenerates the picture.
 #[test]
 fn the_readmes_picture_is_that_of_the_recorded_run() {
-    let (_dir, made) = exported("demo", "quorate.svg", &["--animate", "--at", "12"]);
+    let (_dir, made) = exported("demo", "quorate.svg", &["--animate", "--at", "verify"]);
     let kept = read(&root().join("assets/demo/quorate.svg"));
     assert!(kept == read(&made), "make it anew: CONTRIBUTING.md says how");
     assert!(read(&root().join("README.md")).contains("](assets/demo/quorate.svg)"));

@@ -292,6 +292,8 @@ fn save_report_in(dirs: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -
 struct Recording {
     events: Vec<Record>,
     chapters: Vec<Chapter>,
+    /// Without the narration, which can skip some.
+    logged_chapters: Vec<Chapter>,
     end_ms: u64,
     title: String,
 }
@@ -310,7 +312,13 @@ impl Recording {
             events.push(record);
         }
         let (chapters, title) = (log.chapters().to_vec(), title(log.started()));
-        Ok(Self { events, chapters, end_ms: log.end_ms(), title })
+        Ok(Self {
+            events,
+            logged_chapters: chapters.clone(),
+            chapters,
+            end_ms: log.end_ms(),
+            title,
+        })
     }
 
     /// Resolves a time, or the title or key of a chapter, to milliseconds since the start.
@@ -318,7 +326,7 @@ impl Recording {
         let by_title =
             self.chapters.iter().find(|chapter| chapter.title.eq_ignore_ascii_case(moment));
         if let Some(chapter) =
-            self.chapters.iter().find(|chapter| chapter.key == moment).or(by_title)
+            self.logged_chapters.iter().find(|chapter| chapter.key == moment).or(by_title)
         {
             return Ok(chapter.ms);
         }
