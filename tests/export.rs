@@ -279,7 +279,7 @@ fn a_presenters_captions_are_in_every_export_and_no_keys_are() {
             _ => read(&out),
         };
         assert!(text.contains("Packages") && text.contains(caption), "{name} {more:?}");
-        let keys = [" help", "q stops", ": more", "d shows"];
+        let keys = ["? help", " help<", "q stops", ": more", "d shows"];
         assert!(keys.iter().all(|key| !text.contains(key)), "{name} {more:?}");
     }
 }

@@ -138,7 +138,7 @@ fn the_page_plays_offline_in_a_real_browser() {
     let poster = "document.getElementById('poster')";
     assert_eq!(browser.evaluate(&format!("{poster}.hidden")), false);
     let words = browser.evaluate(&format!("{poster}.textContent"));
-    assert!(words.as_str().expect("text").contains("Preflight1 of "), "the first frame: {words}");
+    assert!(words.as_str().expect("text").contains(" 1 of 8"), "the first frame: {words}");
     let times = "[...document.querySelectorAll('#chapters button')].map(b => Number(b.dataset.at))";
     let times: Vec<f64> = serde_json::from_value(browser.evaluate(times)).expect("times");
     assert!(times.len() >= 7, "{times:?}");
@@ -194,8 +194,7 @@ fn every_second_of_the_demos_page_is_presentable() {
     let mut browser = Browser::open(&page);
     browser
         .wait_until("typeof film === 'object' && document.querySelector('#player pre') !== null");
-    let seconds =
-        browser.evaluate("Math.floor(film.getState().duration)").as_u64().expect("a time");
+    let seconds = browser.evaluate("Math.ceil(film.getState().duration)").as_u64().expect("a time");
     // What the page has drawn, and how far apart the right edges of its rows are.
     let drawn = "(() => { const pre = document.querySelector('#player pre'); \
         const ends = [...pre.querySelectorAll(':scope > span')].filter(s => /[│╮╯]$/.test(s.textContent)) \

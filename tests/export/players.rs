@@ -31,10 +31,12 @@ fn a_cast_reproduces_every_frame() {
     for log in [HEALTHY, NO_PACKAGES] {
         let (_dir, cast) = exported(log, "a.cast", &[]);
         let mut ours = Vec::new();
-        let Ok(()) = render_frames(&events(log), &[], &RenderOptions::default(), |shot| {
-            ours.push(rows(shot.buffer));
-            Ok::<(), std::convert::Infallible>(())
-        });
+        let events = events(log);
+        let Ok(()) =
+            render_frames(&events, &super::chapters(&events), &RenderOptions::default(), |shot| {
+                ours.push(rows(shot.buffer));
+                Ok::<(), std::convert::Infallible>(())
+            });
         // A chapter that does not change the screen has no output event.
         ours.dedup();
         let mut theirs = screens(&read(&cast));
