@@ -2,7 +2,12 @@
 echo "survey 1"
 echo "clock $(date +%s.%N)"
 main=0 state=unknown files=
-for line in $(systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,NeedDaemonReload,DropInPaths,EnvironmentFiles); do
+show_unit() {
+  systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,NeedDaemonReload,DropInPaths,EnvironmentFiles
+}
+properties=$(show_unit)
+case $properties in *ActiveState=activating*) ! await_crash || properties=$(show_unit) ;; esac
+for line in $properties; do
   case $line in
     EnvironmentFiles=*) files="$files ${line#*=}"; continue ;;
     MainPID=*) main=${line#MainPID=} ;;
@@ -130,6 +135,7 @@ if [ $# -gt 0 ]; then
     # Another unit may have started it.
     [ "$comm" != etcd ] || main=$pid
   done
+  [ "$state" != activating ] || await_crash
 fi
 set -- /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
   /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem /etc/profile.d/etcdctl.sh
@@ -188,7 +194,10 @@ fi
 done </etc/fstab
 [ ! -d "$state_dir" ] || echo "state there"
 [ ! -d "$state_dir"/old ] || echo "state interrupted"
-for f in applied restored backup; do
+for f in "$data"/aside.restoring "$data"/aside.recovered.db "$data"/aside.moving "$state_dir"/restore.db; do
+  [ ! -e "$f" ] || echo "leftover $f"
+done
+for f in applied replaced restored backup; do
   [ -r "$state_dir"/$f ] && read -r line <"$state_dir"/$f && printf '%s %s\n' $f "$line"
 done
 if [ -r "$backup_script" ]; then
@@ -234,7 +243,12 @@ fi
 own=${own:-/var/lib/etcd/default}
 if [ -d "$own/member" ] && ! [ "$own" -ef "$data" ]; then
   set -- "$own"/member/wal/*.wal
-  [ -e "$1" ] && echo "elsewhere $(head_of "$1") $own"
+  if [ -e "$1" ]; then
+    echo "elsewhere $(head_of "$1") $own"
+    copied=0
+    [ "$(findmnt -no TARGET -T "$own")" = "$(findmnt -no TARGET -T "$at")" ] || copied=$(du -sk "$own/member" | cut -f 1)
+    echo "elsewhere-size $copied $(stat -c %s "$own"/member/snap/db 2>/dev/null)"
+  fi
 fi
 wait
 echo "survey ends"

@@ -37,6 +37,7 @@ fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
 pub(crate) fn tests() -> Vec<Test> {
     [
         reconcile(),
+        plan_rules(),
         backup(),
         campaign::rounds(),
         faults(),
@@ -100,6 +101,8 @@ fn faults() -> Vec<Test> {
         recover::a_crashed_cluster_whose_file_has_grown_is_started_not_recovered => cluster(3).machines(7).on(release),
         recover::machines_that_are_declared_gone_are_not_needed => cluster(3).on(release).gate(),
         recover::a_majority_that_is_only_cut_off_is_not_replaced_unasked => cluster(3).machines(5).on(release).gate(),
+        recover::damaged_members_get_one_finding_whose_advice_works => bare(3).on(release),
+        recover::with_all_members_damaged_the_newest_database_continues => cluster(3).on(release),
         repair::a_member_with_damaged_data_is_named_and_joins_again => bare(3).on(release),
         repair::a_member_whose_log_is_truncated_is_named_and_joins_again => cluster(3).on(release).gate(),
         repair::a_disk_that_is_not_mounted_is_not_lost_data => cluster(3).on(release).gate(),
@@ -111,7 +114,6 @@ fn faults() -> Vec<Test> {
         rollback::promise_12_a_member_that_freezes_after_the_plan_stops_the_change => cluster(3).on(release).gate(),
         rollback::after_a_kill_during_a_switch_the_next_run_rolls_back_or_finishes => cluster(3).on(release),
         rollback::a_new_ca_is_refused_while_one_of_three_machines_is_off => cluster(3).on(release).gate(),
-        rollback::an_older_copy_of_the_folder_does_not_undo_a_change => cluster(3).on(release).gate(),
         small_clusters::one_member_is_changed_after_a_warning => bare(3).on(release),
         small_clusters::two_members_are_changed_after_a_warning => bare(3).on(release),
         takeover::a_cluster_with_flags_in_its_unit_is_taken_over => bare(3).on(release).gate(),
@@ -127,6 +129,36 @@ fn faults() -> Vec<Test> {
     }
 }
 
+/// A run does what its plan and its name say, and stops only where that is safe.
+fn plan_rules() -> Vec<Test> {
+    tests! { reconcile:
+        polite_stop::promise_16_a_restore_that_has_stopped_the_members_finishes_first => cluster(3).gate(),
+        polite_stop::at_ten_moments_of_a_new_setting => cluster(3),
+        polite_stop::at_ten_moments_of_an_exchange_of_members => cluster(3).machines(5),
+        polite_stop::at_ten_moments_of_a_restart => cluster(3),
+        polite_stop::at_ten_moments_of_a_replacement => cluster(3),
+        polite_stop::at_ten_moments_of_a_recovery => cluster(3),
+        polite_stop::at_ten_moments_of_a_restore => cluster(3),
+        polite_stop::at_ten_moments_of_a_defragmentation => cluster(3),
+        whole_plan::random_edits_do_what_the_plan_says => cluster(3),
+        whole_plan::promise_15_the_plan_counts_the_backups_that_an_edit_deletes => cluster(3).gate(),
+        whole_plan::what_differs_only_after_the_review_is_left_alone => cluster(3),
+        stale_copy::an_unedited_copy_does_not_undo_a_change => cluster(3),
+        stale_copy::an_edited_copy_does_not_bring_back_a_retired_ca => cluster(3).gate(),
+        stale_copy::a_pipeline_that_never_commits_its_lock_moves_forward => cluster(3),
+        operations::only_up_starts_an_upgrade_or_a_change_of_ca => cluster(3).gate(),
+        operations::recover_keeps_the_ca_and_leaves_the_new_one_to_up => cluster(3),
+        operations::recover_gives_the_last_write_to_all_members => cluster(3),
+        operations::a_defragmentation_names_the_member_that_blocks_it => cluster(3),
+        operations::a_killed_restore_is_reported_and_leaves_nothing_behind => cluster(3),
+        operations::an_interrupted_restore_stops_the_old_cluster_that_still_serves => cluster(3).machines(5),
+        operations::a_killed_upgrade_is_reported => cluster(3),
+        operations::a_member_that_leaves_is_disabled_if_its_machine_answers => cluster(5),
+        data_dir::the_data_moves_one_member_at_a_time_and_back_if_that_fails => cluster(3).gate(),
+        data_dir::a_release_may_write_to_its_new_directory => bare(3),
+    }
+}
+
 fn backup() -> Vec<Test> {
     tests! { backup:
         restore::a_restore_that_is_killed_at_ten_moments_finishes_when_run_again => cluster(3),
@@ -137,6 +169,11 @@ fn backup() -> Vec<Test> {
         restore::a_member_that_was_off_never_serves_its_old_data => cluster(3),
         restore::every_obstacle_is_refused_before_a_member_stops => cluster(3),
         restore::recover_saves_a_backup_and_invalidates_caches => bare(5),
+        restore::a_copy_of_the_database_restores_and_the_revision_only_goes_up => bare(3).gate(),
+        restore::v2_keys_survive_recover_and_a_restore_says_that_they_are_lost => bare(3),
+        schedule::no_after_command_destroys_a_backup_unannounced => cluster(3).gate(),
+        schedule::retention_keeps_the_backups_of_an_earlier_cluster => cluster(3).gate(),
+        schedule::the_backups_of_a_timer_without_a_ledger_are_adopted => cluster(3),
         save::a_backup_is_private_and_works_without_a_quorum => cluster(3).gate(),
         schedule::nodes_back_up_by_themselves_and_a_failure_is_reported => cluster(3).gate(),
         defragment::a_database_full_of_history_takes_writes_again => cluster(3).gate(),

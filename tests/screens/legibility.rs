@@ -150,8 +150,7 @@ fn cut_words(screen: &str, elsewhere: impl FnOnce() -> String) -> Vec<String> {
 #[test]
 fn no_text_is_cut_off_without_a_way_to_read_it() {
     let mut problems = Vec::new();
-    for (name, mut model) in states().into_iter().filter(|(_, model)| model.page != PageId::Cluster)
-    {
+    for (name, mut model) in states() {
         save_pictures(&format!("sweep-{name}"), &model);
         for size in SIZES {
             let screen = text(&frame(&mut model, size));

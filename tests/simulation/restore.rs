@@ -25,7 +25,7 @@ use super::{
 #[derive(Default)]
 pub(crate) struct Restores {
     /// The operator's backup, and the release that made it.
-    snapshot: Option<(Log, usize)>,
+    pub(crate) snapshot: Option<(Log, usize)>,
     /// Every record that a node ever got.
     pub(crate) records: Vec<RestoreRecord>,
     /// The first log of each restored cluster.
@@ -100,7 +100,7 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
     }
 }
 
-fn snapshot(release: usize) -> Snapshot {
+pub(crate) fn snapshot(release: usize) -> Snapshot {
     let file = LocalFile {
         path: "backup.db".into(),
         name: String::new(),
@@ -187,6 +187,20 @@ pub(crate) fn continue_alone(world: &mut World, node: MachineIndex, assignment: 
             world.machines[other].unit = units[other];
         }
     }
+    world.start(node);
+}
+
+/// Restores the database of a member whose log etcd refuses.
+pub(crate) fn salvage(world: &mut World, node: MachineIndex, assignment: &Assignment) {
+    let survivor = world.machines[node];
+    let (Some(record), Some(kept)) = (&assignment.restore, survivor.disk) else {
+        return world.fail("23: a damaged member continues without a restore");
+    };
+    world.restores.replaced.insert(kept.cluster, kept.revision);
+    install(world, node, record, &[survivor.address], kept);
+    // The operator has agreed to the loss of the writes that this database lacks.
+    (world.disturbed, world.lost) = (true, 0);
+    world.acknowledged &= kept.writes;
     world.start(node);
 }
 

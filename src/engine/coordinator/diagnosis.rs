@@ -1,17 +1,18 @@
 //! Collects evidence from all nodes after a failure, before the verdict is reported.
 
-use super::Coordinator;
+use super::{Coordinator, StopRequest};
 use crate::{
     diagnose::case::{Case, failed_task, needs_evidence},
-    engine::job::Job,
+    engine::{evaluate::Overview, job::Job},
     event::Intent,
-    findings::Diagnosis,
+    findings::{Diagnosis, Fix},
+    plan::Reason,
 };
 
 impl Coordinator {
     /// Called when all workers are idle. Returns `false` if there is nothing to collect.
     pub(super) fn collect_evidence(&mut self) -> bool {
-        let is_due = self.verdict.is_none() && !self.state.stopping && !self.leaving;
+        let is_due = self.verdict.is_none() && self.stop != StopRequest::Honored && !self.leaving;
         if !is_due
             || self.run.evidence.is_some()
             || !needs_evidence(&self.state, &self.run.measurements)
@@ -45,6 +46,25 @@ impl Coordinator {
             plan: untried.map(|overview| &overview.plan),
             deferred: &deferred,
         };
-        case.explain(verdict)
+        self.without_refused_advice(case.explain(verdict))
+    }
+
+    /// Members can join again only a cluster that has a quorum of data. Without one, a single
+    /// finding names them all.
+    fn without_refused_advice(&self, mut causes: Vec<Diagnosis>) -> Vec<Diagnosis> {
+        let reason = Reason::QuorumDataLost;
+        let is_lost = |overview: &&Overview| {
+            overview.plan.blocker == Some(reason) || overview.plan.survivor().is_some()
+        };
+        let Some(overview) = self.overview.as_ref().filter(is_lost) else { return causes };
+        let count = causes.len();
+        causes
+            .retain(|cause| !cause.fixes().iter().any(|fix| matches!(fix, Fix::MoveAside { .. })));
+        let lost = overview.explain(&self.config, reason);
+        if causes.len() < count && self.state.findings.iter().all(|earlier| earlier.id != lost.id())
+        {
+            causes.insert(0, lost);
+        }
+        causes
     }
 }

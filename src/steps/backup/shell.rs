@@ -10,8 +10,11 @@ use crate::{
         quote,
     },
     steps::NodeContext,
-    survey::{Facts, local_etcd},
+    survey::{Facts, inspect, local_etcd},
 };
+
+/// Defines the shell functions `checksum_in`, `matches_checksum` and `is_intact`.
+pub(super) const VERIFY: &str = include_str!("verify.sh");
 
 /// Enough to pass over a database several times, at the 3 MB/s of an overloaded machine.
 pub(in crate::steps) fn timeout(db_bytes: Option<u64>) -> Duration {
@@ -40,8 +43,7 @@ pub(in crate::steps) fn with_tools_in(
 
 /// The functions for any etcd, with the paths and certificates of its running process.
 pub(in crate::steps) fn for_process(cluster: &Cluster, facts: &Facts, failure: &str) -> String {
-    let elsewhere = facts.elsewhere.as_ref().filter(|_| facts.data.is_none());
-    let data = elsewhere.map_or(&cluster.data_dir, |other| &other.dir).to_string_lossy();
+    let data = facts.data_dir(cluster).to_string_lossy();
     let process = facts.process.as_ref();
     let installed = layout::program_path(facts.upstream, "");
     let tools = process.and_then(|process| process.executable.rsplit_once('/'));
@@ -61,6 +63,8 @@ fn functions(data: &str, tools: &str, flags: &str, failure: &str) -> String {
         .line(format!("data={data} tools={tools} reserve_kib={MIN_FREE_KIB}"))
         .line(format!(r#"own_ctl() {{ tool etcdctl {flags} "$@"; }}"#))
         .line(format!(r#"fail() {{ echo "{failure}$*" >&2; exit 1; }}"#))
+        .include(inspect::REVISION)
+        .include(VERIFY)
         .include(include_str!("shell.sh"))
         .into()
 }

@@ -81,7 +81,8 @@ fn missing_release(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> Opt
             (installed.minor..=installed.minor + 1).contains(&wanted.minor)
         })
     };
-    let wanted = inputs.etcd.version.filter(is_next).or_else(|| inputs.release(cluster, facts));
+    let upgrade = inputs.etcd.version.filter(|_| inputs.request.operation.installs_new_version());
+    let wanted = upgrade.filter(is_next).or_else(|| inputs.release(cluster, facts));
     wanted.filter(|version| facts.upstream != Some(*version))
 }
 
@@ -256,8 +257,10 @@ pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
         .clone()
         .var("releases", RELEASES_DIR)
         .include(include_str!("tarball/probe_no_releases.sh"));
-    let change =
-        variables.include(unlink_script()).include(include_str!("tarball/remove_releases.sh"));
+    let change = variables
+        .include(unlink_script())
+        .include(crate::steps::reset::REMOVE_DIR)
+        .include(include_str!("tarball/remove_releases.sh"));
     let title = "Remove the upstream release";
     let release = Task::new(Step::Reset, "upstream", title, probe.build(), change.build());
     vec![unit::reset(node.cluster), release]

@@ -94,7 +94,7 @@ fn row(
         text::pad_to_width(&text::fit_end(entry.place(), place_width), place_width),
     );
     let (note, note_style) =
-        if entry.doubtful { ("may be stale", theme.warn) } else { (entry.occasion(), theme.dim) };
+        entry.caveat().map_or((entry.occasion(), theme.dim), |caveat| (caveat, theme.warn));
     let (pointer, style) = theme.pointer(is_selected);
     let note = Span::styled(text::pad_to_width(note, NOTE_WIDTH), note_style);
     let mut line = Line::from(vec![pointer, Span::styled(cells, style), note]);
