@@ -50,6 +50,8 @@ pub struct RunView {
     pub was_unhealthy: bool,
     /// Each with its time in milliseconds.
     pub exercise_events: Vec<(u64, ExerciseEvent)>,
+    /// The node and the rows of a shell that is being recorded.
+    pub shell_screen: Option<(MemberName, Vec<String>)>,
     sightings: Sightings,
     /// The source of each finding in `state`.
     diagnoses: Vec<(Finding, Diagnosis)>,
@@ -117,6 +119,7 @@ impl RunView {
                 let own = Some((*average_us, node.clone()));
                 self.slowest_disk = self.slowest_disk.take().max(own);
             }
+            RunEvent::Looked(looked) if !looked.by_hand => self.shell_screen = None,
             RunEvent::Watching { node, .. } => drop(self.mistakes.remove(node)),
             RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well }
                 if self.has_intent(Intent::Up) =>
@@ -158,6 +161,9 @@ impl RunView {
             (Detail::Changes { remaining, voters }, _) => {
                 self.changes.update(ms, remaining, voters);
                 self.sightings.set_voters(ms, &self.state, voters);
+            }
+            (Detail::ShellScreen { node, rows }, _) => {
+                self.shell_screen = Some((node.clone(), rows.clone()));
             }
             (Detail::FinishingFirst, _) => self.is_finishing_first = true,
             (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),
