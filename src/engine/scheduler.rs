@@ -30,7 +30,7 @@ pub fn schedule(config: &RunConfig, run: &RunProgress) -> Vec<(MemberName, NextA
     let next = run
         .nodes
         .iter()
-        .filter(|(_, progress)| !progress.busy && !progress.given_up)
+        .filter(|(_, progress)| progress.takes_jobs())
         .filter_map(|(name, progress)| {
             let own_action = next_action(config, run, name, progress);
             let next =

@@ -131,6 +131,21 @@ fn a_node_stopped_in_mid_job_ends_as_stopped() {
 }
 
 #[test]
+fn a_survey_that_a_stop_has_canceled_is_not_repeated() {
+    let dir = tempfile::tempdir().unwrap();
+    let config = config(dir.path());
+    let mut run = scheduler::progress::RunProgress::new(&config);
+    run.observe();
+    let surveys = scheduler::schedule(&config, &run);
+    assert_eq!(surveys.len(), 5);
+    run.stopping = true;
+    for (node, _) in surveys {
+        run.apply_report(&config, &node, job::JobResult::Cancelled, 0);
+    }
+    assert!(scheduler::schedule(&config, &run).is_empty());
+}
+
+#[test]
 fn a_panic_fails_only_its_node() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());

@@ -27,8 +27,7 @@ pub(crate) fn lock_before_changes(
     if !config.is_mutating() {
         return next;
     }
-    let idle =
-        |progress: &NodeProgress| !progress.busy && !progress.given_up && progress.undo.is_none();
+    let idle = |progress: &NodeProgress| progress.takes_jobs() && progress.undo.is_none();
     let jobs = |next: &[(MemberName, NextAction)], job: &Job, held: bool| -> Vec<_> {
         let has_job = |name| next.iter().any(|(node, _)| node == name);
         let nodes = run.nodes.iter().filter(|(name, progress)| {

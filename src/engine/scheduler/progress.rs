@@ -92,6 +92,8 @@ pub enum WriteCheck {
 pub struct NodeProgress {
     /// The node is unreachable, and reconnecting has stopped.
     pub given_up: bool,
+    /// The run has stopped and canceled a job. Any further one would be canceled too.
+    pub canceled: bool,
     /// The node's worker is running a job.
     pub busy: bool,
     /// The last survey, unless something may have changed since then.
@@ -182,6 +184,7 @@ impl NodeProgress {
     fn new(step: Step) -> Self {
         Self {
             given_up: false,
+            canceled: false,
             busy: false,
             surveyed: None,
             step,
@@ -195,6 +198,10 @@ impl NodeProgress {
             ended: BTreeMap::new(),
             busy_ms: 0,
         }
+    }
+
+    pub(super) fn takes_jobs(&self) -> bool {
+        !(self.busy || self.given_up || self.canceled)
     }
 
     #[must_use]
@@ -399,7 +406,10 @@ impl RunProgress {
                 self.write_check = WriteCheck::Finished;
                 progress.end_step(node, StepOutcome::Failed)
             }
-            JobResult::Cancelled => progress.end_step(node, StepOutcome::Stopped),
+            JobResult::Cancelled => {
+                progress.canceled = true;
+                progress.end_step(node, StepOutcome::Stopped)
+            }
         }
     }
 
