@@ -63,7 +63,10 @@ fn unlogged_area(live: &[String], (columns, rows): (u16, u16)) -> Rect {
 }
 
 /// The cells outside `area`, row by row.
-fn outside<T>(area: Rect, rows: impl IntoIterator<Item = impl IntoIterator<Item = T>>) -> Vec<Vec<T>> {
+fn outside<T>(
+    area: Rect,
+    rows: impl IntoIterator<Item = impl IntoIterator<Item = T>>,
+) -> Vec<Vec<T>> {
     let row = |(y, cells)| {
         let cells = (0..).zip(cells).filter(|(x, _)| !area.contains(Position::new(*x, y)));
         cells.map(|(_, cell)| cell).collect()
