@@ -28,6 +28,7 @@ use crate::{
 
 /// Extends the public [`RunState`], to which it dereferences, with what the details say.
 #[derive(Clone, Debug, Default, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct RunView {
     pub state: RunState,
     /// `None` if an older log does not reveal it.

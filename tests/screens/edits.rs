@@ -272,6 +272,7 @@ fn data_in_the_way_can_be_moved_aside_but_not_by_enter_alone() {
     assert_eq!(model.request.consents.move_aside, [model.run.nodes[0].plan.name.clone()].into());
 }
 
+#[expect(clippy::panic, reason = "fails the test")]
 fn written(effects: &[Effect]) -> (&str, &str, Option<&str>) {
     let [Effect::Job(Job::Edit(EditJob::Write { before, after, new_member }))] = effects else {
         panic!("no edit")
