@@ -28,6 +28,7 @@ use crate::{
 
 /// Extends the public [`RunState`], to which it dereferences, with what the details say.
 #[derive(Clone, Debug, Default, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct RunView {
     pub state: RunState,
     /// `None` if an older log does not reveal it.
@@ -169,6 +170,13 @@ impl RunView {
             (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),
             (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
             (Detail::Exercise(event), _) => self.exercise_events.push((ms, event.clone())),
+        }
+    }
+
+    /// Counts output of the node with this index, for a reader that skips the text.
+    pub fn count_output(&mut self, node: usize, line_count: usize) {
+        if let Some(node) = self.state.nodes.get(node) {
+            self.activities.count_output(&node.plan.name, line_count);
         }
     }
 

@@ -20,6 +20,12 @@ pub struct Activity {
     pub upload: Option<(u64, u64)>,
 }
 
+/// The lines that an output event adds to its node's log, with the note about those left out.
+#[must_use]
+pub fn logged_lines(lines: usize, left_out: u64) -> usize {
+    lines + usize::from(left_out > 0)
+}
+
 impl Activities {
     #[must_use]
     pub fn of(&self, node: &MemberName) -> Option<&Activity> {
@@ -33,12 +39,16 @@ impl Activities {
                 self.0.insert(node.clone(), activity);
             }
             RunEvent::Output { node, lines, left_out, .. } => {
-                if let Some(activity) = self.0.get_mut(node) {
-                    activity.output_lines += lines.len() + usize::from(*left_out > 0);
-                }
+                self.count_output(node, logged_lines(lines.len(), *left_out));
             }
             RunEvent::Progress { node, .. } => self.set_upload(node, None),
             _ => {}
+        }
+    }
+
+    pub(super) fn count_output(&mut self, node: &MemberName, line_count: usize) {
+        if let Some(activity) = self.0.get_mut(node) {
+            activity.output_lines += line_count;
         }
     }
 

@@ -5,6 +5,8 @@
 
 use std::{io, ops::Range};
 
+use serde::{Deserialize, de::IgnoredAny};
+
 use super::{
     Gap, read,
     source::{Lines, Source},
@@ -13,7 +15,7 @@ use crate::{
     event::{self, Ended, RunEvent, RunState},
     history::chapters::ChapterBuilder,
     record::Record,
-    view::RunView,
+    view::{RunView, activity::logged_lines},
 };
 
 const EVENTS_PER_SNAPSHOT: usize = 4_000;
@@ -139,8 +141,9 @@ impl Scan {
         match parsed {
             ParsedLine::Blank => return,
             ParsedLine::Invalid => return self.bad_lines = count_bad(self.bad_lines, self.line),
-            ParsedLine::Output { ms, node } => {
+            ParsedLine::Output { ms, node, line_count } => {
                 self.advance_clock(ms);
+                self.state.count_output(node, line_count);
                 if let Some(output_offsets) = self.output_offsets.get_mut(node) {
                     output_offsets.push(offset);
                 }
@@ -211,6 +214,7 @@ enum ParsedLine {
     Output {
         ms: u64,
         node: usize,
+        line_count: usize,
     },
     Event(Box<Record>),
     Invalid,
@@ -220,34 +224,45 @@ fn parse_line(line: &[u8], state: &RunView) -> ParsedLine {
     if line.trim_ascii().is_empty() {
         return ParsedLine::Blank;
     }
-    if let Some((ms, name)) = parse_output_prefix(line) {
+    if let Some((ms, name, line_count)) = parse_output_prefix(line) {
         let node = state.nodes.iter().position(|n| n.plan.name.as_str().as_bytes() == name);
         if let Some(node) = node {
-            return ParsedLine::Output { ms, node };
+            return ParsedLine::Output { ms, node, line_count };
         }
     }
     let Some(record) = read::event(line) else { return ParsedLine::Invalid };
     // Output that another program has reformatted misses the fast path above.
-    let node = match &record.event {
-        RunEvent::Output { node, .. } => state.nodes.iter().position(|n| &n.plan.name == node),
-        _ => None,
-    };
-    match node {
-        Some(node) => ParsedLine::Output { ms: record.ms, node },
-        None => ParsedLine::Event(Box::new(record)),
+    if let RunEvent::Output { node, lines, left_out, .. } = &record.event
+        && let Some(node) = state.nodes.iter().position(|n| &n.plan.name == node)
+    {
+        let line_count = logged_lines(lines.len(), *left_out);
+        return ParsedLine::Output { ms: record.ms, node, line_count };
     }
+    ParsedLine::Event(Box::new(record))
 }
 
-/// The fast path: extracts the time and node name from an output event in quorate's exact layout.
-fn parse_output_prefix(line: &[u8]) -> Option<(u64, &[u8])> {
+/// An output record, read without allocating its text.
+#[derive(Deserialize)]
+struct OutputRecord {
+    event: OutputSize,
+}
+
+#[derive(Deserialize)]
+struct OutputSize {
+    lines: Vec<IgnoredAny>,
+    #[serde(default)]
+    left_out: u64,
+}
+
+/// The fast path: extracts the time, the node and the size of an output event in quorate's exact layout.
+fn parse_output_prefix(line: &[u8]) -> Option<(u64, &[u8], usize)> {
     let text = std::str::from_utf8(line).ok().filter(|text| text.ends_with("}}"))?;
     let rest = line.strip_prefix(b"{\"ms\":")?;
     let digits = rest.iter().take_while(|b| b.is_ascii_digit()).count();
     let (ms, rest) = rest.split_at_checked(digits)?;
     let rest = rest.strip_prefix(b",\"event\":{\"is\":\"output\",\"node\":\"")?;
     let name = rest.get(..memchr::memchr(b'"', rest)?)?;
-    // The rest of the line is skipped, but must still be valid JSON.
-    serde_json::from_str::<serde::de::IgnoredAny>(text).ok()?;
+    let OutputSize { lines, left_out } = serde_json::from_str::<OutputRecord>(text).ok()?.event;
     let ms = std::str::from_utf8(ms).ok()?.parse().ok()?;
-    read::is_plausible_time(ms).then_some((ms, name))
+    read::is_plausible_time(ms).then_some((ms, name, logged_lines(lines.len(), left_out)))
 }
