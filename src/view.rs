@@ -173,6 +173,13 @@ impl RunView {
         }
     }
 
+    /// Counts output of the node with this index, for a reader that skips the text.
+    pub fn count_output(&mut self, node: usize, line_count: usize) {
+        if let Some(node) = self.state.nodes.get(node) {
+            self.activities.count_output(&node.plan.name, line_count);
+        }
+    }
+
     /// Takes in a poll. Only those that differ from the previous one also arrive as records.
     pub fn set_status(&mut self, ms: u64, status: Status) {
         self.was_unhealthy |= matches!(status.health(), Health::Degraded | Health::NoWrites);
