@@ -81,6 +81,12 @@ impl Deref for RunView {
 }
 
 impl RunView {
+    /// Whether the run was logged without details.
+    #[must_use]
+    pub fn is_legacy(&self) -> bool {
+        self.legacy.is_some()
+    }
+
     pub fn apply(&mut self, record: &Record) {
         let (ms, event) = (record.ms, &record.event);
         if matches!(event, RunEvent::RunStarted(_)) {

@@ -95,3 +95,9 @@ pub fn current(cx: &Context) -> Option<Outlook> {
 pub fn is_pending(cx: &Context) -> bool {
     cx.capabilities.refresh && needs_check(cx) && current(cx).is_none()
 }
+
+/// Whether this replays an older version, which offered a repair for any fault outside an exercise.
+#[must_use]
+pub fn offered_repair_unchecked(cx: &Context) -> bool {
+    cx.run.is_legacy() && cx.live.is_recorded && cx.live.exercise.is_none()
+}

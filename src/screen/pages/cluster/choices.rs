@@ -199,6 +199,7 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     let exercise = cx.live.exercise.as_ref();
     let Outlook { can_repair, needs_restore: needs_backup } =
         outlook::current(cx).unwrap_or_default();
+    let can_repair = can_repair || outlook::offered_repair_unchecked(cx);
     let choices = [
         (cx.capabilities.backups && needs_backup, ClusterAction::Backups),
         (can_renew, ClusterAction::Renew),
