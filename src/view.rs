@@ -81,10 +81,10 @@ impl Deref for RunView {
 }
 
 impl RunView {
-    /// Whether the run was logged without details.
+    /// Whether the polls were logged without details.
     #[must_use]
-    pub fn is_legacy(&self) -> bool {
-        self.legacy.is_some()
+    pub fn has_legacy_polls(&self) -> bool {
+        self.legacy.as_ref().is_some_and(|legacy| legacy.has_polls)
     }
 
     pub fn apply(&mut self, record: &Record) {

@@ -51,6 +51,8 @@ pub(crate) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             if page == PageId::Guided {
                 model.pages.guided.step = step.or(model.pages.guided.step);
                 model.pages.guided.choice = 0;
+            } else if page == PageId::Cluster {
+                model.pages.cluster.follow_down_member(cx);
             }
             return Vec::new();
         }

@@ -27,6 +27,7 @@ pub(super) struct Decoder {
     /// The oldest logs report no voters, and list the changes only once.
     has_reports: bool,
     last_serial: usize,
+    pub(super) has_polls: bool,
 }
 
 impl Decoder {
@@ -69,6 +70,7 @@ impl Decoder {
                 None
             }
             RunEvent::Watched { step: Step::Drill, .. } => {
+                self.has_polls = true;
                 let members = run.nodes.iter().map(|node| polled_member(run, node));
                 Some(Detail::StatusPolled(Status { members: members.collect::<Option<_>>()? }))
             }

@@ -232,6 +232,20 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
 }
 
 #[test]
+fn after_one_repair_the_shell_opens_on_the_member_that_is_still_down() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.model.now = Duration::from_secs(70);
+    lab.break_with("Surprise me");
+    lab.poll(&[3, 4]);
+    lab.passed = vec![true];
+    lab.press(&[Char('s')]);
+    lab.send(Msg::Shell(b"# ".to_vec()));
+    lab.poll(&[4]);
+    lab.press(&[F(2), Enter, Char('s')]);
+    lab.assert_shows(&["root@icc-etcd-5"], &["root@icc-etcd-4"]);
+}
+
+#[test]
 fn an_exercise_ends_with_the_next_run_that_succeeds() {
     let mut first = Lab::new(HEALTHY);
     first.break_with("Lose a member's data");

@@ -99,5 +99,5 @@ pub fn is_pending(cx: &Context) -> bool {
 /// Whether this replays an older version, which offered a repair for any fault outside an exercise.
 #[must_use]
 pub fn offered_repair_unchecked(cx: &Context) -> bool {
-    cx.run.is_legacy() && cx.live.is_recorded && cx.live.exercise.is_none()
+    cx.run.has_legacy_polls() && cx.live.exercise.is_none()
 }

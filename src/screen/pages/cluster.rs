@@ -70,10 +70,15 @@ impl Cluster {
             _ => selected.filter(|_| self.choice > 0 || !is_unhealthy),
         };
         self.choice = after.iter().position(|action| Some(*action) == target).unwrap_or_default();
+        self.follow_down_member(cx);
+        effects
+    }
+
+    /// Selects a member that is down, unless the user is busy with another.
+    pub(crate) fn follow_down_member(&self, cx: &mut Context) {
         if cx.page == PageId::Cluster && cx.overlay.is_none() && !self.in_table {
             live::select_down_member(cx);
         }
-        effects
     }
 
     /// Takes in whether quorate can repair the fault. Repair is selected, unless the user has moved on.
