@@ -74,10 +74,10 @@ fn screen(shape: Shape, file: &Path) -> Result<[Row; 3]> {
     session.press("\u{1b}[F");
     session.wait_longer("Your cluster is up.", TIMEOUT_FACTOR);
     session.press("\u{1b}[H");
-    session.wait_longer("Preflight:", TIMEOUT_FACTOR);
+    session.wait_longer("▸ Preflight", TIMEOUT_FACTOR);
     let mut longest: f64 = 0.0;
     for _ in 0..20 {
-        for (key, page) in [("\u{1b}[F", "Your cluster is up."), ("\u{1b}[H", "Preflight:")] {
+        for (key, page) in [("\u{1b}[F", "Your cluster is up."), ("\u{1b}[H", "▸ Preflight")] {
             let started_at = Instant::now();
             session.press(key);
             session.wait_longer(page, TIMEOUT_FACTOR);

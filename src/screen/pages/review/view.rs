@@ -5,6 +5,7 @@ use ratatui::text::{Line, Span};
 use crate::{
     cluster::{MemberName, kubeadm},
     event::{Intent, Step, words::number},
+    record::change::{Cost, Subject},
     screen::{
         Context, Overlay, kubernetes,
         pages::review::{Review, preflight_warnings},
@@ -23,10 +24,13 @@ const ROLLBACK_NOTE: &str = "A member that does not serve after a restart is rol
 /// For a plan that copies new certificates, and restarts no member.
 fn renewal_note(cx: &Context) -> Option<String> {
     let changed = || cx.run.files.iter().filter(|file| !file.diff.is_empty());
+    let mut differences = cx.run.changes.rows().iter().flat_map(|row| &row.change.differences);
     let is_renewal = changed().next().is_some()
         && changed().all(|file| [layout::CERT, layout::KEY].contains(&file.path.as_str()))
         && cx.run.operation_kind() == OperationKind::Apply
-        && cx.run.changes.rows().iter().all(|row| row.change.differences.is_empty())
+        && differences.all(|difference| {
+            difference.subject == Subject::Certificate && difference.cost == Some(Cost::Nothing)
+        })
         && cx.run.changes.voters().iter().all(|voter| cx.run.changes.is_up(voter));
     let (day, _) = cx.certificate_expiry()?;
     is_renewal.then(|| format!("The new certificates expire {day}. No member restarts."))
