@@ -31,16 +31,16 @@ impl Shape {
 /// The time before each added event, in milliseconds.
 const GAP_MS: u64 = 5;
 
-/// Writes a log of `events` events, which starts and ends like the demo run.
+/// Writes a log of `events` events, which starts and ends like the demo's setup.
 pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
     let real = include_str!("../../assets/demo/run.ndjson").lines();
     let real: Vec<Record> =
         real.map(serde_json::from_str).collect::<std::result::Result<_, _>>()?;
     let is_end =
         |s: &Record| matches!(s.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. });
-    let (ends, rest): (Vec<_>, Vec<_>) = real.into_iter().partition(is_end);
-    let (first, body) = rest.split_first().ok_or("an empty log")?;
-    let body_len = events - ends.len() - 1;
+    let end = real.iter().position(is_end).ok_or("no verdict")?;
+    let (first, body) = real[..end].split_first().ok_or("an empty log")?;
+    let body_len = events - 2;
     let mut log = Log { out: BufWriter::new(File::create(path)?), ms: 0 };
     log.write(first, 0)?;
     match shape {
@@ -65,16 +65,16 @@ pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
         }
         Shape::Changes => {
             let mut previous_ms = 0;
-            for record in body.iter().cycle().take(body_len) {
+            // The first pass is cut short, so that the last one is complete.
+            let skipped = body.len() - body_len % body.len();
+            for record in body.iter().cycle().skip(skipped).take(body_len) {
                 // The timestamps go backward where the cycle restarts.
                 log.write(record, record.ms.checked_sub(previous_ms).unwrap_or(GAP_MS))?;
                 previous_ms = record.ms;
             }
         }
     }
-    for record in &ends {
-        log.write(record, GAP_MS)?;
-    }
+    log.write(&real[end], GAP_MS)?;
     Ok(log.out.flush()?)
 }
 
