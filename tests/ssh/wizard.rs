@@ -81,7 +81,7 @@ fn continue_to_review(session: &mut Session) {
 /// Returns to the wizard, checks that the answers are kept, and quits.
 fn go_back_and_quit(session: &mut Session) {
     session.press("\x1b");
-    session.wait_for("Saved in         ./icc-etcd");
+    session.wait_for("Saved in        ./icc-etcd");
     session.press("q");
     session.wait_for_exit();
 }
@@ -134,7 +134,7 @@ fn assert_wizard_leaks_nothing(config: &str) {
     session.press("\r");
     session.wait_for("Three machines are new to this computer");
     session.wait_for("showed this key");
-    session.wait_for("Log in as     alice                ✓ from ~/.ssh/config");
+    session.wait_for("Log in as     alice               ✓ from ~/.ssh/config");
     // All host keys are prompted for before any secret.
     session.wait_for("Continue (3 keys left)");
     session.press(&format!("\x1b[200~{}\x1b[201~", fingerprints(&servers).replace('\n', "\r")));
@@ -143,7 +143,7 @@ fn assert_wizard_leaks_nothing(config: &str) {
     mistype_then_enter(&mut session, "sudo password", PASSWORD);
     session.wait_for("with root access. Nothing was changed.");
     for words in [
-        "With          ~/.ssh/id_icc        ✓ passphrase asked once",
+        "With          ~/.ssh/id_icc       ✓ passphrase asked once",
         "Root access   sudo with a password asked once, kept in memory only",
         "✓ works on etcd-",
     ] {
@@ -204,11 +204,11 @@ fn a_refused_name_is_answered_on_the_page_and_goes_into_the_cluster_file() {
     session.wait_for("Continue (1 key left)");
     session.press(&format!("\x1b[200~{}\x1b[201~", fingerprints(&servers).replace('\n', "\r")));
     enter_secret(&mut session, "Passphrase", PASSPHRASE);
-    session.wait_for("▸ Log in as     root                 ! your name on this computer");
+    session.wait_for("▸ Log in as     root                ! your name on this computer");
     session.press("bob\r");
     session.wait_for("with root access. Nothing was changed.");
     let screen = session.text();
-    assert!(screen.contains("Log in as     bob                  ✓ as you typed"), "{screen}");
+    assert!(screen.contains("Log in as     bob                 ✓ as you typed"), "{screen}");
     continue_to_review(&mut session);
     let file = fs::read_to_string(home.path().join("icc-etcd/cluster.toml")).unwrap();
     assert!(file.contains("[ssh]\nuser = \"bob\""), "{file}");

@@ -43,7 +43,7 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
             _ if others.is_empty() => "asked once, kept in memory only",
             _ => "asked once, kept in memory",
         };
-        let value = text::pad_to_width(root, FIELD_WIDTH);
+        let value = format!("{root:width$} ", width = FIELD_WIDTH - 1);
         writer.line(theme.labeled(
             "  Root access",
             LABEL_WIDTH + 2,
