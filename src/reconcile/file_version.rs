@@ -56,7 +56,7 @@ impl FileVersion {
             .var("version", format!("{} {}", self.serial, self.digest))
             .var("replaced", replaced.join(" "));
         let probe = variables.clone().line(
-            r#"grep -qsx "$version" "$state/applied" && grep -qsx "$replaced" "$state/replaced" || { echo 'not noted yet'; exit 1; }"#,
+            r#"{ grep -qsx "$version" "$state/applied" && grep -qsx "$replaced" "$state/replaced"; } || { echo 'not noted yet'; exit 1; }"#,
         );
         let change = variables.include(include_str!("file_version.sh"));
         Task::new(

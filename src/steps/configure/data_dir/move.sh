@@ -1,3 +1,4 @@
+# shellcheck disable=SC2030,SC2031,SC2154 # $data changes only for the subshell; the caller sets $old_data
 # relocate FROM TO: at every moment, one of the two has all the data. A copy's original stays, with the date added.
 relocate() {
   [ ! -e "$2/member" ] || { echo "$2/member already exists"; return 1; }
