@@ -36,7 +36,10 @@ impl Change {
     pub(super) fn requires(&self, later: ChangeKind, node: Option<NodeIndex>) -> bool {
         let is_same_node = node.is_some_and(|node| self.nodes.contains(&node));
         match self.kind {
-            ChangeKind::Remove => later == ChangeKind::FinishJoin && is_same_node,
+            // A member without a node leaves before its successor joins if it has to.
+            ChangeKind::Remove => {
+                later == ChangeKind::FinishJoin && (is_same_node || self.nodes.is_empty())
+            }
             ChangeKind::FreeAddress | ChangeKind::BringBackAddress => {
                 later == ChangeKind::MoveAddress
             }

@@ -35,9 +35,13 @@ pub fn assignments(
     let is_last =
         change.kind.rounds().last() == Some(&round.actions) && change.kind != ChangeKind::BackUp;
     let is_request = round.actions.iter().any(|action| action.is_request());
-    // Afterwards, the member list no longer shows what such a round has replaced.
-    let replaces_members = is_request || round.actions.contains(&Action::ReplaceData);
-    let records_file = (is_last || replaces_members) && assessment.request.scope != Scope::Database;
+    // Afterwards, a survey no longer shows what such a round has replaced.
+    let replaces = is_request
+        || round
+            .actions
+            .iter()
+            .any(|action| matches!(action, Action::ReplaceData | Action::Switch));
+    let records_file = (is_last || replaces) && assessment.request.scope != Scope::Database;
     let assignment = |actions| Assignment {
         old_cas: old_cas.iter().copied().collect(),
         file: records_file.then(|| assessment.file.clone()),

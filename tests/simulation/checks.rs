@@ -7,7 +7,7 @@ use quorate::{cluster::MemberName, plan::Action, reconcile::Approval, steps::Ass
 use super::{
     names::{host, member_id},
     operator::Operator,
-    world::{Log, Machine, MachineIndex, Settings, World},
+    world::{Log, Machine, MachineIndex, Query, Settings, World},
 };
 
 impl Operator {
@@ -89,13 +89,14 @@ pub(crate) fn healthy(world: &World) -> Option<(Vec<u32>, Log)> {
 pub(crate) fn check_remove(world: &mut World, id: u32, operator: &Operator) {
     let Some((healthy, log)) = healthy(world) else { return };
     // The newer file may have added it.
-    let newer = |m: &Machine| {
+    let newer = |(node, m): (usize, &Machine)| {
         m.powered_on
             && m.reachable
+            && world.timeout != Some((node, Query::Survey))
             && m.file > operator.serial
             && operator.file.contains(&m.address)
     };
-    if operator.is_outdated && world.machines.iter().any(newer) {
+    if operator.is_outdated && world.machines.iter().enumerate().any(newer) {
         world.fail("21: an older file undoes a change");
     }
     // A machine that took another one's address hides it.

@@ -92,7 +92,15 @@ fn edit(world: &mut World, operator: &mut Operator, is_pipeline: bool) {
         5 => operator.data_dir += 1,
         6 if !is_pipeline => operator.keep = None,
         7 if !is_pipeline => grow_file(world, operator),
-        8 if !is_pipeline => shrink_file(world, operator),
+        8 if !is_pipeline => {
+            let before = operator.clone();
+            shrink_file(world, operator);
+            // One member has to stay in the file.
+            let serves = |m: &Machine| m.leader.is_some() && operator.file.contains(&m.address);
+            if !world.machines.iter().any(serves) {
+                *operator = before;
+            }
+        }
         _ => {}
     }
     // A new member can be given only the release in the file.
@@ -114,8 +122,12 @@ fn raise_quota(operator: &mut Operator) {
 
 fn choose_operation(world: &mut World, operator: &Operator) -> Operation {
     let running = world.leader().map(|leader| world.machines[leader]);
+    let leaves = |m: &Machine| m.leader.is_some() && !operator.file.contains(&m.address);
     match world.random.below(7) {
-        0 => Operation::Restart { before_unix: world.now_unix },
+        // `restart` has no flag to remove a member.
+        0 if !world.machines.iter().any(leaves) => {
+            Operation::Restart { before_unix: world.now_unix }
+        }
         1 => Operation::Defragment(Defragment::KeepHistory),
         2 => {
             world.exceeded_quota = running.map(|machine| machine.running_settings);
@@ -141,6 +153,14 @@ fn follow_advice(world: &mut World, operator: &mut Operator) {
         }
         let advice = operator.report.advice.clone();
         world.record(|| format!("  advice: {advice}"));
+        // A machine that a restore has left out still has the old cluster's data.
+        if let RunOutcome::Refused(Reason::ForeignData { node, .. }) = ended
+            && advice.starts_with("Move that data away")
+        {
+            let address = operator.file[node];
+            world.machines.iter_mut().filter(|m| m.address == address).for_each(|m| m.disk = None);
+            continue;
+        }
         if matches!(ended, RunOutcome::Refused(_)) && !tried.is_empty() {
             return world.fail("rule 5: quorate refuses what it has advised");
         }

@@ -63,7 +63,7 @@ pub(crate) struct Report {
     pub(crate) plan: Vec<(Vec<Address>, PlannedChange)>,
     /// The remedy of the finding with which it ended, or else the command that continues it.
     pub(crate) advice: String,
-    finished: Vec<ChangeKind>,
+    pub(crate) finished: Vec<ChangeKind>,
 }
 
 #[derive(Clone, Copy)]

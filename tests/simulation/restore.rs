@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use quorate::{
     cluster::{ClusterId, Digest},
-    plan::Reason,
+    plan::{ChangeKind, Reason},
     script::LocalFile,
     steps::{
         Assignment, Operation,
@@ -92,6 +92,14 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
         return world.fail("24: running the restore again does not finish it");
     }
     operator.request.operation = Operation::Apply;
+    // A run that only finishes an earlier restore leaves a pending upgrade to `up`.
+    let has_only_finished = !operator.report.finished.contains(&ChangeKind::Restore);
+    for _ in (0..MAX_RETRIES).filter(|_| has_only_finished) {
+        match up(world, operator, usize::MAX) {
+            RunOutcome::NoChanges => break,
+            ended => operator.follow_advice(ended),
+        }
+    }
     let before = world.file_versions.len();
     if up(world, operator, usize::MAX) != RunOutcome::NoChanges
         || world.file_versions.len() > before
