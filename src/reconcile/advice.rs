@@ -31,7 +31,11 @@ impl Advice<'_> {
         {
             diagnosis = diagnosis.with_remedy_of("quota-needed");
         }
-        let rest = self.remaining();
+        let mut rest = self.remaining();
+        // The finding names every member whose data differs. The others' data must stay.
+        if diagnosis.id() == "data-differs" {
+            rest.consents.move_aside.clear();
+        }
         let consenting = if rest.operation.takes_consents() { &rest } else { &Request::default() };
         for (name, request) in [(AGAIN_VALUE, &rest), (CONSENTING_VALUE, consenting)] {
             diagnosis.values.push((name.to_owned(), request.command(self.cluster)));
