@@ -15,7 +15,7 @@ use std::{
 };
 
 use crate::{
-    cluster::{Address, Cluster, Member, MemberName},
+    cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
     diagnose::{
         evidence::{self, Evidence},
         unit::down_cause,
@@ -67,8 +67,16 @@ pub struct StatusReader {
     /// SSH connections kept open between polls.
     hosts: Mutex<BTreeMap<MemberName, Box<dyn Host>>>,
     causes: Mutex<Causes>,
-    /// Cached database quotas in bytes. A quota changes only when etcd restarts.
-    quotas: Mutex<BTreeMap<Address, Option<u64>>>,
+    /// For the members that answered the last poll.
+    constants: Mutex<BTreeMap<Address, Constants>>,
+}
+
+/// What changes only when etcd restarts. Asking for it again would double a poll's TLS handshakes,
+/// which are most of its cost.
+#[derive(Clone, Copy)]
+struct Constants {
+    version: EtcdVersion,
+    quota_bytes: Option<u64>,
 }
 
 /// Diagnoses of the members that are down.
@@ -89,8 +97,8 @@ impl StatusReader {
         log_in: Option<Box<LogIn>>,
     ) -> Self {
         let (tunneled, hosts) = (AtomicBool::new(false), Mutex::default());
-        let (causes, quotas) = (Mutex::default(), Mutex::default());
-        Self { cluster, vault, network, log_in, tunneled, hosts, causes, quotas }
+        let (causes, constants) = (Mutex::default(), Mutex::default());
+        Self { cluster, vault, network, log_in, tunneled, hosts, causes, constants }
     }
 
     /// Polls all members, and diagnoses those that are down.
@@ -277,7 +285,7 @@ impl StatusReader {
         status.members.extend(query_in_parallel(&unlisted, query));
         for member_status in &mut status.members {
             member_status.quota_bytes =
-                self.quotas().get(&member_status.address).copied().flatten();
+                self.constants().get(&member_status.address).and_then(|known| known.quota_bytes);
         }
         status
     }
@@ -297,14 +305,12 @@ impl StatusReader {
 
     fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<Answer, RequestError> {
         let identity = identity_for(&self.vault, &member.name)?;
-        let with_quota = !self.quotas().contains_key(&member.address);
-        let result = query_as_client(host, member, identity, with_quota);
-        match &result {
-            Ok((.., quota)) if with_quota => drop(self.quotas().insert(member.address, *quota)),
-            Ok(_) => {}
-            Err(_) => drop(self.quotas().remove(&member.address)),
-        }
-        result.map(|(seen, readings, _)| (seen, readings))
+        let known = self.constants().remove(&member.address);
+        let (seen, readings, quota_bytes) =
+            query_as_client(host, member, identity, known.map(|known| known.version))?;
+        let quota_bytes = known.map_or(quota_bytes, |known| known.quota_bytes);
+        self.constants().insert(member.address, Constants { version: seen.version, quota_bytes });
+        Ok((seen, readings))
     }
 
     /// Takes the cached connection to a member's node, or opens a new one.
@@ -325,8 +331,8 @@ impl StatusReader {
         self.causes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn quotas(&self) -> MutexGuard<'_, BTreeMap<Address, Option<u64>>> {
-        self.quotas.lock().unwrap_or_else(PoisonError::into_inner)
+    fn constants(&self) -> MutexGuard<'_, BTreeMap<Address, Constants>> {
+        self.constants.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

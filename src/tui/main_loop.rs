@@ -52,10 +52,13 @@ pub(crate) fn run<B: Backend>(
             Err(RecvTimeoutError::Disconnected) => Some(Msg::Terminate),
         };
         let tick = Msg::Tick(started_at.elapsed());
+        let (mut has_message, mut has_started_job) = (false, false);
         let batch = std::iter::once(tick).chain(first).chain(inbox.try_iter().take(MAX_BATCH));
         for msg in batch {
             has_input |= matches!(msg, Msg::Key(_) | Msg::Paste(_) | Msg::Resized(..));
+            has_message |= !matches!(msg, Msg::Tick(_));
             for effect in update(model, msg) {
+                has_started_job |= matches!(effect, Effect::Job(_));
                 if let ControlFlow::Break(exit) = perform(effect, screen)? {
                     // This frame stays until the next run opens, which can take seconds.
                     if exit.starts_run() {
@@ -66,7 +69,8 @@ pub(crate) fn run<B: Backend>(
                 }
             }
         }
-        dirty = true;
+        // A timer that only starts a poll changes nothing on the screen; the poll's result does.
+        dirty |= has_message || !has_started_job;
     }
 }
 

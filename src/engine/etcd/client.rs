@@ -78,8 +78,8 @@ pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdenti
     identity.map_err(|error| unusable(error.to_string()))
 }
 
-/// Queries a member whose etcd version is unknown. With `with_quota`, also returns its database
-/// quota in bytes.
+/// Queries a member. Without the `version` from an earlier answer, asks for it on a connection of
+/// its own, and also returns the database quota in bytes.
 ///
 /// # Errors
 /// See [`query_member`].
@@ -87,18 +87,26 @@ pub(crate) fn query_as_client(
     host: &mut dyn Host,
     member: &Member,
     identity: TlsIdentity,
-    with_quota: bool,
+    version: Option<EtcdVersion>,
 ) -> Result<(MemberSeen, Readings, Option<u64>), RequestError> {
     with_certificate_fallback(identity, |identity| {
-        let version = EtcdVersion::new(3, 5, 0);
-        let mut client = EtcdClient { host, member, version, identity };
-        let response: VersionResponse = client.open(CLIENT_PORT)?.call(&get("/version"))?;
-        client.version = response.server.parse().unwrap_or(version);
-        match client.query(with_quota) {
+        let assumed = version.unwrap_or(EtcdVersion::new(3, 5, 0));
+        let mut client = EtcdClient { host, member, version: assumed, identity };
+        if version.is_none() {
+            let response: VersionResponse = client.open(CLIENT_PORT)?.call(&get("/version"))?;
+            client.version = response.server.parse().unwrap_or(assumed);
+        }
+        match client.query(version.is_none()) {
             Ok(MemberDetails { observation, status, read_us, metrics, .. }) => {
                 let revision = Some(status.header.revision).filter(|revision| *revision != 0);
                 let readings = Readings { revision, read_us };
                 Ok((observation, readings, metrics.quota_bytes))
+            }
+            // The member has gone since its last answer, so asking again would only take time.
+            Err(error @ (RequestError::TimedOut | RequestError::NotListening(_)))
+                if version.is_some() =>
+            {
+                Err(error)
             }
             Err(error) => {
                 client.query_learner().map(|seen| (seen, Readings::default(), None)).ok_or(error)
