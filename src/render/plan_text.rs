@@ -372,19 +372,19 @@ impl<'a> PlanText<'a> {
         )
     }
 
-    /// States whether kubeadm accepts this etcd version, with its error message if not.
+    /// States that kubeadm accepts this etcd version. The file does not say what the cluster is for,
+    /// so an older version gets a tip, and only while the version is still open.
     fn kubeadm_note(&self) -> String {
-        let Some(version) = self.version else { return String::new() };
-        if kubeadm::accepts(version) {
-            return format!("kubeadm {}.\n", kubeadm::verdict(version));
+        match self.version {
+            Some(version) if kubeadm::accepts(version) => {
+                format!("kubeadm {}.\n", kubeadm::verdict(version))
+            }
+            Some(_) if self.existing.is_none() => format!(
+                "If this cluster is for Kubernetes, set version = \"{}\" in [etcd].\n",
+                kubeadm::RECOMMENDED
+            ),
+            _ => String::new(),
         }
-        // Only a new cluster can choose its version freely.
-        let advice = if self.existing.is_none() {
-            format!("For Kubernetes, set version = \"{}\" in [etcd]: ", kubeadm::RECOMMENDED)
-        } else {
-            String::new()
-        };
-        format!("{advice}kubeadm would refuse etcd {version}:\n    {}\n", kubeadm::refusal())
     }
 
     /// Lists the machines. Identical ones share a line.
