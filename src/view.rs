@@ -4,6 +4,7 @@
 pub mod activity;
 pub mod changes;
 pub mod cluster;
+pub mod history;
 mod legacy;
 mod operation;
 mod sightings;
@@ -13,12 +14,15 @@ mod tests;
 use std::{collections::BTreeMap, ops::Deref};
 
 pub use self::sightings::FRESH_MS;
-use self::{activity::Activities, changes::Changes, cluster::ClusterState, sightings::Sightings};
+use self::{
+    activity::Activities, changes::Changes, cluster::ClusterState, history::History,
+    sightings::Sightings,
+};
 use crate::{
     cluster::MemberName,
     event::{
         Ended, Finding, Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome,
-        observation::NodeSeen,
+        drill::Drilled, observation::NodeSeen,
     },
     findings::{Diagnosis, Fix, Tag, has_tag},
     record::{Detail, Record, exercise::ExerciseEvent},
@@ -35,6 +39,9 @@ pub struct RunView {
     pub operation: Option<OperationKind>,
     pub changes: Changes,
     pub activities: Activities,
+    pub history: History,
+    /// When the latest drill began.
+    pub drill_began_ms: Option<u64>,
     /// etcd comes from an upstream release, not from the distribution's package.
     pub installs_release: bool,
     /// The user has asked to stop, at a point where the run has to continue for a while.
@@ -98,13 +105,16 @@ impl RunView {
         let decoded =
             legacy.and_then(|legacy| legacy.decode(&self.state, &mut self.changes, event));
         self.sightings.apply(ms, &self.state, event);
-        self.apply_event(event);
+        self.apply_event(ms, event);
         if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
             self.apply_detail(ms, event, detail);
         }
+        if self.sightings.take_news() {
+            self.history.observe(ms, self.cluster(None));
+        }
     }
 
-    fn apply_event(&mut self, event: &RunEvent) {
+    fn apply_event(&mut self, ms: u64, event: &RunEvent) {
         self.changes.apply(event);
         self.activities.apply(event);
         match event {
@@ -127,6 +137,7 @@ impl RunView {
                 self.slowest_disk = self.slowest_disk.take().max(own);
             }
             RunEvent::Looked(looked) if !looked.by_hand => self.shell_screen = None,
+            RunEvent::Drill { what: Drilled::Began { .. } } => self.drill_began_ms = Some(ms),
             RunEvent::Watching { node, .. } => drop(self.mistakes.remove(node)),
             RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well }
                 if self.has_intent(Intent::Up) =>
@@ -191,6 +202,7 @@ impl RunView {
         self.was_unhealthy |= matches!(status.health(), Health::Degraded | Health::NoWrites);
         self.sightings.set_status(ms, &status);
         self.status = Some((ms, status));
+        self.history.observe(ms, self.cluster(None));
     }
 
     /// The cluster's state at `now_ms`. Pass `None` for a recording: a log has only the changes, so

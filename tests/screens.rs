@@ -28,6 +28,8 @@ mod edits;
 mod exercises;
 #[path = "screens/failure.rs"]
 mod failure;
+#[path = "screens/history.rs"]
+mod history;
 #[path = "screens/import.rs"]
 mod import;
 #[path = "screens/legibility.rs"]

@@ -68,6 +68,11 @@ pub(crate) trait Page {
         false
     }
 
+    /// Whether the page has a picture of the cluster, so that the sidebar needs none.
+    fn shows_cluster(&self) -> bool {
+        false
+    }
+
     /// The pane below the page in a tall window; `None` gives the page the full height.
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
         None

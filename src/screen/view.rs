@@ -9,9 +9,7 @@ use super::{
     widgets::{
         ascii, dialog, diffs, header, help, hints, journal,
         layout::{self, Extras, Parts},
-        log, member_table,
-        panel::Panel,
-        replay,
+        log, member_table, replay,
         row_writer::RowWriter,
         script, sidebar,
         theme::Theme,
@@ -52,9 +50,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     }
     if let Some(area) = parts.sidebar {
         match model.replay.as_ref().filter(|_| !is_why) {
-            Some(replay) => {
-                replay::draw_chapters(replay, theme, Panel::new("Chapters").draw(theme, area, buf));
-            }
+            Some(replay) => replay::draw_sidebar(replay, theme, area, buf),
             None => sidebar::draw_column(model, theme, area, buf),
         }
     }

@@ -33,6 +33,8 @@ pub(super) struct Sightings {
     /// The cluster is past its first start, so a member that does not run is down.
     has_existed: bool,
     broken_paths: Vec<(MemberName, MemberName)>,
+    /// A member was seen since [`Self::take_news`] was called.
+    has_news: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -271,7 +273,13 @@ impl Sightings {
     }
 
     fn sighting(&mut self, name: &str) -> &mut Sighting {
+        self.has_news = true;
         self.by_name.entry(name.to_owned()).or_default()
+    }
+
+    /// Whether the state may have changed since the last call. Most records are only output.
+    pub(super) fn take_news(&mut self) -> bool {
+        std::mem::take(&mut self.has_news)
     }
 
     fn state(&self, name: &str) -> MemberState {

@@ -20,7 +20,7 @@ use std::{
 use quorate::{
     cluster::file,
     event::{Ended, table},
-    export::frames::{Frame, RenderOptions, render_frames},
+    export::frames::{Frame, RenderOptions, render_frames, render_still},
     history::cluster_lock,
     record::Record,
 };
@@ -62,7 +62,9 @@ fn assert_replay_shows(log: &str, moments: &[&[&str]]) {
     let events: Vec<_> = text(&sample(log)).lines().map(parse).collect();
     let mut remaining = moments.iter().peekable();
     let on_frame = |frame: &Frame<'_>| {
-        let screen: String = frame.buffer.content.iter().map(Cell::symbol).collect();
+        // Unlike a replay, an exported frame has no menu.
+        let still = render_still(&events, frame.run_ms, &RenderOptions::default());
+        let screen: String = still.content.iter().map(Cell::symbol).collect();
         remaining.next_if(|texts| texts.iter().all(|text| screen.contains(text)));
         Ok::<_, Infallible>(())
     };

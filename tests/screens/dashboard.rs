@@ -11,6 +11,7 @@ use quorate::{
         backups::BackupReport,
         live::{outlook::Outlook, vitals::MAX_SAMPLES},
         pages::cluster::{ClusterAction, choices},
+        status_line,
     },
     steps::backup::status::{BackupEntry, BackupStatus},
 };
@@ -168,7 +169,18 @@ fn a_cluster_that_was_not_seen_lately_is_unknown() {
 fn members_that_only_run_are_not_shown_as_up() {
     let before_reports = AGREES.lines().take_while(|line| !line.contains(r#""kind":"member""#));
     let model = model_at(&before_reports.collect::<Vec<_>>().join("\n"), u64::MAX);
-    assert_shows(&model, &[], &["5 of 5 up", "HEALTHY", "All steps are done"]);
+    assert_shows(&model, &[], &["5 of 5 up", "HEALTHY"]);
+}
+
+/// The steps of a check can end while a member is cut off.
+#[test]
+fn steps_that_have_ended_are_no_success_before_the_verdict() {
+    let is_result = |line: &&str| line.contains(r#""kind":"member""#) || line.contains("run_ended");
+    let log: Vec<_> = AGREES.lines().filter(|line| !is_result(line)).collect();
+    let model = model_at(&log.join("\n"), u64::MAX);
+    assert_eq!((model.page, model.step(), model.running()), (PageId::Run, None, true));
+    assert_eq!(status_line(&model), "Checking the result.");
+    assert_shows(&model, &[], &["5 of 5 up", "HEALTHY"]);
 }
 
 #[test]

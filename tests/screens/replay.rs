@@ -26,7 +26,7 @@ pub(super) fn replayed(log: &'static str, ms: u64) -> Model {
     let chapters = Narration::default().annotate(reader.chapters());
     let (run, mut events) = reader.seek(ms);
     let next_ms = events.next_ms().expect("the log");
-    let at = timeline.to_playback_ms(ms);
+    let at = timeline.to_playback_ms(ms.min(reader.end_ms()));
     let state =
         State { timeline, chapters, position_ms: at, speed: 100, next_ms, ..State::default() };
     replay::open(Model::default(), state, run, false)

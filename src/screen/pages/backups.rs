@@ -7,7 +7,7 @@ use ratatui::buffer::Buffer;
 use crate::{
     findings::Fix,
     screen::{
-        BottomPane, Context, Destination, Effect, Exit, Job, Page, PageId,
+        Context, Destination, Effect, Exit, Job, Page, PageId,
         backups::{self, BackupJob, BackupReport},
         input::{key_hints::KeyHint, keymap::Command},
         live::outlook,
@@ -180,7 +180,7 @@ impl Page for Backups {
         widgets::lesson::sections(&lesson::backups(), theme, writer, true, skip);
     }
 
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        None
+    fn shows_cluster(&self) -> bool {
+        true
     }
 }

@@ -146,6 +146,10 @@ impl Page for Building {
         vec![(StepStatus::Done, "Welcome"), (StepStatus::Current, "Machines")]
     }
 
+    fn shows_cluster(&self) -> bool {
+        true
+    }
+
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
         Some(overview::draw)
     }

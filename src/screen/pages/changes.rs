@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 
 use crate::{
     screen::{
-        BottomPane, Context, Destination, Effect, Exit, Page, PageId,
+        Context, Destination, Effect, Exit, Page, PageId,
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command},
         operations,
@@ -99,8 +99,8 @@ impl Page for Changes {
         cluster_overview::draw(cx, theme, &mut writer);
     }
 
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        None
+    fn shows_cluster(&self) -> bool {
+        true
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

@@ -2,7 +2,6 @@
 
 mod charts;
 mod choices;
-mod facts;
 pub mod failure;
 mod headline;
 mod problem;
@@ -246,7 +245,7 @@ impl Page for Cluster {
         if shows_failure(cx) {
             sidebar::paragraphs(writer, &failure::view::ticket_text(&self.failure, cx), skip);
         } else {
-            view::draw_sidebar(cx, theme, writer, skip);
+            view::draw_sidebar(self, cx, theme, writer, skip);
         }
     }
 
@@ -269,6 +268,10 @@ impl Page for Cluster {
             Choice::Surprise => exercise::begin(cx, None),
             _ => Vec::new(),
         }
+    }
+
+    fn shows_cluster(&self) -> bool {
+        true
     }
 
     fn fills_window(&self, cx: &Context) -> bool {

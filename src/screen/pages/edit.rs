@@ -11,10 +11,10 @@ use tui_input::InputRequest;
 use self::proposal::Proposal;
 use crate::{
     screen::{
-        BottomPane, Context, Destination, Effect, Exit, Job, Page, PageId,
+        Context, Destination, Effect, Exit, Job, Page, PageId,
         edits::{ClusterFile, EditJob, EditKind, EditReport},
         input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
-        widgets::{layout::Parts, member_table, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
     steps::Request,
 };
@@ -189,7 +189,7 @@ impl Page for Edit {
         sidebar::paragraphs(writer, &lines, skip);
     }
 
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(member_table::draw)
+    fn shows_cluster(&self) -> bool {
+        true
     }
 }

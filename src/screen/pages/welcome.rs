@@ -11,11 +11,10 @@ use crate::{
     pki::Verdict,
     practice::{self, Check},
     screen::{
-        BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page, PageId,
-        StepStatus,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page, PageId, StepStatus,
         answers::draft::Draft,
         input::{key_hints::KeyHint, keymap::Command},
-        widgets::{layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -256,10 +255,6 @@ impl Page for Welcome {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
-    }
-
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(overview::draw)
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

@@ -1,7 +1,7 @@
 //! Keeps the cluster in view, in the room that a page has left.
 
 use super::{
-    cluster_panel,
+    activity, cluster_panel, history,
     layout::{split_right, split_top},
     member_table, picture,
     row_writer::RowWriter,
@@ -11,10 +11,12 @@ use crate::screen::Context;
 
 /// The smallest panel with a picture, in rows.
 const MIN_PICTURE_ROWS: u16 = 6;
+/// A lower picture needs the whole width.
+const MIN_HISTORY_ROWS: u16 = 10;
 /// The columns that the table needs, and those of a picture beside it.
 const COLUMNS: (u16, u16) = (80, 34);
 
-/// Draws the member table and the picture, or one of them, or a row of dots.
+/// Draws the member table, the picture and the history as far as they fit, or a row of dots.
 pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     if writer.rows_left() < MIN_PICTURE_ROWS.into() {
         if writer.rows_left() > 0 {
@@ -35,5 +37,12 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         Some(_) => split_top(area, area.height),
     };
     member_table::live::draw(cx, theme, None, table, buf);
+    let has_room = picture.width >= COLUMNS.0 && picture.height >= MIN_HISTORY_ROWS;
+    let (picture, beside) = split_right(picture, if has_room { picture.width / 2 } else { 0 });
     cluster_panel::draw(cx, theme, picture, buf);
+    if cx.run.history.moments().is_empty() {
+        activity::draw(cx, theme, beside, buf);
+    } else {
+        history::draw(cx, theme, beside, buf);
+    }
 }

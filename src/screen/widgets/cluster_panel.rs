@@ -15,5 +15,5 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let mut summary = picture::summary(&cluster, theme);
     summary.extend(cluster.term.map(|term| theme.muted(format!(" · term {term}"))));
     Panel::new("Cluster").summary(summary).draw(theme, area, buf);
-    picture::draw(cx, theme, Panel::inner(area), buf);
+    picture::draw(cx, &cluster, theme, Panel::inner(area), buf);
 }

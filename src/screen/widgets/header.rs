@@ -47,6 +47,8 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
             Span::styled("READ-ONLY", theme.strong)
         }
         RunMode::Live => Span::styled("LIVE", theme.warn),
+        // The default name says so already.
+        RunMode::Practice if name == "practice" => Span::default(),
         RunMode::Practice => theme.muted("practice"),
         RunMode::Replay(day) => theme.muted(format!("REPLAY of {day}")),
     };
@@ -55,7 +57,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
     let has_room = text::width(&name) + text::width(&size) <= available;
     line.push_span(text::fit_end(&name, available));
     line.extend(has_room.then(|| theme.muted(size)));
-    line.extend((available > 0).then(|| theme.muted(" · ")));
+    line.extend((available > 0 && mode.width() > 0).then(|| theme.muted(" · ")));
     line.push_span(mode);
     line
 }
@@ -97,16 +99,10 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
 
 /// The cluster's state. Until its members start, there is only the state of the run.
 fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
-    let health = model.cluster().health;
-    let role = match health {
-        ClusterHealth::NotStarted => return run_badge(model, theme),
-        ClusterHealth::Unknown => theme.plain,
-        ClusterHealth::Forming => theme.busy,
-        ClusterHealth::Healthy => theme.good,
-        ClusterHealth::Degraded => theme.warn,
-        ClusterHealth::NoQuorum | ClusterHealth::NoWrites => theme.bad,
-    };
-    (health.label(), role)
+    match model.cluster().health {
+        ClusterHealth::NotStarted => run_badge(model, theme),
+        health => (health.label(), theme.health(health)),
+    }
 }
 
 fn run_badge(model: &Model, theme: &Theme) -> (&'static str, Style) {

@@ -2,7 +2,13 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use super::{
+    header::cells,
+    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
+    row_writer::RowWriter,
+    text,
+    theme::Theme,
+};
 use crate::{
     screen::{
         Model,
@@ -42,12 +48,23 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
 
 /// Fills the rest of an area with as many whole entries of the glossary as fit.
 pub(crate) fn draw_glossary(theme: &Theme, writer: &mut RowWriter<'_>) {
-    let mut writer = Panel::new("Glossary").summary("? shows all").fill(theme, writer, 0);
-    for entry in glossary(theme, writer.width()) {
+    let panel = Panel::new("Glossary").summary(theme.key_hint("? shows all"));
+    let mut writer = panel.fill(theme, writer, 0);
+    let entries = glossary(theme, writer.width());
+    let has_gaps =
+        entries.iter().map(|entry| entry.len() + 1).sum::<usize>() <= writer.rows_left() + 1;
+    for entry in entries {
         if entry.len() <= writer.rows_left() {
             writer.lines(entry);
+            writer.take(has_gaps.into());
         }
     }
+}
+
+/// The height of a panel of this width with the whole glossary.
+pub(crate) fn glossary_rows(theme: &Theme, width: u16) -> u16 {
+    let entries = glossary(theme, width.saturating_sub(FRAME_COLUMNS).into());
+    cells(entries.iter().map(Vec::len).sum()) + FRAME_ROWS
 }
 
 fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {

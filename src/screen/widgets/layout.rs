@@ -11,6 +11,8 @@ const MIN_PAGE_WIDTH: u16 = 80;
 const MIN_WIDTH_FOR_SIDEBAR: u16 = 112;
 /// The maximum width of the sidebar, in columns.
 const MAX_SIDEBAR_WIDTH: u16 = 76;
+/// The same in a replay, whose sidebar has only the chapters.
+const MAX_CHAPTERS_WIDTH: u16 = 56;
 /// The minimum height of a window with a bottom pane, in rows.
 const MIN_HEIGHT_FOR_BOTTOM_PANE: u16 = 32;
 /// The height of a page at 80×24, in rows.
@@ -48,9 +50,10 @@ impl Parts {
         let (top, rest) = split_top(area, 2);
         let (rest, bottom) = split_bottom(rest, 2);
         let (rest, timeline) = split_bottom(rest, extras.timeline.into());
+        let max_width = if extras.timeline { MAX_CHAPTERS_WIDTH } else { MAX_SIDEBAR_WIDTH };
         let side_width = match area.width {
             MIN_WIDTH_FOR_SIDEBAR.. if extras.sidebar => {
-                (area.width - MIN_PAGE_WIDTH).min(area.width * 2 / 5).min(MAX_SIDEBAR_WIDTH)
+                (area.width - MIN_PAGE_WIDTH).min(area.width * 2 / 5).min(max_width)
             }
             _ => 0,
         };

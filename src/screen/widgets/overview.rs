@@ -1,8 +1,8 @@
-//! The six steps of a setup, each in one line.
+//! The six steps of a setup, each in one line, and with its reason if there is room.
 
 use ratatui::text::{Line, Span};
 
-use super::{panel::Panel, row_writer::RowWriter, theme::Theme};
+use super::{lesson, panel::Panel, row_writer::RowWriter, theme::Theme};
 use crate::{event::Step, screen::Context, script::layout};
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -15,6 +15,9 @@ pub(crate) fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, bel
     let preflight =
         if cx.run.ready { "done: every machine was checked" } else { "checks every machine first" };
     let has_gaps = writer.rows_left() + 1 >= 2 * Step::BOOTSTRAP.len() + below;
+    // What is left after each step's row and gap goes to its reason.
+    let reason_rows =
+        ((writer.rows_left() + 1).saturating_sub(below) / Step::BOOTSTRAP.len()).saturating_sub(2);
     let texts = [
         preflight.to_owned(),
         "each member can prove who it is".to_owned(),
@@ -36,5 +39,12 @@ pub(crate) fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, bel
         );
         let indent = " ".repeat(17);
         writer.wrapped(&indent, &indent, &text, theme.plain);
+        let width = writer.width().saturating_sub(indent.len());
+        for line in
+            lesson::first_sentences(&lesson::of(cx, step).purpose, theme, width, reason_rows)
+        {
+            let rail = if number < Step::BOOTSTRAP.len() { "│" } else { "" };
+            writer.line(theme.labeled(rail, indent.len(), theme.muted(line.to_string())));
+        }
     }
 }

@@ -22,13 +22,19 @@ const BRAILLE_BITS: [[u8; 2]; 4] = [[0x01, 0x08], [0x02, 0x10], [0x04, 0x20], [0
 const LABEL_GAP: u16 = 4;
 
 /// Draws the picture into `area`, or a row of dots if there is no room or no braille.
-pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let (cluster, area) = (cx.cluster(), area.intersection(buf.area));
+pub(crate) fn draw(
+    cx: &Context,
+    cluster: &ClusterState,
+    theme: &Theme,
+    area: Rect,
+    buf: &mut Buffer,
+) {
+    let area = area.intersection(buf.area);
     let full = cluster.members.iter().map(|member| member.name.clone()).collect();
-    let choices = [full, short_names(&cluster, 12), short_names(&cluster, 4)];
+    let choices = [full, short_names(cluster, 12), short_names(cluster, 4)];
     let ring = choices.into_iter().find_map(|names| Some((place(&names, area)?, names)));
     let Some((labels, names)) = ring.filter(|_| !cx.appearance.ascii) else {
-        return draw_list(&cluster, theme, RowWriter::new(area, buf));
+        return draw_list(cluster, theme, RowWriter::new(area, buf));
     };
     let ends = |from: usize, to: usize| labels.get(from).copied().zip(labels.get(to).copied());
     let is_broken = |a, b| cluster.broken_paths.iter().any(|path| [(a, b), (b, a)].contains(path));

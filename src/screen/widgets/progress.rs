@@ -3,9 +3,9 @@
 use ratatui::{buffer::Buffer, layout::Rect, text::Line};
 
 use super::{
-    activity, change_list, cluster_panel,
+    activity, change_list, cluster_panel, history,
     layout::{split_bottom, split_right, split_top},
-    lesson,
+    lesson, member_table,
     panel::{FRAME_ROWS, Panel},
     prose, quorum,
     row_writer::RowWriter,
@@ -74,19 +74,47 @@ pub(crate) fn draw_setup(
 pub(crate) fn draw_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
     let (headline, area) = split_top(area, 1);
     RowWriter::new(headline, buf).put(1, describe_cluster(&cx.cluster(), theme));
+    if is_tall(area) {
+        return draw_tall_changes(cx, theme, step, area, buf);
+    }
     let (main, side) = split_right(area, side_width(area.width));
     let wanted = change_list::rows(cx, theme, main.width);
-    if is_tall(area) {
-        let (list, node) = split_top(main, wanted.min(area.height / 2));
-        change_list::draw(cx, theme, list, buf);
-        return draw_details(cx, theme, step, (node, side), buf);
-    }
     let rows = wanted.clamp(11, 13).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
     let ((list, node), (picture, why)) = (split_top(main, rows), split_top(side, rows));
     change_list::draw(cx, theme, list, buf);
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw(cx, theme, node, buf);
     draw_short_lesson(cx, theme, step, why, buf);
+}
+
+/// The changes and their reason beside the picture, the member table, and the selected node.
+fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let (side, table_rows) = (side_width(area.width), member_table::live::height(cx));
+    let list_rows = change_list::rows(cx, theme, area.width - side);
+    let top_rows = (list_rows + SHORT_LESSON_ROWS).max(cluster_panel::rows(side));
+    let max_rows = area.height.saturating_sub(table_rows + MIN_ACTIVITY_ROWS + 3);
+    let (top, rest) = split_top(area, top_rows.min(max_rows));
+    let (main, picture) = split_right(top, side);
+    let has_lesson = main.height >= list_rows + SHORT_LESSON_ROWS;
+    let (list, why) = split_top(main, if has_lesson { list_rows } else { main.height });
+    change_list::draw(cx, theme, list, buf);
+    if why.height > SHORT_LESSON_ROWS + 2 {
+        draw_lesson(cx, theme, step, why, buf);
+    } else {
+        draw_short_lesson(cx, theme, step, why, buf);
+    }
+    cluster_panel::draw(cx, theme, picture, buf);
+    let (table, rest) = split_top(rest, table_rows);
+    member_table::live::draw(cx, theme, None, table, buf);
+    let (node, changes) = split_right(rest, side);
+    history::draw(cx, theme, changes, buf);
+    let task = cx.selected().and_then(|node| activity::current_task(cx, node));
+    let task = task.filter(|_| node.width >= MIN_WIDTH_FOR_TWO_PANELS);
+    let (tasks, commands) = split_right(node, if task.is_some() { node.width / 2 } else { 0 });
+    activity::draw(cx, theme, tasks, buf);
+    if let Some(task) = task {
+        script::draw_task(task, theme, commands, buf);
+    }
 }
 
 /// How many members are up during a change, and what that means for clients.
@@ -129,7 +157,11 @@ fn draw_details(
     if let Some(task) = task {
         script::draw_task(task, theme, commands, buf);
     }
-    let mut writer = Panel::new("Why").draw(theme, why, buf);
+    draw_lesson(cx, theme, step, why, buf);
+}
+
+fn draw_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let mut writer = Panel::new("Why").draw(theme, area, buf);
     if is_rolling(cx, step) {
         prose::write(&mut writer, theme, &ROLLING_CHANGE, &mut 0);
         writer.blank();

@@ -6,11 +6,17 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{header::cells, row_writer::RowWriter, text, theme::Theme};
+use super::{
+    header::cells, help, layout::split_top, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+};
 use crate::{
     screen::{StepStatus, replay::State},
     units,
 };
+
+/// The note below the chapters, in the narrowest sidebar.
+const NOTE_ROWS: usize = 3;
+const MIN_GLOSSARY_ROWS: u16 = 9;
 
 /// Formats the position as `2:31 of 4:02`.
 pub(crate) fn position_label(replay: &State) -> String {
@@ -53,12 +59,20 @@ pub(crate) fn draw_progress_bar(replay: &State, theme: &Theme, area: Rect, buf: 
     writer.put(cells(column + 3), Line::from(bar));
 }
 
+/// The chapters, and the glossary in the rows that they do not need.
+pub(crate) fn draw_sidebar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let rows = cells(replay.chapters.len() + NOTE_ROWS + 3);
+    let is_alone = area.height < rows.saturating_add(MIN_GLOSSARY_ROWS);
+    let (chapters, glossary) = split_top(area, if is_alone { area.height } else { rows });
+    draw_chapters(replay, theme, Panel::new("Chapters").draw(theme, chapters, buf));
+    help::draw_glossary(theme, &mut RowWriter::new(glossary, buf));
+}
+
 /// The chapters, with the current one selected.
-pub(crate) fn draw_chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>) {
+fn draw_chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>) {
     let current = replay.chapter();
-    writer.blank();
     // Scroll to keep the current chapter centered.
-    let available = writer.rows_left().saturating_sub(7).max(1);
+    let available = writer.rows_left().saturating_sub(NOTE_ROWS + 1).max(1);
     let skip = current.unwrap_or_default().saturating_sub(available / 2);
     let skip = skip.min(replay.chapters.len().saturating_sub(available));
     for (index, chapter) in replay.chapters.iter().enumerate().skip(skip).take(available) {

@@ -4,22 +4,23 @@
 use ratatui::{buffer::Buffer, layout::Rect};
 
 use super::{
-    cluster_panel,
+    cluster_panel, facts,
     header::cells,
     help,
     layout::split_top,
     panel::{FRAME_ROWS, Panel},
     row_writer::RowWriter,
-    text,
+    sketch, text,
     theme::Theme,
 };
 use crate::{
     cluster::quorum,
-    screen::{Model, Overlay, PageId},
+    screen::{Model, Overlay},
 };
 
 /// The least that is worth a second panel below the sidebar, in rows.
 const MIN_SPARE_ROWS: u16 = 9;
+const MAX_PICTURE_ROWS: u16 = 23;
 
 fn title(model: &Model) -> String {
     match model.lesson().filter(|_| model.overlay == Some(Overlay::Why)) {
@@ -28,7 +29,7 @@ fn title(model: &Model) -> String {
     }
 }
 
-/// Draws the sidebar. The rows that it does not need show the cluster, or else the glossary.
+/// Draws the sidebar. The rows that it does not need show the cluster and the glossary.
 pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let rows = Panel::measure(&mut RowWriter::new(area, buf), |writer| {
         model.current_page().draw_sidebar(model, theme, writer, 0);
@@ -38,14 +39,22 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
         return draw(model, theme, RowWriter::new(area, buf));
     }
     draw(model, theme, RowWriter::new(text, buf));
-    let mut spare = RowWriter::new(spare, buf);
-    if !model.run.nodes.is_empty() && model.page != PageId::Cluster {
-        let rows = usize::from(cluster_panel::rows(area.width));
-        let is_alone = spare.rows_left() < rows + usize::from(MIN_SPARE_ROWS);
-        let (area, buf) = spare.take(if is_alone { spare.rows_left() } else { rows });
-        cluster_panel::draw(model, theme, area, buf);
+    let (shows_cluster, has_run) =
+        (model.current_page().shows_cluster(), !model.run.nodes.is_empty());
+    let wanted = spare.height.saturating_sub(help::glossary_rows(theme, area.width));
+    let rows = match (shows_cluster, has_run) {
+        (true, true) if model.succeeded() => facts::PANEL_ROWS,
+        (true, _) => 0,
+        (false, _) => wanted.clamp(cluster_panel::rows(area.width).min(13), MAX_PICTURE_ROWS),
+    };
+    let is_alone = rows > 0 && spare.height < rows + MIN_SPARE_ROWS;
+    let (top, glossary) = split_top(spare, if is_alone { spare.height } else { rows });
+    match (shows_cluster, has_run) {
+        (true, _) => facts::draw_panel(model, theme, top, buf),
+        (false, true) => cluster_panel::draw(model, theme, top, buf),
+        (false, false) => sketch::draw(model, theme, top, buf),
     }
-    help::draw_glossary(theme, &mut spare);
+    help::draw_glossary(theme, &mut RowWriter::new(glossary, buf));
 }
 
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {

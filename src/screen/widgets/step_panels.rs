@@ -20,6 +20,7 @@ use crate::{
     event::{
         Step, StepOutcome, TaskOutcome,
         state::{Link, NodeState, WatchState},
+        words::count,
     },
     screen::Context,
     units,
@@ -188,11 +189,7 @@ fn step_detail(node: &NodeState, step: Step) -> String {
         let tasks = node.tasks.iter().filter(|task| task.plan.id.step == step);
         tasks.filter(|task| matches!(task.outcome, Some((TaskOutcome::Changed, _))))
     };
-    let counted = |total: usize, noun: &str| match total {
-        0 => None,
-        1 => Some(format!("1 {noun}")),
-        _ => Some(format!("{total} {noun}s")),
-    };
+    let counted = |total: usize, noun: &str| (total > 0).then(|| count(total, noun));
     let detail = match step {
         _ if node.by_hand.contains(&step) => Some("by you".to_owned()),
         Step::Install => {

@@ -7,7 +7,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use crate::{pki::Verdict, screen::StepStatus};
+use crate::{pki::Verdict, screen::StepStatus, view::cluster::ClusterHealth};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Theme {
@@ -57,6 +57,16 @@ impl Theme {
     pub(crate) fn badge(&self, text: &str, role: Style) -> Span<'static> {
         let style = role.patch(self.strong).add_modifier(Modifier::REVERSED);
         Span::styled(format!(" {text} "), style)
+    }
+
+    pub(crate) fn health(&self, health: ClusterHealth) -> Style {
+        match health {
+            ClusterHealth::NotStarted | ClusterHealth::Unknown => self.plain,
+            ClusterHealth::Forming => self.busy,
+            ClusterHealth::Healthy => self.good,
+            ClusterHealth::Degraded => self.warn,
+            ClusterHealth::NoQuorum | ClusterHealth::NoWrites => self.bad,
+        }
     }
 
     /// A sentence in the role's color, then one in bold: what happened, and what it means.

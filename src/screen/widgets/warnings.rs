@@ -21,8 +21,8 @@ pub(crate) fn lines(
         let fits = lines.len() + wrapped.len() + usize::from(left > 1) <= max_rows;
         if !fits {
             let noun = if index == 0 { "warning" } else { "more warning" };
-            let pronoun = if left == 1 { "it" } else { "them" };
-            wrapped = vec![format!("{}; press w to see {pronoun}", count(left, noun))];
+            let hint = if left == 1 { "; press w to see it" } else { "; press w to see them" };
+            wrapped = vec![count(left, noun) + theme.key_hint(hint)];
         }
         for (row, text) in wrapped.into_iter().enumerate() {
             let lead = if lines.is_empty() { label.to_owned() } else { indent.clone() };

@@ -1,18 +1,22 @@
 //! The last screen of a live run must equal that of its replay and its export, cell by cell. Only
-//! the vital signs differ, which are not logged.
+//! the readings of quiet polls and etcd's journal differ, which are not logged.
 
-use std::{path::Path, time::Duration};
+use std::{
+    path::Path,
+    time::{Duration, Instant},
+};
 
 use quorate::export::frames::{RenderOptions, render_still};
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::{Margin, Position, Rect};
 use tempfile::TempDir;
 
+use super::by_hand::{F2, open_shell, start_guided};
 use crate::{
     machines::support::{
         lab::Lab,
         run::{parse_log, read_run_log},
     },
-    support::session::Session,
+    support::session::{Session, TIMEOUT},
 };
 
 /// The timeout factor for a whole run on a busy computer.
@@ -21,7 +25,10 @@ const RUN_TIMEOUT_FACTOR: u32 = 12;
 const SETTLE_TIME: Duration = Duration::from_secs(1);
 /// The size of a live window, and of a replay's that leaves the same area for the page. A replay
 /// needs a row for its bar, and in a wide window a column for its chapters.
-const WINDOWS: [((u16, u16), (u16, u16)); 2] = [((80, 24), (80, 25)), ((120, 40), (196, 41))];
+const WINDOWS: [((u16, u16), (u16, u16)); 2] = [((80, 24), (80, 25)), ((120, 40), (176, 41))];
+
+/// Facts inside the panels with readings that a log has too.
+const LOGGED_FACTS: [&str; 3] = ["disk writes", "etcd", "certificates"];
 
 /// Returns the page's cells with their styles. Skips the header, progress bar, status line and key
 /// hints, which differ in a replay.
@@ -53,22 +60,42 @@ fn exported_text(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
     rows.map(row).collect()
 }
 
-/// The cells that depend on live readings, counted from the row below the header: the vital signs,
-/// and in a large window the panels that take their place in a replay.
-fn unlogged_area(live: &[String], (columns, rows): (u16, u16)) -> Rect {
-    let top = live.iter().position(|row| row.contains("Vital signs")).expect("the panel");
-    let width = if columns > 80 { columns } else { 52 };
-    let top = u16::try_from(top).expect("a row");
-    Rect::new(0, top, width, rows - 4 - top)
+/// The panels that depend on live readings, counted from the row below the header. Of the details,
+/// only the content does: polls add the quota and the last backup.
+fn unlogged_areas(live: &[String]) -> Vec<Rect> {
+    let details = panel(live, "Details").map(|area| area.inner(Margin::new(1, 1)));
+    let vital_signs = panel(live, "Vital signs").expect("the panel");
+    [Some(vital_signs), panel(live, "etcd's journal"), details].into_iter().flatten().collect()
 }
 
-/// The cells outside `area`, row by row.
+/// The area of the panel whose upper edge has `title`.
+fn panel(rows: &[String], title: &str) -> Option<Rect> {
+    let top = rows.iter().position(|row| row.contains(title))?;
+    let (before, after) = rows[top].split_once(title)?;
+    let left = before.rsplit_once('╭')?.0.chars().count();
+    let right = before.chars().count() + title.len() + after.chars().position(|c| c == '╮')?;
+    let height = rows[top..].iter().position(|row| row.chars().nth(left) == Some('╰'))?;
+    let [x, y, width, height] =
+        [left, top, right + 1 - left, height + 1].map(|n| u16::try_from(n).expect("a size"));
+    Some(Rect::new(x, y, width, height))
+}
+
+/// The value of a fact, in whichever row it is.
+fn fact(rows: &[String], label: &str) -> String {
+    let value =
+        rows.iter().find_map(|row| row.split_once(&format!("│ {label}  "))?.1.split('│').next());
+    value.expect("the fact").trim().to_owned()
+}
+
+/// The cells outside `areas`, row by row.
 fn outside<T>(
-    area: Rect,
+    areas: &[Rect],
     rows: impl IntoIterator<Item = impl IntoIterator<Item = T>>,
 ) -> Vec<Vec<T>> {
     let row = |(y, cells)| {
-        let cells = (0..).zip(cells).filter(|(x, _)| !area.contains(Position::new(*x, y)));
+        let cells = (0..)
+            .zip(cells)
+            .filter(|(x, _)| !areas.iter().any(|area| area.contains(Position::new(*x, y))));
         cells.map(|(_, cell)| cell).collect()
     };
     (0..).zip(rows).map(row).collect()
@@ -101,12 +128,19 @@ pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
         let (live_page, seen) = (page(&mut live_run, cells), text(&live_run));
         live_run.press("q");
         assert_eq!(live_run.wait_for_exit().0, 0);
-        let unlogged = unlogged_area(&seen, size);
+        let unlogged = &unlogged_areas(&seen);
         let logged_text = |rows: &[String]| -> Vec<String> {
             let rows = outside(unlogged, rows.iter().map(|row| row.chars()));
             rows.into_iter().map(String::from_iter).collect()
         };
-        assert_eq!(logged_text(&exported_text(state.path(), size)), logged_text(&seen));
+        let exported = exported_text(state.path(), size);
+        assert_eq!(logged_text(&exported), logged_text(&seen));
+        assert_eq!(
+            LOGGED_FACTS.map(|label| fact(&exported, label)),
+            LOGGED_FACTS.map(|label| fact(&seen, label))
+        );
+        let has_history = |row: &String| row.contains(" leads ");
+        assert!(exported.iter().any(has_history), "{}", exported.join("\n"));
         let live_page = outside(unlogged, live_page);
 
         let mut replay = open(&["replay", "last"], state.path(), replay_size);
@@ -124,4 +158,30 @@ pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
         replay.press("q");
         assert_eq!(replay.wait_for_exit().0, 0);
     }
+}
+
+pub(crate) fn a_recorded_shell_is_replayed_without_the_key_that_it_showed(lab: &Lab) {
+    let state = TempDir::new().expect("a folder");
+    let mut session = start_guided(lab, state.path(), (80, 24));
+    open_shell(&mut session);
+    session.press(F2);
+    session.wait_for("F2 shell");
+    session.press("o");
+    session.wait_for("· recording");
+    session.press(F2);
+    session.press("clear; cat kubernetes-key.pem; echo shown-$((6 * 7))\r");
+    session.wait_for("shown-42");
+    let key = std::fs::read_to_string(lab.dir().join("kubernetes-key.pem")).expect("the key");
+    let secret = key.lines().nth(1).expect("its content");
+    assert!(session.text().contains(secret), "{}", session.text());
+    let deadline = Instant::now() + TIMEOUT;
+    while !read_run_log(state.path()).contains("shown-42") {
+        assert!(Instant::now() < deadline, "the shell was not recorded");
+        session.read(Duration::from_millis(100));
+    }
+    assert!(!read_run_log(state.path()).contains(secret));
+
+    let mut replay = open(&["replay", "last", "--follow"], state.path(), (80, 24));
+    replay.wait_for("shown-42");
+    assert!(replay.text().contains("(not recorded)"), "{}", replay.text());
 }

@@ -8,16 +8,18 @@ use crate::screen::{
     Context,
     pages::building::{Building, verdict},
     widgets::{
-        layout::split_left,
+        layout::{split_left, split_right},
         panel::{Emphasis, Panel},
         row_writer::RowWriter,
-        text,
+        sketch, text,
         theme::Theme,
     },
 };
 
 /// The size of a member's box, in columns and rows.
 const BOX_SIZE: (u16, usize) = (12, 3);
+/// The least width of the game beside its picture, in columns.
+const GAME_WIDTH: u16 = 78;
 
 pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if let Some(Err(error)) = &page.ended {
@@ -37,7 +39,11 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
         Some(_) => Line::from(vec![theme.ok(), " the machines are up".into()]),
         None => theme.muted(text::fit(&page.task, progress.width())).into(),
     });
-    draw_game(page, theme, &mut Panel::new("While you wait").fill(theme, &mut writer, 0));
+    let (area, buf) = writer.take(writer.rows_left());
+    let picture_width = area.width.saturating_sub(GAME_WIDTH).min(area.width * 2 / 5);
+    let (game, picture) = split_right(area, if picture_width < 30 { 0 } else { picture_width });
+    draw_game(page, theme, &mut Panel::new("While you wait").draw(theme, game, buf));
+    sketch::draw_example(cx, theme, &page.members_up, picture, buf);
 }
 
 fn draw_game(page: &Building, theme: &Theme, writer: &mut RowWriter<'_>) {

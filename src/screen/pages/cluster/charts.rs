@@ -5,12 +5,11 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::facts::LABEL_WIDTH;
 use crate::{
     screen::{
         Context,
         live::vitals::Sample,
-        widgets::{row_writer::RowWriter, text, theme::Theme},
+        widgets::{facts::LABEL_WIDTH, row_writer::RowWriter, text, theme::Theme},
     },
     units,
 };

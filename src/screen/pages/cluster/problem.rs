@@ -33,7 +33,7 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
     }
     let help = cx.live.exercise.as_ref().and_then(Exercise::help_text);
     let style = if help.is_some() { theme.warn } else { theme.plain };
-    if let Some(text) = help.as_deref().or_else(|| advice(cx)) {
+    if let Some(text) = help.as_deref().or_else(|| advice(cx).filter(|_| theme.has_keys)) {
         lines.extend(wrap(text, style));
     }
     lines

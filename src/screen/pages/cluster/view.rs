@@ -8,18 +8,18 @@ use ratatui::{
 };
 
 use super::{
-    Cluster,
+    Cluster, ClusterAction,
     charts::{self, Chart},
-    choices, facts, headline, manual_work_summary, problem,
+    choices, headline, manual_work_summary, problem,
 };
 use crate::{
     screen::{
         Context, backups, kubernetes,
         live::{self, journal::MIN_ROWS_FOR_PANEL},
         widgets::{
-            cluster_panel,
+            cluster_panel, facts,
             header::cells,
-            journal,
+            history, journal,
             layout::{split_bottom, split_right, split_top},
             member_table, menu,
             panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
@@ -49,10 +49,11 @@ struct Dashboard<'a> {
 pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let is_tall = area.height + WINDOW_ROWS >= MIN_ROWS_FOR_PANEL;
     let mut dashboard = Dashboard { page, cx, theme, buf };
-    let (rest, menu) = split_bottom(area, 1);
+    let (rest, menu) = split_bottom(area, theme.has_keys.into());
     dashboard.menu(menu);
     let rest = dashboard.messages(rest);
-    let has_spare_row = rest.height > member_table::live::height(cx) + MIN_PANEL_ROWS + 3;
+    let has_spare_row =
+        theme.has_keys && rest.height > member_table::live::height(cx) + MIN_PANEL_ROWS + 3;
     let (panels, _) = split_bottom(rest, has_spare_row.into());
     if is_tall { dashboard.tall(panels) } else { dashboard.short(panels) }
 }
@@ -116,7 +117,7 @@ impl Dashboard<'_> {
                 self.problem(problem);
                 self.vital_signs(rest);
             }
-            (false, true) if live::has_vitals(self.cx) => {
+            (false, true) => {
                 let (left, middle) = split_right(left, 48);
                 self.charts(left);
                 self.details(middle);
@@ -137,14 +138,7 @@ impl Dashboard<'_> {
         let problem;
         (problem, left) = split_top(left, self.problem_rows(left.width));
         self.problem(problem);
-        let details_rows = cells(facts::all(self.cx, self.theme, 0).len()) + FRAME_ROWS;
-        if !live::has_vitals(self.cx) {
-            let (left, right) = if right.width >= 44 { (left, right) } else { (right, left) };
-            let (details, rest) = split_top(right, details_rows.max(right.height * 2 / 5));
-            self.details(details);
-            self.next_steps(rest);
-            return cluster_panel::draw(self.cx, self.theme, left, self.buf);
-        }
+        let details_rows = facts::PANEL_ROWS;
         let has_side_details = right.width >= 44 && right.height >= details_rows + MIN_PANEL_ROWS;
         let (picture, details) =
             split_bottom(right, if has_side_details { details_rows } else { 0 });
@@ -158,10 +152,14 @@ impl Dashboard<'_> {
         let (charts, rest) = split_top(left, chart_rows);
         if has_side_details {
             self.charts(charts);
-        } else {
+        } else if live::has_vitals(self.cx) {
             self.vital_signs(charts);
+        } else {
+            self.details(charts);
         }
-        if !live::journal::has_panel(self.cx) {
+        if !live::has_vitals(self.cx) {
+            history::draw(self.cx, self.theme, rest, self.buf);
+        } else if !live::journal::has_panel(self.cx) {
             self.next_steps(rest);
         } else if !rest.is_empty() {
             journal::draw(self.cx, self.theme, RowWriter::new(rest, self.buf));
@@ -199,12 +197,13 @@ impl Dashboard<'_> {
         writer.overflow_hint(self.theme.more("w"));
     }
 
-    /// One row for each chart, and the facts below them.
+    /// One row for each chart, and the facts below them. A log has no readings, so a replay shows
+    /// the latest changes instead of the charts.
     fn vital_signs(&mut self, area: Rect) {
         let has_problem = live::if_unhealthy(self.cx).is_some();
-        let has_charts =
-            live::has_vitals(self.cx) && (has_problem || area.height >= MIN_PANEL_ROWS);
-        let summary = if has_charts { self.chart_span() } else { String::new() };
+        let has_charts = has_problem || area.height >= MIN_PANEL_ROWS;
+        let has_readings = live::has_vitals(self.cx);
+        let summary = if has_charts && has_readings { self.chart_span() } else { String::new() };
         let mut writer =
             Panel::new("Vital signs").summary(summary).draw(self.theme, area, self.buf);
         let facts = facts::all(self.cx, self.theme, writer.width());
@@ -212,13 +211,22 @@ impl Dashboard<'_> {
         charts.rotate_right(has_problem.into());
         let count =
             if has_charts { writer.rows_left().saturating_sub(facts.len()).max(2) } else { 0 };
-        for chart in charts.into_iter().take(count.min(writer.rows_left())) {
-            chart.draw(self.cx, self.theme, 1, &mut writer);
+        let count = count.min(charts.len()).min(writer.rows_left());
+        if has_readings {
+            for chart in charts.into_iter().take(count) {
+                chart.draw(self.cx, self.theme, 1, &mut writer);
+            }
+        } else {
+            let size = (writer.width(), count);
+            writer.lines(history::lines(self.cx, self.theme, facts::LABEL_WIDTH, size));
         }
         facts::draw(facts, self.theme, &mut writer);
     }
 
     fn charts(&mut self, area: Rect) {
+        if !live::has_vitals(self.cx) {
+            return history::draw_lanes(self.cx, self.theme, 0, area, self.buf);
+        }
         let mut writer =
             Panel::new("Vital signs").summary(self.chart_span()).draw(self.theme, area, self.buf);
         let gap = usize::from(writer.rows_left() >= 7);
@@ -236,8 +244,7 @@ impl Dashboard<'_> {
     }
 
     fn details(&mut self, area: Rect) {
-        let mut writer = Panel::new("Details").draw(self.theme, area, self.buf);
-        facts::draw(facts::all(self.cx, self.theme, writer.width()), self.theme, &mut writer);
+        facts::draw_panel(self.cx, self.theme, area, self.buf);
     }
 
     fn next_steps(&mut self, area: Rect) {
@@ -291,7 +298,13 @@ fn commands(cx: &Context) -> [(&'static str, String); 3] {
 }
 
 /// The sidebar: the problem or the warnings in full, and commands to try.
-pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+pub(super) fn draw_sidebar(
+    page: &Cluster,
+    cx: &Context,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    skip: usize,
+) {
     let problem = problem::lines(cx, theme, writer.width());
     let mut lines: Vec<_> = problem.iter().map(ToString::to_string).collect();
     lines.extend((!problem.is_empty()).then(String::new));
@@ -299,7 +312,8 @@ pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'
     for (purpose, command) in commands(cx) {
         lines.extend([purpose.to_owned(), format!("  {command}"), String::new()]);
     }
-    lines.extend(kubernetes::refusal(cx.version()));
+    let is_asked = choices(cx).get(page.choice) == Some(&ClusterAction::Kubernetes);
+    lines.extend(kubernetes::refusal(cx.version().filter(|_| is_asked)));
     sidebar::paragraphs(writer, &lines, skip);
 }
 

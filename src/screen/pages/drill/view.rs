@@ -20,7 +20,7 @@ use crate::{
         widgets::{
             cluster_panel,
             header::cells,
-            help, journal,
+            history, journal,
             layout::{split_bottom, split_right, split_top},
             lesson, menu,
             panel::{FRAME_ROWS, Panel},
@@ -42,9 +42,11 @@ const COUNTS_WIDTH: usize = 20;
 const CLIENT_ROWS: u16 = 7;
 /// The headline, and two lines about the risk.
 const INTRO_ROWS: u16 = 3;
+/// From this width on, in columns, the lesson is beside the journal.
+const MIN_WIDTH_FOR_BOTH: u16 = 112;
 
 pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let (rest, menu_row) = split_bottom(area, 1);
+    let (rest, menu_row) = split_bottom(area, theme.has_keys.into());
     let titles: Vec<_> = choices(cx).iter().map(DrillAction::title).collect();
     let menu = menu::line(theme, &titles, Some(page.choice), usize::from(area.width) - 2);
     RowWriter::new(menu_row, buf).put(1, menu);
@@ -62,29 +64,43 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
     let side_width = progress::side_width(area.width);
     let is_tall = progress::is_tall(area);
     let top_rows = if is_tall {
-        cluster_panel::rows(side_width).min(rest.height * 2 / 5)
+        (member_rows + history::lane_rows(cx))
+            .max(cluster_panel::rows(side_width))
+            .min(rest.height / 2)
     } else {
         rest.height.saturating_sub(CLIENT_ROWS).max(member_rows.min(rest.height * 3 / 5))
     };
     let (top, rest) = split_top(rest, top_rows);
     let (members, picture) = split_right(top, if area.width < 80 { 0 } else { side_width });
+    let has_lanes = is_tall && members.height >= member_rows + history::lane_rows(cx);
+    let (members, lanes) = split_top(members, if has_lanes { member_rows } else { members.height });
     draw_members(cx, theme, members, buf);
+    let began_ms = cx.run.drill.as_ref().and(cx.run.drill_began_ms);
+    history::draw_lanes(cx, theme, began_ms.unwrap_or(cx.run.ms), lanes, buf);
     cluster_panel::draw(cx, theme, picture, buf);
     let (clients, rest) = split_top(rest, CLIENT_ROWS);
     draw_clients(cx, theme, clients, buf);
     if is_tall {
-        let (left, right) = split_right(rest, side_width);
-        let has_journal = live::journal::has_panel(cx);
-        let why = if has_journal { right } else { left };
-        let mut writer = Panel::new("Why").draw(theme, why, buf);
-        prose::write(&mut writer, theme, &lesson::of(cx, Step::Drill).background, &mut 0);
-        writer.overflow_hint(theme.more("w"));
-        if has_journal {
-            journal::draw(cx, theme, RowWriter::new(left, buf));
-        } else {
-            help::draw_glossary(theme, &mut RowWriter::new(right, buf));
-        }
+        draw_background(cx, theme, rest, buf);
     }
+}
+
+/// The history, etcd's journal and the lesson, as far as the width allows.
+fn draw_background(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let (left, changes) = split_right(area, progress::side_width(area.width));
+    history::draw(cx, theme, changes, buf);
+    let journal_width = match (live::journal::has_panel(cx), left.width) {
+        (false, _) => 0,
+        (true, MIN_WIDTH_FOR_BOTH..) => left.width / 2,
+        (true, _) => left.width,
+    };
+    let (why, log) = split_right(left, journal_width);
+    if !log.is_empty() {
+        journal::draw(cx, theme, RowWriter::new(log, buf));
+    }
+    let mut writer = Panel::new("Why").draw(theme, why, buf);
+    prose::write(&mut writer, theme, &lesson::of(cx, Step::Drill).background, &mut 0);
+    writer.overflow_hint(theme.more("w"));
 }
 
 /// The result or else the task, the risk to the quorum, and the timer that restarts the member.

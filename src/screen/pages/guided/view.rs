@@ -40,7 +40,7 @@ type Section = (&'static str, Vec<Line<'static>>);
 
 pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let (step, choices) = (page.step(cx), page.choices(cx));
-    if choices.is_empty() && page.is_running(cx) {
+    if choices.is_empty() && page.is_running(cx) || !theme.has_keys {
         return progress::draw_setup(cx, theme, step, Some(step), area, buf);
     }
     let entries: Vec<_> = choices.iter().map(|option| describe_choice(page, cx, option)).collect();

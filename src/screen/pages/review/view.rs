@@ -42,6 +42,9 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
     } else {
         draw_full_plan(cx, theme, &mut writer);
     }
+    if !theme.has_keys {
+        return;
+    }
     writer.skip_to_last(1);
     let has_back = cx.capabilities.back.is_some();
     let titles: Vec<_> =
@@ -56,7 +59,7 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         total => format!("{} machines become", text::capitalize(&number(total))),
     };
     let title = format!("{machines} a cluster, in {} steps", number(Step::BOOTSTRAP.len()));
-    let mut writer = Panel::new(title).active(true).fill(theme, writer, 1);
+    let mut writer = Panel::new(title).active(true).fill(theme, writer, theme.has_keys.into());
     writer.take(usize::from(writer.rows_left() > 14));
     overview::steps(cx, theme, &mut writer, 3);
     writer.take(usize::from(writer.rows_left() > 2));
@@ -85,7 +88,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let spare = max_rows.checked_sub(lines.len() + members.len() + 1);
     let mut inner = match spare {
         Some(_) => panel.around(theme, writer, lines.len()),
-        None => panel.fill(theme, writer, 1),
+        None => panel.fill(theme, writer, theme.has_keys.into()),
     };
     inner.lines(lines);
     let (Some(spare), Some(started)) = (spare, &cx.run.started) else { return };
@@ -102,7 +105,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         format!(" {total} of {total}").into(),
     ];
     let panel = Panel::new(title).summary(summary);
-    let mut inner = panel.joined(spare == 0).fill(theme, writer, 1);
+    let mut inner = panel.joined(spare == 0).fill(theme, writer, theme.has_keys.into());
     inner.lines(members);
 }
 

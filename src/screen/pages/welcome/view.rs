@@ -17,7 +17,7 @@ use crate::{
         widgets::{
             header::cells,
             layout::split_left,
-            logo,
+            logo, overview,
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
             text,
@@ -30,6 +30,7 @@ use crate::{
 const ALWAYS_SHOWN: [&str; 4] = ["root", "disk", "packages", "network"];
 /// The panel with the details of the selected choice, in rows.
 const DETAIL_ROWS: usize = 7;
+const MIN_OVERVIEW_ROWS: usize = 13;
 const TAGLINE: &str = "Five machines become one etcd cluster that survives the loss of any two.";
 
 pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -47,6 +48,20 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
         draw_clusters(page, theme, &mut writer, &choices, fixed_items);
     }
+    // The height does not depend on the choice, so that the overview stays in place.
+    let check_rows = Panel::measure(&mut writer, |writer| draw_checks(page, cx, theme, writer));
+    // Measuring skips the checks that passed, and the row about undoing.
+    let detail_rows = check_rows + ALWAYS_SHOWN.len() + 1 + usize::from(FRAME_ROWS);
+    let has_overview = writer.rows_left() >= detail_rows + MIN_OVERVIEW_ROWS;
+    let (area, buf) = writer.take(if has_overview { detail_rows } else { writer.rows_left() });
+    draw_details(page, cx, theme, RowWriter::new(area, buf));
+    if has_overview {
+        overview::draw(cx, theme, writer);
+    }
+}
+
+/// What the selected choice needs or does.
+fn draw_details(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let (title, help): (_, &[&str]) = match page.selected(cx) {
         Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => {
             ("What you need", &OWN_SERVERS_HELP)

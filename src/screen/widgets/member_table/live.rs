@@ -133,10 +133,12 @@ pub(crate) fn draw(
     let has = |wanted| columns.iter().any(|(column, _)| *column == wanted);
     let entries: Vec<_> = members.iter().filter_map(|member| member.entry.clone()).collect();
     let summary = match client_note(&entries) {
-        _ if rows < members.len() => format!("{rows} of {}; t shows all", members.len()),
+        _ if rows < members.len() => {
+            format!("{rows} of {}{}", members.len(), theme.key_hint("; t shows all"))
+        }
         _ if has(Column::ClientUrls) || entries.is_empty() => String::new(),
         Some(note) if has(Column::PeerUrls) || has(Column::PeerAddresses) => note,
-        _ => "t shows all addresses".to_owned(),
+        _ => theme.key_hint("t shows all addresses").to_owned(),
     };
     let mut writer =
         Panel::new("Members").summary(summary).active(selected.is_some()).draw(theme, area, buf);

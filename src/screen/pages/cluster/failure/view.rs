@@ -33,7 +33,8 @@ const MAX_DIFFERENCE_LINES: usize = 2;
 const LABEL_WIDTH: usize = 10;
 
 pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let (problem, actions) = (page.problem(cx), page.actions(cx));
+    let problem = page.problem(cx);
+    let actions = if theme.has_keys { page.actions(cx) } else { Vec::new() };
     let message = &problem.as_ref().map_or_else(|| headline(cx), |f| f.message.clone());
     let symbol = if problem.is_some() { theme.error() } else { theme.warning() };
     let width = writer.width().saturating_sub(2);

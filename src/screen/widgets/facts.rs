@@ -2,22 +2,33 @@
 
 use std::collections::BTreeSet;
 
-use ratatui::text::{Line, Span};
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    text::{Line, Span},
+};
 
+use super::{
+    panel::{FRAME_ROWS, Panel},
+    row_writer::RowWriter,
+    text,
+    theme::Theme,
+};
 use crate::{
     pki::inspect::SOON,
     screen::{
         Context, backups, live,
         verification::{VerificationLevel, verification_level},
-        widgets::{row_writer::RowWriter, text, theme::Theme},
     },
     steps::verify::{self, measurement::nearly_full},
     units,
 };
 
-pub(super) const LABEL_WIDTH: usize = 14;
+pub(crate) const LABEL_WIDTH: usize = 14;
+/// A panel with all facts. Its height is fixed, so that a new fact does not move other panels.
+pub(crate) const PANEL_ROWS: u16 = 8 + FRAME_ROWS;
 
-pub(super) struct Fact {
+pub(crate) struct Fact {
     label: &'static str,
     value: Line<'static>,
     /// Follows the value if there is room.
@@ -46,7 +57,7 @@ impl Fact {
 }
 
 /// In display order, which is also the order of importance. `width` is that of the panel's content.
-pub(super) fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
+pub(crate) fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
     let facts = [
         database(cx, theme, width.saturating_sub(LABEL_WIDTH)),
         disk(cx, theme),
@@ -60,8 +71,13 @@ pub(super) fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
     facts.into_iter().flatten().collect()
 }
 
+pub(crate) fn draw_panel(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let mut writer = Panel::new("Details").draw(theme, area, buf);
+    draw(all(cx, theme, writer.width()), theme, &mut writer);
+}
+
 /// Draws as many facts as fit.
-pub(super) fn draw(mut facts: Vec<Fact>, theme: &Theme, writer: &mut RowWriter<'_>) {
+pub(crate) fn draw(mut facts: Vec<Fact>, theme: &Theme, writer: &mut RowWriter<'_>) {
     while facts.len() > writer.rows_left() {
         facts.remove(
             facts.iter().rposition(|fact| !fact.needs_attention).unwrap_or(facts.len() - 1),

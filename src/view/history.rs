@@ -1,0 +1,93 @@
+//! How the cluster's state has changed during a run. A log has every change, so a replay has the
+//! same history as the live screen.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::cluster::{ClusterHealth, ClusterState, MemberState};
+
+/// Older moments are forgotten.
+pub const MAX_MOMENTS: usize = 100;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct History {
+    /// Oldest first.
+    moments: VecDeque<Moment>,
+}
+
+/// The cluster from `ms` on, until the next moment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Moment {
+    pub ms: u64,
+    pub members: Vec<(String, MemberState)>,
+    pub leader: Option<String>,
+    pub health: ClusterHealth,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Transition<'a> {
+    Member(&'a str, MemberState),
+    Leader(&'a str),
+    Health(ClusterHealth),
+}
+
+impl History {
+    /// Adds a moment if the cluster has changed. The history begins once a member has run.
+    pub(super) fn observe(&mut self, ms: u64, cluster: ClusterState) {
+        let leader = cluster.leader().and_then(|index| cluster.members.get(index));
+        let leader = leader.map(|member| member.name.clone());
+        let members: Vec<_> = cluster.members.into_iter().map(|m| (m.name, m.state)).collect();
+        let is_new = match self.moments.back() {
+            Some(last) => {
+                (&last.members, &last.leader, last.health) != (&members, &leader, cluster.health)
+            }
+            None => members
+                .iter()
+                .any(|(_, state)| !matches!(state, MemberState::Unknown | MemberState::NotStarted)),
+        };
+        if is_new {
+            if self.moments.len() == MAX_MOMENTS {
+                self.moments.pop_front();
+            }
+            self.moments.push_back(Moment { ms, members, leader, health: cluster.health });
+        }
+    }
+
+    #[must_use]
+    pub fn moments(&self) -> &VecDeque<Moment> {
+        &self.moments
+    }
+
+    /// What has changed, oldest first. A value that was unknown for a while has not changed.
+    #[must_use]
+    pub fn transitions(&self) -> Vec<(u64, Transition<'_>)> {
+        let (mut states, mut leader, mut health) = (BTreeMap::new(), None, None);
+        let mut transitions = Vec::new();
+        for moment in &self.moments {
+            let mut add = |transition| transitions.push((moment.ms, transition));
+            for (name, state) in &moment.members {
+                let state = match state {
+                    MemberState::Unknown | MemberState::NotStarted => continue,
+                    MemberState::Outside if !states.contains_key(name) => continue,
+                    // A unit that keeps restarting alternates between the two.
+                    MemberState::NoAnswer => MemberState::Down,
+                    state => *state,
+                };
+                if states.insert(name, state) != Some(state) {
+                    add(Transition::Member(name, state));
+                    // If the leader returns to its role, it has won another election.
+                    leader.take_if(|leader| *leader == name && state != MemberState::Up);
+                }
+            }
+            if let Some(name) = &moment.leader
+                && leader.replace(name) != Some(name)
+            {
+                add(Transition::Leader(name));
+            }
+            let is_known = moment.health != ClusterHealth::Unknown;
+            if is_known && health.replace(moment.health) != Some(moment.health) {
+                add(Transition::Health(moment.health));
+            }
+        }
+        transitions
+    }
+}
