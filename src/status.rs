@@ -175,6 +175,13 @@ impl Status {
         }
     }
 
+    /// Reduces an expired certificate to its symptom, for a user who is to find that out.
+    pub(crate) fn conceal_expiry(&mut self) {
+        for member in self.members.iter_mut().filter(|member| member.has_expired()) {
+            member.response = Err(NoAnswer::new(NoAnswerKind::Other, "the TLS handshake fails"));
+        }
+    }
+
     /// Whether this poll shows what `earlier` showed.
     #[must_use]
     pub fn has_same_state(&self, earlier: &Self) -> bool {

@@ -1,6 +1,6 @@
-//! Teaching material: lessons, checklists, the drill, and faults to repair.
+//! Teaching material: lessons, checklists, the drill, and exercises.
 
 pub mod checklist;
 pub mod drill;
-pub mod faults;
+pub mod exercise;
 pub mod lesson;

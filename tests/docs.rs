@@ -19,7 +19,9 @@ use std::{
 };
 
 use clap::Parser;
-use quorate::{cli::Cli, cluster::file, history::narration::Narration, practice};
+use quorate::{
+    cli::Cli, cluster::file, history::narration::Narration, practice, training::exercise::Exercise,
+};
 use support::commands::{Needs, blocks, documents, lines, root, text};
 use tempfile::TempDir;
 
@@ -147,8 +149,14 @@ fn every_command_in_the_table_is_understood() {
 #[test]
 fn every_toml_file_in_the_documents_is_read() {
     let found = documents().into_iter().flat_map(|document| blocks(&document, "toml"));
-    let (narrations, clusters): (Vec<_>, Vec<_>) =
-        found.chain([text("assets/cluster.toml")]).partition(|text| text.contains("[[chapter]]"));
+    let (exercises, found): (Vec<_>, Vec<_>) = found.partition(|text| text.contains("[[step]]"));
+    for text in &exercises {
+        toml::from_str::<Exercise>(text).unwrap();
+    }
+    let (narrations, clusters): (Vec<_>, Vec<_>) = found
+        .into_iter()
+        .chain([text("assets/cluster.toml")])
+        .partition(|text| text.contains("[[chapter]]"));
     assert!(clusters.len() > 1 && !narrations.is_empty());
     for part in &clusters {
         // A block with only a table is an addition to a cluster file.

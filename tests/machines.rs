@@ -106,6 +106,7 @@ mod machines {
         pub(crate) mod common_mistakes;
         pub(crate) mod dashboard;
         pub(crate) mod drill;
+        pub(crate) mod exercises;
         pub(crate) mod failure;
         pub(crate) mod faults;
         pub(crate) mod operator;

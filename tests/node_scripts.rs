@@ -44,7 +44,10 @@ use quorate::{
         process::Process,
         records::{FileVersion, RestoreRecord},
     },
-    training::{drill, faults::InjectedFault},
+    training::{
+        drill,
+        exercise::{self, Placeholders},
+    },
 };
 
 /// The modules whose `.sh` files are parts of node scripts. `.ci/shellcheck` checks all others.
@@ -231,9 +234,15 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     let lock = NodeLock { run, user, host, cluster: cluster.name.clone() };
     scripts.add("lock", [lock.acquire(), lock.release()]);
     scripts.add_tasks([drill::stop(), drill::start(), schedule::remove(Step::Reset)]);
-    for fault in InjectedFault::ALL {
-        scripts.add(fault.id(), fault.probes(cluster));
-        scripts.add(fault.id(), fault.script(cluster, &member.name, || Ok::<_, ()>("a\n".into())));
+    let members: Vec<_> = cluster.members.iter().map(|own| (&own.name, own.address)).collect();
+    let placeholders = Placeholders::new(&member.name, &members, None);
+    for exercise in exercise::all() {
+        let (name, expired) = (exercise.name, || Ok::<_, ()>("a\n".into()));
+        scripts.add(name, exercise.setup_script(cluster, member, expired));
+        scripts.add(name, exercise.cleanup_script(cluster, member));
+        scripts.add(name, exercise.checks(cluster, member, 0).into_iter().map(|(_, check)| check));
+        let commands = exercise.steps.iter().filter_map(|step| step.command.as_ref());
+        scripts.add(name, commands.map(|command| Script::new(placeholders.fill(command))));
     }
 
     let (from, path) = (member.name.clone(), "/etc/apt/apt.conf".to_owned());

@@ -3,7 +3,7 @@
 mod backups;
 pub(super) mod building;
 mod edits;
-mod faults;
+mod exercises;
 mod reload;
 mod services;
 mod start_gate;
@@ -31,7 +31,7 @@ use crate::{
     engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
     event::{Ended, Intent},
     exit::Exit,
-    history::{exercises, run_log::RunLog, runs},
+    history::{self, run_log::RunLog, runs},
     pki::{Authority, describe::issuer},
     record::Record,
     screen::{self, Capabilities, Context, Model, OpenedFrom, RunMode, live},
@@ -157,11 +157,11 @@ fn run_once(
     set_start_time(&mut config, now);
     let _lock = claim_cluster(loaded, &config)?;
     let log = shared_log.take().map_or_else(|| create_log(&config), Ok)?;
-    let has_faults = config.practice && config.intent != Intent::Reset;
-    let exercise = has_faults.then(|| {
+    let has_exercises = config.practice && config.intent != Intent::Reset;
+    let earlier_exercises = has_exercises.then(|| {
         let started = config.start_event("");
         let earlier = runs::newest_first(log.path());
-        exercises::in_progress(earlier.filter(|run| run.has_same_cluster(&started)))
+        history::exercises::so_far(earlier.filter(|run| run.has_same_cluster(&started)))
     });
     let (prompter, questions) = tui::prompter();
     let connector = if let Some(login) = login {
@@ -181,8 +181,8 @@ fn run_once(
         RunServices::new(loaded, vault, Arc::clone(&connector), log_path, edits.clone());
     let (intent, request) = (config.intent, Arc::clone(&config.request));
     let run = engine::start(config, connector).wrap_err("failed to start")?;
-    if has_faults {
-        services.enable_faults(run.commands.clone());
+    if has_exercises {
+        services.enable_exercises(run.commands.clone());
     }
     let commands = start_gate::spawn(run.commands.clone(), edits.clone())?;
     let (events, log_thread) = spawn_log_writer(run, log)?;
@@ -192,7 +192,7 @@ fn run_once(
         signer,
         mode,
         request,
-        live: live::State::resume(exercise.flatten()),
+        live: live::State::resume(earlier_exercises.unwrap_or_default()),
         practice_dir: loaded.custom_practice_dir(),
         is_rootless: network(loaded) != Network::Host,
         appearance: tui::detect_appearance(|name| std::env::var(name).ok()),

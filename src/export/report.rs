@@ -1,5 +1,5 @@
 //! Exports a lab report to hand in or attach to a ticket. It covers all runs of the lab: the result,
-//! who did each step, who repaired each fault, and questions with space for answers.
+//! who did each step, the exercises, and questions with space for answers.
 
 mod commands;
 mod drill;
@@ -50,7 +50,7 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     out.push_str(&render_result(latest));
     out.push_str(&render_ids(&first.started, &member_table::members(&latest.state).0));
     out.push_str(&work::render_steps(&records));
-    out.push_str(&work::render_faults(&runs));
+    out.push_str(&work::render_exercises(&runs));
     out.push_str(&work::render_changes(&runs));
     out.extend(runs.iter().map(|run| drill::render_drills(&run.events)));
     out.push_str("## Problems\n\n");

@@ -1,4 +1,4 @@
-//! What happens in an exercise: a fault is injected for practice, and repaired.
+//! What happens in an exercise: its setup, the help that is used, and how it ends.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,9 +10,13 @@ use crate::{
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExerciseId {
-    pub fault: String,
+    #[serde(rename = "fault")]
+    pub name: String,
     /// quorate chose the fault.
     pub is_surprise: bool,
+    /// Nothing is broken, so no run ends the exercise.
+    #[serde(default)]
+    pub is_task: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,24 +29,40 @@ pub struct ExerciseEvent {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum ExerciseAction {
-    Injecting {
+    #[serde(rename = "injecting")]
+    SettingUp {
         title: String,
     },
-    Injected,
-    InjectionFailed,
+    #[serde(rename = "injected")]
+    SetUp,
+    #[serde(rename = "injection_failed")]
+    SetupFailed,
     Helped {
         hint: Hint,
+        /// The step's index; `None` for the hint and the answer of a fault.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        step: Option<usize>,
+    },
+    /// The step with this index has passed its check for the first time; only in a task.
+    StepPassed {
+        step: usize,
     },
     /// A repair by quorate has no event: it is a later run that succeeds.
-    RepairedByHand,
+    #[serde(rename = "repaired_by_hand")]
+    DoneByHand,
+    GivenUp,
 }
 
 impl ExerciseId {
-    /// The task under which the fault's script is logged.
+    /// The task under which the setup script is logged.
     #[must_use]
     pub fn task(&self) -> TaskId {
-        let kind = if self.is_surprise { "surprise" } else { "fault" };
-        TaskId::new(Step::Drill, &format!("{kind}-{}", self.fault))
+        let kind = match self {
+            Self { is_task: true, .. } => "exercise",
+            Self { is_surprise: true, .. } => "surprise",
+            _ => "fault",
+        };
+        TaskId::new(Step::Drill, &format!("{kind}-{}", self.name))
     }
 
     /// Logs `action` beside the public `event` that is closest to it.

@@ -78,8 +78,8 @@ pub struct Capabilities {
     pub edit: bool,
     /// Import a running cluster.
     pub import: bool,
-    /// Break practice machines.
-    pub inject_faults: bool,
+    /// Set up exercises on practice machines.
+    pub exercises: bool,
     /// Return to this part of the wizard.
     pub back: Option<OpenedFrom>,
 }

@@ -3,8 +3,6 @@
 mod choice;
 mod text_input;
 
-use std::sync::LazyLock;
-
 use tui_input::Input;
 
 pub use self::choice::Choice;
@@ -18,7 +16,7 @@ use crate::{
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
     ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
-    training::faults::InjectedFault,
+    training::exercise::Exercise,
 };
 
 #[derive(Clone, Debug)]
@@ -69,10 +67,7 @@ pub enum DialogKind {
     /// Asks for a bookmark's name.
     Bookmark,
     /// Asks which fault to inject.
-    InjectFault {
-        /// Whether to offer the drill, which stops members one by one.
-        drill: bool,
-    },
+    InjectFault(Vec<Choice>),
     /// Confirms stopping a member that the quorum needs.
     LoseQuorum { node: MemberName },
     /// Asks the user to verify a host key.
@@ -106,12 +101,6 @@ impl std::fmt::Debug for TextInput {
     }
 }
 
-/// The faults to practice on; the first one is a drill.
-static FAULTS: LazyLock<Vec<Choice>> = LazyLock::new(|| {
-    let faults = InjectedFault::ALL.map(Choice::InjectFault);
-    [&[Choice::StopOneByOne][..], &faults, &[Choice::Surprise, Choice::Cancel]].concat()
-});
-
 impl Dialog {
     #[must_use]
     pub fn stop() -> Self {
@@ -134,9 +123,13 @@ impl Dialog {
         Self::Choose { kind: DialogKind::Install { packages }, selected: 0 }
     }
 
+    /// With `has_drill`, the first choice stops members one by one.
     #[must_use]
-    pub fn faults(drill: bool) -> Self {
-        Self::Choose { kind: DialogKind::InjectFault { drill }, selected: 0 }
+    pub fn faults(faults: impl Iterator<Item = &'static Exercise>, has_drill: bool) -> Self {
+        let drill = has_drill.then_some(Choice::StopOneByOne).into_iter();
+        let choices = drill.chain(faults.map(Choice::InjectFault));
+        let choices = choices.chain([Choice::Surprise, Choice::Cancel]).collect();
+        Self::Choose { kind: DialogKind::InjectFault(choices), selected: 0 }
     }
 
     #[must_use]
@@ -226,7 +219,7 @@ impl Dialog {
 
     /// The answers, the preselected one first.
     #[must_use]
-    pub fn choices(&self) -> &'static [Choice] {
+    pub fn choices(&self) -> &[Choice] {
         match self {
             Self::Choose { kind: DialogKind::Stop, .. } => {
                 &[Choice::KeepGoing, Choice::Stop, Choice::StopNow]
@@ -236,11 +229,7 @@ impl Dialog {
             {
                 &[Choice::Cancel]
             }
-            Self::Choose { kind: DialogKind::InjectFault { drill }, .. } => match FAULTS.as_slice()
-            {
-                [_one_by_one, others @ ..] if !drill => others,
-                all => all,
-            },
+            Self::Choose { kind: DialogKind::InjectFault(choices), .. } => choices,
             Self::Choose { kind: DialogKind::Undo { .. }, .. } => &[Choice::Cancel, Choice::Undo],
             Self::Choose { kind: DialogKind::StartRun, .. } => &[Choice::Cancel, Choice::StartRun],
             Self::Choose { kind: DialogKind::Install { .. }, .. } => {

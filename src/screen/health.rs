@@ -4,10 +4,14 @@ use super::{Context, live};
 use crate::event::Intent;
 
 /// Whether to show the run's failure instead of the cluster's health. Health takes over once all
-/// members have recovered, or if a check failed because members are down.
+/// members have recovered, or if a check failed because members are down, or of an exercise's fault.
 pub(crate) fn shows_failure(cx: &Context) -> bool {
     let is_check = cx.run.has_intent(Intent::Check);
-    !(cx.succeeded() || live::recovered(cx) || is_check && live::if_unhealthy(cx).is_some())
+    let is_out_of_reach =
+        cx.run.status.as_ref().is_some_and(|(_, status)| status.health() == live::Health::Unknown);
+    let shows_symptoms =
+        live::if_unhealthy(cx).is_some() || cx.live.hides_cause() && !is_out_of_reach;
+    !(cx.succeeded() || live::recovered(cx) || is_check && shows_symptoms)
 }
 
 /// When the cluster's health was last checked, as `17:04:10`.

@@ -12,7 +12,10 @@ use super::{
     edits::{EditJob, EditReport},
     importing::{ImportJob, ImportReport},
     input::form::Completion,
-    live::{Exercise, outlook::Outlook},
+    live::{
+        exercise::{ExerciseJob, ExerciseReport},
+        outlook::Outlook,
+    },
     pages::welcome::ClusterSummary,
 };
 use crate::{
@@ -20,7 +23,6 @@ use crate::{
     practice::Check,
     status::Status,
     survey::journal::JournalTail,
-    training::faults::InjectedFault,
 };
 
 /// Work that can block on a file or the network. Each job runs on its own thread.
@@ -62,10 +64,8 @@ pub enum Job {
     Import(ImportJob),
     /// Save an artifact; responds with [`JobResult::ArtifactSaved`].
     SaveArtifact(Artifact),
-    /// Break practice machines; responds with [`JobResult::FaultInjected`].
-    InjectFault(Exercise),
-    /// Run a fault's checks on a node; responds with [`JobResult::FaultProbed`].
-    ProbeFault { fault: InjectedFault, node: MemberName },
+    /// Set up, check or clean up an exercise; responds with [`JobResult::Exercise`].
+    Exercise(ExerciseJob),
     /// Ask all members for their status; responds with [`JobResult::Refreshed`].
     Refresh,
     /// Read etcd's journal on a node, unless it still ends at `cursor`; responds with
@@ -123,13 +123,7 @@ pub enum JobResult {
         artifact: Artifact,
         result: Result<String, String>,
     },
-    /// The error is a lower-case clause.
-    FaultInjected(Result<(), String>),
-    FaultProbed {
-        node: MemberName,
-        /// One result per check; empty if the node cannot be reached.
-        passed: Vec<bool>,
-    },
+    Exercise(ExerciseReport),
     Refreshed(Box<Status>),
     /// The tail is `None` if nothing is new. The error is a lower-case clause.
     JournalRead {

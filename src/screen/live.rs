@@ -9,7 +9,7 @@ pub mod vitals;
 
 use std::time::Duration;
 
-pub use self::{exercise::Exercise, repair_shell::RepairShell};
+pub use self::{exercise::Attempt, repair_shell::RepairShell};
 pub use crate::status::{Health, MemberStatus, Status};
 use crate::{
     cluster::MemberName,
@@ -32,11 +32,13 @@ pub struct State {
     poll_pending: bool,
     /// The status comes from a log, not from polls.
     is_recorded: bool,
-    /// The injected fault, until it is repaired.
-    pub exercise: Option<Exercise>,
-    /// A sentence about the last exercise: who repaired which fault.
-    pub last_repair: Option<String>,
-    /// Set while a shell is open to repair a member.
+    /// The exercise in progress.
+    pub exercise: Option<Attempt>,
+    /// The earlier exercises of this lab, oldest first.
+    pub history: Vec<ExerciseRecord>,
+    /// A sentence about how the last exercise ended.
+    pub last_result: Option<String>,
+    /// Set while a shell is open to repair a member, or to do an exercise.
     pub shell: Option<RepairShell>,
     pub vitals: vitals::Vitals,
     journal: journal::State,
@@ -44,17 +46,37 @@ pub struct State {
 }
 
 impl State {
-    /// Starts with the exercise that an earlier run left unrepaired.
+    /// Starts with the exercises of earlier runs. The last one may be in progress.
     #[must_use]
-    pub fn resume(exercise: Option<ExerciseRecord>) -> Self {
-        Self { exercise: exercise.and_then(Exercise::resume), ..Self::default() }
+    pub fn resume(mut history: Vec<ExerciseRecord>) -> Self {
+        let exercise = history.pop_if(|record| record.end.is_none()).and_then(Attempt::resume);
+        Self { exercise, history, ..Self::default() }
+    }
+
+    /// The exercise in progress, if it is a fault.
+    #[must_use]
+    pub fn fault(&self) -> Option<&Attempt> {
+        self.exercise.as_ref().filter(|attempt| attempt.exercise.is_fault())
+    }
+
+    /// The exercise in progress, if it is a task.
+    #[must_use]
+    pub fn task(&self) -> Option<&Attempt> {
+        self.exercise.as_ref().filter(|attempt| !attempt.exercise.is_fault())
+    }
+
+    /// Whether the user is still searching for the cause of a fault.
+    #[must_use]
+    pub fn hides_cause(&self) -> bool {
+        self.exercise.as_ref().is_some_and(Attempt::hides_cause)
     }
 }
 
 /// Whether the current page shows the status.
 fn is_visible(cx: &Context) -> bool {
     let has_source = cx.capabilities.refresh || cx.live.is_recorded;
-    let pages = [PageId::Cluster, PageId::Changes, PageId::Backups, PageId::Edit];
+    let pages =
+        [PageId::Cluster, PageId::Changes, PageId::Backups, PageId::Edit, PageId::Exercises];
     // A drill watches the members itself.
     let awaits_drill = cx.page == PageId::Drill && !is_drilling(cx);
     let is_open = pages.contains(&cx.page) || awaits_drill || cx.live.shell.is_some();
@@ -66,14 +88,15 @@ fn is_drilling(cx: &Context) -> bool {
 }
 
 fn can_poll(cx: &Context) -> bool {
-    let is_injecting = cx.live.exercise.as_ref().is_some_and(Exercise::is_injecting);
+    let is_injecting = cx.live.fault().is_some_and(Attempt::is_setting_up);
     is_visible(cx) && !cx.live.is_recorded && !cx.live.poll_pending && !is_injecting
 }
 
 /// Whether there is a cluster to poll. No member responds before the first setup is done.
 fn cluster_exists(cx: &Context) -> bool {
     let is_running = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
-    cx.succeeded() || cx.run.was_running || cx.run.nodes.iter().any(is_running)
+    let was_up = cx.succeeded() || cx.run.was_running || cx.live.fault().is_some();
+    was_up || cx.run.nodes.iter().any(is_running)
 }
 
 /// Starts the reads that are due.
@@ -109,10 +132,13 @@ fn time_until_poll(cx: &Context) -> Duration {
     last.map_or(Duration::ZERO, |last| (last + POLL_INTERVAL).saturating_sub(cx.now))
 }
 
-pub(crate) fn on_status(cx: &mut Context, status: Status) -> Vec<Effect> {
+pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
     cx.live.poll_pending = false;
     if is_drilling(cx) && cx.page == PageId::Drill {
         return Vec::new();
+    }
+    if cx.live.hides_cause() {
+        status.conceal_expiry();
     }
     let health = status.health();
     let is_news = match &cx.run.status {
@@ -135,7 +161,7 @@ pub(crate) fn on_status(cx: &mut Context, status: Status) -> Vec<Effect> {
 /// Shows the status and the exercise that a recorded run has at this moment.
 pub(crate) fn follow_recording(cx: &mut Context) {
     let exercise = cx.run.status.as_ref().and_then(|_| exercises::in_replay(&cx.run));
-    cx.live = State { is_recorded: true, ..State::resume(exercise) };
+    cx.live = State { is_recorded: true, ..State::resume(Vec::from_iter(exercise)) };
 }
 
 /// Whether the planner has a change for the fault that the polls show.
@@ -189,7 +215,7 @@ pub(crate) fn select_down_member(cx: &mut Context) {
 /// Why the member is down; hidden while the user searches for an injected fault.
 #[must_use]
 pub fn down_cause<'a>(cx: &Context, member: &'a MemberStatus) -> Option<&'a DownCause> {
-    member.cause.as_ref().filter(|_| cx.live.exercise.as_ref().is_none_or(Exercise::is_revealed))
+    member.cause.as_ref().filter(|_| !cx.live.hides_cause())
 }
 
 /// Why the member is not up, as a lower-case clause: its cause if known, or else the symptom.

@@ -10,6 +10,7 @@ pub mod cluster;
 pub mod drill;
 pub mod edit;
 pub mod etcd;
+pub mod exercises;
 pub mod guided;
 pub mod import;
 pub mod nodes;
@@ -66,6 +67,8 @@ pages! {
     Cluster in cluster,
     /// A failover drill, which stops members on purpose.
     Drill in drill,
+    /// The exercises on practice machines: what is done, and what comes next.
+    Exercises in exercises,
     /// The menu of operations on a running cluster.
     Changes in changes,
     /// The backups, to save, rehearse or restore one.

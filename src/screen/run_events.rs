@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Destination, Effect, Exit, Model, PageId, live::exercise};
+use super::{Destination, Effect, Exit, Model, OpenedFrom, PageId, live::exercise};
 use crate::{
     event::{Ended, Intent, RunEvent, drill::Drilled},
     record::Record,
@@ -16,8 +16,15 @@ pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     let had_verdict = model.run.ended.is_some();
     model.run.apply(record);
     match &record.event {
+        // The progress of a check would give the fault of an exercise away.
+        RunEvent::RunStarted(started) if started.intent == Intent::Check && is_searching(model) => {
+            return vec![Effect::Open(Destination::Page(PageId::Cluster))];
+        }
         RunEvent::Ready => {
             exercise::on_surveyed(model);
+            if returns_to_fault(model) {
+                return vec![Effect::Exit(Exit::Check)];
+            }
             if model.page == PageId::Run && needs_review(model) {
                 return vec![Effect::Open(Destination::Page(PageId::Review))];
             }
@@ -30,6 +37,9 @@ pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
         RunEvent::Judged { ended: Ended::Well } if is_reset(model) => {
             return vec![Effect::Exit(Exit::Rerun)];
         }
+        RunEvent::Judged { .. } if returns_to_fault(model) && !model.succeeded() => {
+            return vec![Effect::Exit(Exit::Check)];
+        }
         RunEvent::Judged { .. } => {
             model.finished_ms = Some(record.ms);
             return exercise::on_verdict(model).into_iter().chain(show_result(model)).collect();
@@ -38,6 +48,17 @@ pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
         _ => {}
     }
     model.pages.by_hand.on_event(&mut model.cx, &record.event)
+}
+
+/// Whether the user has not asked for the cause of an exercise's fault yet.
+fn is_searching(model: &Model) -> bool {
+    model.replay.is_none() && model.live.hides_cause()
+}
+
+/// Whether the user has come back to practice, and this run's plan would give their fault away.
+fn returns_to_fault(model: &Model) -> bool {
+    let is_from_welcome = model.capabilities.back == Some(OpenedFrom::Welcome);
+    is_from_welcome && is_searching(model) && model.run.has_intent(Intent::Up) && !model.run.went
 }
 
 /// Whether this run resets the cluster, so that the review comes next.

@@ -15,7 +15,7 @@ pub enum Service {
     Artifacts,
     Backups,
     Edits,
-    Faults,
+    Exercises,
     Import,
     Shell,
     Status,
@@ -55,7 +55,7 @@ pub(super) fn set_capabilities(capabilities: &mut Capabilities, services: Option
     capabilities.save = provides(Service::Artifacts);
     capabilities.backups = provides(Service::Backups);
     capabilities.edit = provides(Service::Edits);
-    capabilities.inject_faults = provides(Service::Faults);
+    capabilities.exercises = provides(Service::Exercises);
     capabilities.import = provides(Service::Import);
     capabilities.shell = provides(Service::Shell);
     capabilities.refresh = provides(Service::Status);

@@ -207,23 +207,24 @@ fn polled_error(problem: &Finding) -> (NoAnswer, Option<DownCause>) {
 fn exercise_event(event: &RunEvent) -> Option<ExerciseEvent> {
     let of = |node: &MemberName, task: &TaskId, action| {
         let (kind, fault) = task.name.split_once('-').filter(|_| task.step == Step::Drill)?;
-        let exercise = ExerciseId { fault: fault.to_owned(), is_surprise: kind == "surprise" };
+        let exercise =
+            ExerciseId { name: fault.to_owned(), is_surprise: kind == "surprise", is_task: false };
         let is_fault = exercise.is_surprise || kind == "fault";
         is_fault.then(|| ExerciseEvent { exercise, node: node.clone(), action })
     };
     match event {
         RunEvent::Planned { node, tasks, .. } => {
             let task = tasks.first()?;
-            of(node, &task.id, ExerciseAction::Injecting { title: task.title.clone() })
+            of(node, &task.id, ExerciseAction::SettingUp { title: task.title.clone() })
         }
         RunEvent::TaskEnded { node, task, outcome: TaskOutcome::Failed { .. }, .. } => {
-            of(node, task, ExerciseAction::InjectionFailed)
+            of(node, task, ExerciseAction::SetupFailed)
         }
-        RunEvent::TaskEnded { node, task, .. } => of(node, task, ExerciseAction::Injected),
+        RunEvent::TaskEnded { node, task, .. } => of(node, task, ExerciseAction::SetUp),
         RunEvent::Hinted { node, task, hint } => {
-            of(node, task, ExerciseAction::Helped { hint: *hint })
+            of(node, task, ExerciseAction::Helped { hint: *hint, step: None })
         }
-        RunEvent::TaskUndone { node, task, .. } => of(node, task, ExerciseAction::RepairedByHand),
+        RunEvent::TaskUndone { node, task, .. } => of(node, task, ExerciseAction::DoneByHand),
         _ => None,
     }
 }

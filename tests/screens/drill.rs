@@ -186,7 +186,7 @@ fn a_stop_that_fails_is_told() {
 #[test]
 fn the_run_once_more_and_back() {
     let mut model = result();
-    (0..5).for_each(|_| key(&mut model, KeyCode::Right));
+    (0..6).for_each(|_| key(&mut model, KeyCode::Right));
     assert!(matches!(enter(&mut model).as_slice(), [Effect::OpenReplay(ReplaySource::CurrentRun)]));
     let early = model_at(DRILL, 3_000);
     let opened =
@@ -213,7 +213,7 @@ fn the_run_once_more_and_back() {
 #[test]
 fn a_report_is_written_and_where_is_said() {
     let mut model = result();
-    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    (0..5).for_each(|_| key(&mut model, KeyCode::Right));
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Report)]));
     update(&mut model, Msg::Done(JobResult::ReportWritten(Ok("/root/quorate-report-1.md".into()))));
     assert!(

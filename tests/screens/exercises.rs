@@ -1,38 +1,44 @@
-//! Faults as exercises: the help, the shell's checklist, the repair, and what the log keeps of them.
+//! Exercises: their page, the help, the shell's checklist, the repair, and what the log keeps of them.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
-use crossterm::event::KeyCode::{self, Char, Down, Enter, F};
+use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
     engine::etcd::RequestError,
-    event::{Ended, Intent, RunEvent, Step, TaskOutcome, TaskPlan},
+    event::{Ended, Hint, Intent, RunEvent},
     export::{
         frames::{RenderOptions, render_still},
         report::{self, Detail},
     },
     history::{exercises, runs},
-    record::{Entry, Record},
+    record::{Entry, Record, exercise::ExerciseAction},
     screen::{
-        Capabilities, Context, Effect, Exit, Job, JobResult, Model, Msg, RunCommand, RunMode, live,
+        Capabilities, Context, Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, PageId,
+        RunCommand, RunMode,
+        live::{
+            self, Attempt,
+            exercise::{ExerciseJob, ExerciseReport},
+        },
         pages::cluster::{ClusterAction, choices},
         replay::{self, nested::LoadedReplay},
         update,
         widgets::exit_summary,
     },
     ssh::https::TlsFault,
-    training::faults::InjectedFault,
+    training::exercise::{self, Exercise},
 };
 
-use super::{AGREES, HEALTHY, draw, live::status, ui_text};
+use super::{AGREES, HEALTHY, NO_PACKAGES, draw, live::status, snapshot, ui_text, words};
 
-/// The cluster page of a run that is still open. Stands in for the engine and the fault service.
+/// The cluster page of a run that is still open. Stands in for the engine and the machines.
 struct Lab {
     model: Model,
     log: Vec<Record>,
     typed: String,
     exit: Option<Exit>,
-    /// The answer to the fault's checks.
-    passed: Vec<bool>,
+    /// How many steps pass their check.
+    passed: usize,
+    cleanups: usize,
 }
 
 impl Lab {
@@ -45,20 +51,29 @@ impl Lab {
         let log =
             log.replace("run_ended", "judged").replace(r#""practice":false"#, r#""practice":true"#);
         let intent = if log.contains(r#""intent":"check""#) { Intent::Check } else { Intent::Up };
-        let live =
-            live::State::resume(exercises::in_progress(runs::split(earlier).into_iter().rev()));
+        let live = live::State::resume(exercises::so_far(runs::split(earlier).into_iter().rev()));
         let mut model = Model::from(Context { live, ..Context::default() });
         (model.mode, model.window) = (RunMode::Practice, (80, 24));
         model.capabilities =
-            Capabilities { refresh: true, inject_faults: true, ..Capabilities::for_intent(intent) };
-        let mut lab =
-            Self { model, log: Vec::new(), typed: String::new(), exit: None, passed: Vec::new() };
+            Capabilities { refresh: true, exercises: true, ..Capabilities::for_intent(intent) };
+        let mut lab = Self {
+            model,
+            log: Vec::new(),
+            typed: String::new(),
+            exit: None,
+            passed: 0,
+            cleanups: 0,
+        };
+        lab.play(&log);
+        lab
+    }
+
+    fn play(&mut self, log: &str) {
         for line in log.lines() {
             let Record { ms, event, .. } = serde_json::from_str(line).expect("an event");
-            lab.model.now = Duration::from_millis(ms);
-            lab.emit(event);
+            self.model.now = Duration::from_millis(ms);
+            self.emit(event);
         }
-        lab
     }
 
     fn emit(&mut self, entry: impl Into<Entry>) {
@@ -76,12 +91,9 @@ impl Lab {
                         self.emit(event);
                     }
                 }
-                Effect::Job(Job::InjectFault(exercise)) => self.inject(&exercise),
-                Effect::Job(Job::ProbeFault { node, .. }) => {
-                    self.send(Msg::Done(JobResult::FaultProbed {
-                        node,
-                        passed: self.passed.clone(),
-                    }));
+                Effect::Job(Job::Exercise(job)) => {
+                    let report = self.run(job);
+                    self.send(Msg::Done(JobResult::Exercise(report)));
                 }
                 Effect::ShellInput(bytes) => self.typed = String::from_utf8_lossy(&bytes).into(),
                 Effect::Exit(exit) => self.exit = Some(exit),
@@ -90,20 +102,29 @@ impl Lab {
         }
     }
 
-    fn inject(&mut self, exercise: &live::Exercise) {
-        for node in exercise.nodes.clone() {
-            let (task, title) = (exercise.id().task(), exercise.fault.title().to_owned());
-            let (holds, change) = (String::new(), String::new());
-            let tasks = vec![TaskPlan { id: task.clone(), title, holds, change, undo: None }];
-            self.emit(RunEvent::Planned { node: node.clone(), step: Step::Drill, tasks });
-            self.emit(RunEvent::TaskEnded {
-                node,
-                task,
-                outcome: TaskOutcome::Changed,
-                took_ms: 1,
-            });
+    fn run(&mut self, job: ExerciseJob) -> ExerciseReport {
+        match job {
+            ExerciseJob::SetUp(attempt) => {
+                self.log_setup(&attempt);
+                ExerciseReport::SetUp(Ok(()))
+            }
+            ExerciseJob::Check(Attempt { exercise, .. }, node) => {
+                ExerciseReport::Checked { exercise, node, passed: Some(self.passed) }
+            }
+            ExerciseJob::CleanUp(_) => {
+                self.cleanups += 1;
+                ExerciseReport::CleanedUp(Ok(()))
+            }
         }
-        self.send(Msg::Done(JobResult::FaultInjected(Ok(()))));
+    }
+
+    fn log_setup(&mut self, Attempt { record, .. }: &Attempt) {
+        for node in &record.nodes {
+            let setting_up = ExerciseAction::SettingUp { title: record.title.clone() };
+            for action in [setting_up, ExerciseAction::SetUp] {
+                self.emit(record.id.entry(node, action, RunEvent::Unknown));
+            }
+        }
     }
 
     fn press(&mut self, keys: &[KeyCode]) {
@@ -120,7 +141,7 @@ impl Lab {
 
     fn break_with(&mut self, title: &str) {
         self.choose(ClusterAction::InjectFault);
-        for _ in 0..InjectedFault::ALL.len() + 2 {
+        for _ in 0..exercise::all().len() + 2 {
             if !self.text().contains(&format!("▸ {title}")) {
                 self.press(&[Down]);
             }
@@ -134,9 +155,37 @@ impl Lab {
         self.send(Msg::Done(JobResult::Refreshed(Box::new(status(&self.model, down)))));
     }
 
-    fn victim(&self) -> usize {
-        let node = &self.model.live.exercise.as_ref().expect("an exercise").nodes[0];
-        self.model.run.nodes.iter().position(|n| n.plan.name == *node).expect("a node")
+    fn attempt(&self) -> &Attempt {
+        self.model.live.exercise.as_ref().expect("an exercise")
+    }
+
+    /// The indices of the nodes that the exercise is on.
+    fn victims(&self) -> Vec<usize> {
+        let nodes = &self.model.run.nodes;
+        let is_hit = |index: &usize| self.attempt().record.nodes.contains(&nodes[*index].plan.name);
+        (0..nodes.len()).filter(is_hit).collect()
+    }
+
+    fn select(&mut self, exercise: &Exercise) {
+        if self.model.page == PageId::Cluster {
+            self.choose(ClusterAction::Exercises);
+        }
+        self.press(&vec![KeyCode::Up; exercise::all().len()]);
+        let position = exercise::all().iter().position(|own| own == exercise);
+        self.press(&vec![Down; position.expect("an exercise")]);
+    }
+
+    /// Starts an exercise from its page.
+    fn start(&mut self, exercise: &Exercise) {
+        self.select(exercise);
+        self.passed = 0;
+        self.press(&[Enter]);
+        self.send(Msg::Shell(b"# ".to_vec()));
+    }
+
+    fn pass(&mut self, steps: usize) {
+        self.passed = steps;
+        self.poll(&[]);
     }
 
     fn text(&self) -> String {
@@ -166,21 +215,221 @@ impl Lab {
     }
 }
 
+fn named(name: &str) -> &'static Exercise {
+    exercise::named(name).expect("an exercise")
+}
+
+fn faults() -> impl Iterator<Item = &'static Exercise> {
+    exercise::all().iter().filter(|exercise| exercise.is_fault())
+}
+
+fn tasks() -> impl Iterator<Item = &'static Exercise> {
+    exercise::all().iter().filter(|exercise| !exercise.is_fault())
+}
+
+fn progress(done: usize) -> String {
+    format!(" {done} of {} done", exercise::all().len())
+}
+
+/// A log whose survey finds etcd on the nodes.
+fn in_use(log: &str) -> String {
+    log.replace(r#""there":[]"#, r#""there":["etcd is running"]"#)
+}
+
+/// The page, with a task and a fault done.
+fn with_progress() -> Lab {
+    let mut lab = Lab::new(HEALTHY);
+    lab.start(named("own-key"));
+    lab.press(&[F(3), F(2), Char('h')]);
+    lab.pass(1);
+    lab.press(&[Char('h')]);
+    lab.pass(4);
+    lab.press(&[Enter]);
+    lab.start(named("two-stopped"));
+    lab.poll(&lab.victims());
+    lab.press(&[Char('h')]);
+    lab.poll(&[]);
+    lab.press(&[Enter]);
+    lab
+}
+
+pub(super) fn page() -> Model {
+    with_progress().model
+}
+
+/// The shell of a task, with the command of its longest step.
+pub(super) fn task_shell() -> Model {
+    let mut lab = Lab::new(HEALTHY);
+    lab.start(named("snapshot"));
+    lab.pass(4);
+    lab.press(&[F(3)]);
+    lab.model
+}
+
+#[test]
+fn the_page_and_the_shell_of_a_task() {
+    snapshot("exercises", page());
+    snapshot("exercises-task", task_shell());
+}
+
+#[test]
+fn progress_and_help_outlast_the_session_until_the_lab_starts_over() {
+    let mut first = with_progress();
+    first.start(named("member"));
+    first.pass(2);
+    let mut next = Lab::resume(&in_use(AGREES), &first.log);
+    next.choose(ClusterAction::Exercises);
+    let rows = [&progress(2), "1 hint, 1 command", "by hand · a hint", "2 of 4 steps done"];
+    next.assert_shows(&rows, &[]);
+    next.assert_shows(&["▸ … Add and remove a member", "Enter continue"], &[]);
+    let records = exercises::list(&runs::split(&[first.log.clone(), next.log].concat()));
+    assert_eq!(records[0].hints, [(Some(0), Hint::Line), (Some(1), Hint::Hint)]);
+    assert_eq!((records[2].steps_passed, records[2].end), (2, None), "a run does no task");
+
+    let reset = Lab::new(&in_use(AGREES).replace(r#""intent":"check""#, r#""intent":"reset""#));
+    let after_reset = [first.log.clone(), reset.log].concat();
+    for (log, earlier) in [(HEALTHY.to_owned(), first.log), (in_use(HEALTHY), after_reset)] {
+        let mut anew = Lab::resume(&log, &earlier);
+        anew.choose(ClusterAction::Exercises);
+        anew.assert_shows(&[&progress(0), "▸ · Store and watch"], &["✓", "steps done"]);
+    }
+}
+
+#[test]
+fn a_task_can_be_given_up_and_blocks_the_others_until_then() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.start(named("member"));
+    lab.press(&[F(2), Esc, Down, Enter]);
+    lab.assert_shows(&["An exercise is in progress.", "u give up"], &[]);
+    assert_eq!(lab.attempt().exercise.name, "member");
+    lab.press(&[Char('u')]);
+    lab.assert_shows(&[&progress(0), "Enter start"], &["u give up"]);
+    assert_eq!(lab.cleanups, 1);
+    assert!(report::markdown(&lab.log, Detail::Summary).contains("given up"));
+}
+
+#[test]
+fn enter_alone_completes_no_exercise() {
+    for exercise in exercise::all() {
+        let mut lab = Lab::new(HEALTHY);
+        lab.start(exercise);
+        let down = if exercise.is_fault() { lab.victims() } else { Vec::new() };
+        for _ in 0..4 {
+            lab.poll(&down);
+            lab.press(&[Enter]);
+        }
+        assert_eq!((lab.model.page, lab.exit), (PageId::ByHand, None), "{}", exercise.name);
+        assert_eq!((lab.typed.as_str(), &lab.attempt().record.hints[..]), ("\r", &[][..]));
+    }
+}
+
+#[test]
+fn every_step_fits_above_the_shell_with_its_hint_and_its_whole_command() {
+    for task in tasks() {
+        let mut lab = Lab::new(HEALTHY);
+        lab.start(task);
+        lab.press(&[F(2)]);
+        let assert_fits = |lab: &Lab, texts: &[&str]| {
+            let screen = words(&lab.text()).replace(' ', "");
+            for text in texts {
+                let text = live::repair_shell::fill(&lab.model, text).expect("a shell");
+                let is_shown = screen.contains(&words(&text).replace([' ', '`'], ""));
+                assert!(is_shown && !text.contains("{o"), "{text} on\n{}", lab.text());
+            }
+        };
+        for (index, step) in task.steps.iter().enumerate() {
+            lab.pass(index);
+            for help in [&step.hint, step.command.as_ref().expect("a command")] {
+                lab.press(&[Char('h')]);
+                assert_fits(&lab, &[&format!("▸ {}", step.goal), &step.text, help]);
+            }
+        }
+        lab.pass(task.steps.len());
+        assert_fits(&lab, &[&task.conclusion, "Press Enter to continue."]);
+    }
+}
+
+#[test]
+fn no_fault_shows_its_cause_before_the_answer() {
+    let cause = "etcd is stopped";
+    for fault in faults() {
+        let mut first = Lab::new(HEALTHY);
+        first.select(fault);
+        first.assert_shows(&[fault.public_title()], &[&fault.title]);
+        first.start(fault);
+        let failed = in_use(NO_PACKAGES).replace(r#""intent":"up""#, r#""intent":"check""#);
+        let next_day = Lab::resume(&failed, &first.log);
+        let finding = next_day.model.run.findings.last().expect("a finding").says.clone();
+        let finding: String = finding.chars().take(30).collect();
+        next_day.assert_shows(&[], &[&finding]);
+        assert!(!exit_summary::lines(&next_day.model).concat().contains(&finding));
+
+        let hidden = [cause, &fault.title, &fault.steps[0].goal, "Answer:", "Only a backup"];
+        for key in [Char('x'), Char('h'), Char('s')] {
+            first.poll(&first.victims());
+            first.press(&[key]);
+            for (columns, rows) in [(80, 24), (200, 50)] {
+                let screen = draw(&first.model, columns, rows).backend().to_string();
+                assert!(!hidden.iter().any(|text| screen.contains(text)), "{screen}");
+            }
+        }
+        first.press(&[F(2), Char('h')]);
+        first.assert_shows(&[&fault.steps[0].goal, "Answer:"], &[]);
+    }
+}
+
+#[test]
+fn an_expired_certificate_is_a_failed_handshake_until_the_answer() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.start(named("expired-certificate"));
+    let mut status = status(&lab.model, &[]);
+    let (fault, reason) = (TlsFault::Expired, "certificate has expired".to_owned());
+    status.members[lab.victims()[0]].response =
+        Err(RequestError::Certificate { by_member: false, fault, reason }.into());
+    for (shown, hidden) in
+        [("handshake fails", "expired"), ("'s certificate has expired", "handshake")]
+    {
+        lab.send(Msg::Done(JobResult::Refreshed(Box::new(status.clone()))));
+        lab.assert_shows(&[shown], &[hidden]);
+        lab.press(&[Char('h'), Char('h')]);
+    }
+}
+
+#[test]
+fn coming_back_to_a_fault_shows_neither_a_plan_nor_the_progress_of_a_check() {
+    let mut first = Lab::new(HEALTHY);
+    first.start(named("no-data"));
+    let until_review: Vec<_> =
+        HEALTHY.lines().take_while(|line| !line.contains(r#""went""#)).collect();
+    let from_cluster_page = OpenedFrom::Cluster { in_wizard: true };
+    for (back, log, expected) in [
+        (OpenedFrom::Welcome, in_use(&until_review.join("\n")), (PageId::Run, Some(Exit::Check))),
+        (OpenedFrom::Welcome, until_review.join("\n"), (PageId::Review, None)),
+        (from_cluster_page, in_use(&until_review.join("\n")), (PageId::Review, None)),
+        (OpenedFrom::Welcome, AGREES.lines().take(1).collect(), (PageId::Cluster, None)),
+    ] {
+        let mut lab = Lab::resume("", &first.log);
+        lab.model.capabilities.back = Some(back);
+        lab.play(&log);
+        assert_eq!((lab.model.page, lab.exit), expected);
+    }
+}
+
 #[test]
 fn a_surprise_gives_a_hint_and_only_then_the_answer() {
     let mut lab = Lab::new(HEALTHY);
-    lab.model.now = Duration::from_secs(70);
+    let position = faults().position(|fault| fault.name == "two-stopped").expect("a fault");
+    lab.model.now = Duration::from_millis((10_000 * faults().count() + position) as u64);
     lab.break_with("Surprise me");
-    let exercise = lab.model.live.exercise.clone().expect("an exercise");
-    assert_eq!((exercise.fault, exercise.nodes.len()), (InjectedFault::TwoStopped, 2));
+    assert_eq!((lab.attempt().exercise.name, lab.victims().len()), ("two-stopped", 2));
     lab.poll(&[]);
     lab.assert_shows(&["Breaking it now."], &["Repaired"]);
-    lab.poll(&[3, 4]);
+    lab.poll(&lab.victims());
     let cause = "etcd is stopped";
     lab.assert_shows(&["▸ Shell", "Find out what is wrong"], &[cause, "Repair", "Hint:"]);
     lab.assert_export_matches();
     lab.press(&[Char('h')]);
-    lab.assert_shows(&["Hint: On icc-etcd-5", "Answer "], &[cause, "Repair", "Answer:"]);
+    lab.assert_shows(&["Hint: On icc-etcd-", "Answer "], &[cause, "Repair", "Answer:"]);
     lab.assert_export_matches();
     lab.choose(ClusterAction::Help);
     lab.assert_shows(&["Answer: etcd was stopped", cause, "▸ Repair", "Start etcd on both"], &[]);
@@ -189,79 +438,101 @@ fn a_surprise_gives_a_hint_and_only_then_the_answer() {
 }
 
 #[test]
-fn surprises_cover_every_fault() {
-    let surprise = |ms: usize, is_rootless: bool| {
+fn surprises_hit_every_member_with_every_fault_that_works_there() {
+    for is_rootless in [false, true] {
         let mut lab = Lab::new(HEALTHY);
         lab.model.is_rootless = is_rootless;
-        lab.model.now = Duration::from_millis(60_000 + ms as u64);
-        lab.break_with("Surprise me");
-        lab.model.live.exercise.clone().expect("an exercise").fault
-    };
-    let faults: Vec<_> = (0..InjectedFault::ALL.len()).map(|ms| surprise(ms, false)).collect();
-    assert!(InjectedFault::ALL.iter().all(|fault| faults.contains(fault)), "{faults:?}");
-    assert!((0..faults.len()).all(|ms| surprise(ms, true) != InjectedFault::FullDisk));
+        let mut hit = BTreeSet::new();
+        for ms in 0..faults().count() * 5 {
+            (lab.model.now, lab.model.live.exercise) =
+                (Duration::from_millis(60_000 + ms as u64), None);
+            lab.break_with("Surprise me");
+            hit.extend(lab.victims().into_iter().map(|node| (lab.attempt().exercise.name, node)));
+        }
+        let expected = faults().filter(|fault| fault.works_with(!is_rootless, lab.model.version()));
+        let expected = expected.flat_map(|fault| (0..5).map(|node| (fault.name, node)));
+        assert_eq!(hit, expected.collect());
+    }
+}
+
+#[test]
+fn what_needs_root_is_not_offered_without_it() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.model.is_rootless = true;
+    lab.choose(ClusterAction::InjectFault);
+    lab.assert_shows(&["Lose all data"], &["Fill a disk"]);
+    lab.press(&[Esc]);
+    lab.choose(ClusterAction::Exercises);
+    lab.assert_shows(&["FIND THE FAULT"], &[named("full-disk").public_title(), &progress(0)]);
 }
 
 #[test]
 fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
     let mut lab = Lab::new(HEALTHY);
+    lab.model.now = Duration::from_millis(60_004);
     lab.break_with("Mistype a setting");
-    let victim = lab.victim();
-    lab.poll(&[victim]);
-    lab.assert_shows(&["▸ Shell", "cannot repair this for you"], &["Repair"]);
-    lab.passed = vec![false, false];
+    lab.poll(&[4]);
+    lab.assert_shows(&["▸ Shell"], &["Repair"]);
     lab.press(&[Enter]);
     lab.send(Msg::Shell(b"# ".to_vec()));
+    lab.press(&[F(2), Char('h'), Char('h')]);
     lab.assert_shows(&["DEGRADED", "✗ no mistyped setting"], &["quorate/proof", "Verify"]);
     lab.press(&[F(3)]);
     assert!(lab.typed.starts_with("sed -i"), "{}", lab.typed);
-    lab.passed = vec![true, false];
-    lab.poll(&[victim]);
-    lab.press(&[F(2), Char('h'), F(3)]);
+    lab.passed = 1;
+    lab.poll(&[4]);
+    lab.press(&[F(3)]);
     assert!(lab.typed.starts_with("systemctl restart"), "{}", lab.typed);
     insta::assert_snapshot!("exercise-shell", lab.text());
     lab.poll(&[]);
     lab.assert_shows(&["HEALTHY", "All done.", "Repaired by hand after 0:09"], &["✗"]);
     lab.press(&[F(2), Enter]);
-    lab.assert_shows(&["The fault: Mistype a setting.", "▸ Drill"], &[]);
+    lab.assert_shows(&["The fault: Mistype a setting.", "▸ Exercises"], &[]);
     let report = report::markdown(&lab.log, Detail::Summary);
-    let row = "| Mistype a setting | icc-etcd-5 | a hint | by hand, after 9.0 s |";
+    let row = "| Mistype a setting | icc-etcd-5 | the answer, 2 commands | by hand, after 9.0 s |";
     assert!(report.contains(row), "{report}");
-    assert_eq!(exercises::in_progress(runs::split(&lab.log).into_iter().rev()), None);
+    assert_eq!(Lab::resume(&in_use(AGREES), &lab.log).model.live.history.len(), 1);
     assert!(exit_summary::lines(&lab.model).concat().contains("Done in 8 s."));
 }
 
 #[test]
-fn after_one_repair_the_shell_opens_on_the_member_that_is_still_down() {
-    let mut lab = Lab::new(HEALTHY);
-    lab.model.now = Duration::from_secs(70);
-    lab.break_with("Surprise me");
-    lab.poll(&[3, 4]);
-    lab.passed = vec![true];
-    lab.press(&[Char('s')]);
-    lab.send(Msg::Shell(b"# ".to_vec()));
-    lab.poll(&[4]);
-    lab.press(&[F(2), Enter, Char('s')]);
-    lab.assert_shows(&["root@icc-etcd-5"], &["root@icc-etcd-4"]);
+fn the_hint_and_the_shell_name_the_same_member_that_is_still_down() {
+    for ms in 60_000..60_020 {
+        let mut lab = Lab::new(HEALTHY);
+        lab.model.now = Duration::from_millis(ms);
+        lab.break_with("Stop two members");
+        let mut down = lab.victims();
+        lab.poll(&down);
+        lab.press(&[Char('h')]);
+        while !down.is_empty() {
+            let name = format!("icc-etcd-{}", down.remove(0) + 1);
+            let hint = format!("Hint: On {name},");
+            lab.assert_shows(&[&hint], &[]);
+            lab.press(&[Char('s')]);
+            lab.assert_shows(&[&hint, &format!("root@{name}")], &[]);
+            lab.poll(&down);
+            lab.press(&[F(2), Enter]);
+        }
+    }
 }
 
 #[test]
 fn an_exercise_ends_with_the_next_run_that_succeeds() {
     let mut first = Lab::new(HEALTHY);
+    first.model.now = Duration::from_millis(60_004);
     first.break_with("Lose a member's data");
-    first.poll(&[first.victim()]);
-    first.assert_shows(&["DEGRADED", "▸ Repair"], &[]);
+    first.poll(&first.victims());
+    first.assert_shows(&["DEGRADED", "▸ Shell   Hint   Repair"], &[]);
     first.assert_export_matches();
     assert!(report::markdown(&first.log, Detail::Summary).contains("| none | not repaired |"));
     let failed = AGREES.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
-    let in_use = |log: &str| log.replace(r#""there":[]"#, r#""there":["etcd is running"]"#);
     let check = Lab::resume(&in_use(&failed), &first.log);
-    assert_eq!(check.model.live.exercise.as_ref().map(|e| e.fault), Some(InjectedFault::NoData));
+    assert_eq!(check.attempt().exercise.name, "no-data");
     let earlier = [first.log, check.log].concat();
     let on_new_machines = Lab::resume(HEALTHY, &earlier);
     on_new_machines.assert_shows(&["Your cluster is up."], &["Repaired"]);
     let with_fresh_run = [earlier.clone(), Lab::new(&failed).log].concat();
-    assert_eq!(exercises::in_progress(runs::split(&with_fresh_run).into_iter().rev()), None);
+    assert_eq!(exercises::so_far(runs::split(&with_fresh_run).into_iter().rev()), []);
     for (log, by) in [(HEALTHY, "by quorate"), (AGREES, "by hand")] {
         let next = Lab::resume(&in_use(log), &earlier);
         next.assert_shows(&[&format!("Repaired {by} after")], &[]);
@@ -332,14 +603,15 @@ fn after_a_check_practice_machines_can_be_drilled_and_reset_but_live_ones_cannot
 
 #[test]
 fn every_answer_fits_on_the_page_and_above_the_shell() {
-    for fault in InjectedFault::ALL {
+    for fault in faults() {
         let mut lab = Lab::new(HEALTHY);
-        lab.break_with(fault.title());
-        lab.poll(&[lab.victim()]);
+        lab.break_with(&fault.title);
+        lab.poll(&lab.victims()[..1]);
         lab.press(&[Char('h'), Char('h')]);
-        let ending = fault.answer().rsplit(' ').next().expect("a word");
+        let ending = fault.conclusion.rsplit(' ').next().expect("a word");
         lab.assert_shows(&[ending, "Leave"], &[]);
         lab.press(&[Char('s')]);
-        lab.assert_shows(&[ending, "is part of the quorum"], &[]);
+        let command = fault.steps[0].command.as_deref().unwrap_or_default();
+        lab.assert_shows(&[ending, "is part of the quorum", command], &[]);
     }
 }

@@ -15,6 +15,7 @@ use quorate::{
     },
     ssh::https::TlsFault,
     status::{DownCause, MemberStatus, Readings, Status},
+    training::exercise,
 };
 
 use super::{AGREES, HEALTHY, draw, model_at, snapshot};
@@ -104,7 +105,7 @@ fn after_a_check_there_are_faults_to_practice_on_too_but_no_drill() {
 
     let failed = HEALTHY.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
     let mut model = model_at(&failed, u64::MAX);
-    model.capabilities.inject_faults = true;
+    model.capabilities.exercises = true;
     assert!(!choices(&model).contains(&ClusterAction::InjectFault), "there is enough to repair");
 }
 
@@ -130,7 +131,7 @@ fn the_database_is_shown_with_its_quota_and_a_warning_before_it_is_full() {
 /// Practice machines, with the menu *Break something* open.
 fn fault_menu(drill: bool) -> Model {
     let mut model = result();
-    (model.capabilities.inject_faults, model.capabilities.drill) = (true, drill);
+    (model.capabilities.exercises, model.capabilities.drill) = (true, drill);
     model.pages.cluster.choice =
         choices(&model).iter().position(|next| *next == ClusterAction::InjectFault).expect("it");
     update(&mut model, Msg::Key(KeyCode::Enter.into()));
@@ -159,8 +160,8 @@ fn where_no_member_can_be_reached_from_here_nothing_is_claimed() {
 #[test]
 fn the_menu_of_faults_fits() {
     let mut model = result();
-    (model.capabilities.inject_faults, model.capabilities.drill) = (true, true);
-    model.dialogs.push_front(Dialog::faults(true));
+    (model.capabilities.exercises, model.capabilities.drill) = (true, true);
+    model.dialogs.push_front(Dialog::faults(exercise::all().iter().filter(|e| e.is_fault()), true));
     snapshot("live-break", model);
 }
 

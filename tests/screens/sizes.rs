@@ -17,7 +17,7 @@ use super::{
     changes::changes,
     draw,
     drill::{DRILL, drill},
-    edits,
+    edits, exercises,
     failure::failure,
     import, key, model_at, play,
     replay::{BY_HAND, replayed},
@@ -39,7 +39,8 @@ fn next(page: PageId) -> Option<PageId> {
         PageId::Guided => Some(PageId::ByHand),
         PageId::ByHand => Some(PageId::Cluster),
         PageId::Cluster => Some(PageId::Drill),
-        PageId::Drill => Some(PageId::Changes),
+        PageId::Drill => Some(PageId::Exercises),
+        PageId::Exercises => Some(PageId::Changes),
         PageId::Changes => Some(PageId::Backups),
         PageId::Backups => Some(PageId::Edit),
         PageId::Edit => Some(PageId::Import),
@@ -88,7 +89,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
             ]
         }
         PageId::Guided => vec![play(HEALTHY, enter, 1110), play(HEALTHY, enter, 500)],
-        PageId::ByHand => vec![by_hand(true), by_hand(false)],
+        PageId::ByHand => vec![by_hand(true), by_hand(false), exercises::task_shell()],
         PageId::Cluster => vec![
             failure(),
             model_at(NO_PACKAGES, end),
@@ -98,6 +99,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
             model_at(HEALTHY, end),
             model_at(AGREES, end),
         ],
+        PageId::Exercises => vec![exercises::page()],
         PageId::Changes => vec![changes()],
         PageId::Edit => vec![edits::adding()],
         PageId::Import => vec![import::found(), import::asking()],

@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, mpsc::Sender},
 };
 
-use super::{backups, edits::PendingEdits, faults::PracticeMachines};
+use super::{backups, edits::PendingEdits, exercises::PracticeMachines};
 use crate::{
     cli::{
         commands::{export, kubernetes, replay},
@@ -33,7 +33,7 @@ pub(super) struct RunServices {
     status: Arc<StatusReader>,
     shell_opener: ShellOpener,
     /// `None` unless the user may break the machines.
-    faults: Option<PracticeMachines>,
+    exercises: Option<PracticeMachines>,
 }
 
 impl RunServices {
@@ -51,12 +51,21 @@ impl RunServices {
         let ssh = Arc::clone(&connector);
         let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh.non_interactive(), member));
         let status = Arc::new(StatusReader::new(cluster, vault, network, Some(log_in)));
-        Self { loaded: loaded.clone(), connector, log, edits, status, shell_opener, faults: None }
+        Self {
+            loaded: loaded.clone(),
+            connector,
+            log,
+            edits,
+            status,
+            shell_opener,
+            exercises: None,
+        }
     }
 
-    /// Lets the user break the machines. The log of `run` records the faults.
-    pub(super) fn enable_faults(&mut self, run: Sender<RunCommand>) {
-        self.faults = Some(PracticeMachines::new(&self.loaded, Arc::clone(&self.connector), run));
+    /// Lets the user do exercises, which the log of `run` records.
+    pub(super) fn enable_exercises(&mut self, run: Sender<RunCommand>) {
+        self.exercises =
+            Some(PracticeMachines::new(&self.loaded, Arc::clone(&self.connector), run));
     }
 
     /// Runs a check that is neither shown nor logged, and never prompts.
@@ -100,7 +109,7 @@ impl Services for RunServices {
             | Service::Edits
             | Service::Shell
             | Service::Status => true,
-            Service::Faults => self.faults.is_some(),
+            Service::Exercises => self.exercises.is_some(),
             Service::Import => false,
         }
     }
@@ -115,12 +124,7 @@ impl Services for RunServices {
             Job::SaveArtifact(artifact) => {
                 JobResult::ArtifactSaved { result: self.save_artifact(&artifact), artifact }
             }
-            Job::InjectFault(exercise) => {
-                JobResult::FaultInjected(self.faults.as_ref()?.inject(&exercise))
-            }
-            Job::ProbeFault { fault, node } => {
-                JobResult::FaultProbed { passed: self.faults.as_ref()?.probe(fault, &node), node }
-            }
+            Job::Exercise(job) => JobResult::Exercise(self.exercises.as_ref()?.run(job)),
             Job::Refresh => JobResult::Refreshed(Box::new(self.status.poll_and_diagnose())),
             Job::ReadJournal { node, cursor } => {
                 JobResult::JournalRead { tail: self.status.read_journal(&node, &cursor), node }

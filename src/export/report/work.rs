@@ -1,4 +1,4 @@
-//! The report's sections on who did what: the steps, the faults, and the changes to the cluster.
+//! The report's sections on who did what: the steps, the exercises, and the changes to the cluster.
 
 use std::fmt::Write;
 
@@ -13,7 +13,7 @@ use super::{
 use crate::{
     cluster::MemberName,
     event::{
-        By, Hint, Intent, Observation, RunEvent, Step, StepOutcome,
+        Hint, Intent, Observation, RunEvent, Step, StepOutcome,
         state::NodeState,
         words::{capitalize, number},
     },
@@ -90,7 +90,7 @@ fn step_cell(history: &[&NodeState], step: Step) -> String {
 fn hint_lines(record: &RunRecord) -> Vec<String> {
     let mut lines = Vec::new();
     for node in &record.state.nodes {
-        // The table of faults has the help for exercises.
+        // The table of exercises has their help.
         for (id, hint) in node.hints.iter().filter(|(id, _)| id.step != Step::Drill) {
             let label = match hint {
                 Hint::Hint => "a hint",
@@ -105,34 +105,29 @@ fn hint_lines(record: &RunRecord) -> Vec<String> {
     lines
 }
 
-/// Renders a table of the injected faults; nothing if there were none.
-pub(super) fn render_faults(runs: &[Run]) -> String {
+/// Renders a table of the exercises; nothing if there were none.
+pub(super) fn render_exercises(runs: &[Run]) -> String {
     let mut rows = String::new();
     for exercise in exercises::list(runs) {
         let surprise = if exercise.id.is_surprise { " (a surprise)" } else { "" };
         let nodes: Vec<_> = exercise.nodes.iter().map(MemberName::as_str).collect();
-        let help = match exercise.help {
-            None => "none",
-            Some(Hint::Hint) => "a hint",
-            Some(Hint::Line | Hint::Done) => "the answer",
-        };
-        let repair = exercise.repair.map_or_else(
-            || "not repaired".to_owned(),
-            |(by, time)| {
+        let help = exercise.help_summary().unwrap_or_else(|| "none".to_owned());
+        let result = exercise.end.map_or_else(
+            || if exercise.id.is_task { "not finished" } else { "not repaired" }.to_owned(),
+            |(ending, time)| {
                 let ms = u64::try_from(time.duration_since(exercise.started_at).as_millis());
-                let by = if by == By::Person { "by hand" } else { "by quorate" };
-                format!("{by}, after {}", format_duration(ms.unwrap_or_default()))
+                format!("{}, after {}", ending.label(), format_duration(ms.unwrap_or_default()))
             },
         );
         rows.push_str(&row([
             &format_time(Some(exercise.started_at)),
             &format!("{}{surprise}", escape_markdown(&exercise.title)),
             &nodes.join(", "),
-            help,
-            &repair,
+            &help,
+            &result,
         ]));
     }
-    render_table("Faults", &["injected (UTC)", "fault", "on", "help", "repaired"], &rows)
+    render_table("Exercises", &["started (UTC)", "exercise", "on", "help", "result"], &rows)
 }
 
 /// Renders a table of the runs that changed the running cluster; nothing if there were none.

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Makes the Debian that practice machines start from: `bootstrap.sh ROOT CODENAME`, as root. Also
-# fetches etcd's packages for the machines' own package source, so that later no network is needed.
+# fetches etcd and openssl for the machines' own package source, so that later no network is needed.
 # The program runs this text; .ci/try runs the file while the program is still being compiled.
 set -eu
 root=$1 release=$2
@@ -18,5 +18,5 @@ exec setpriv --pdeathsig KILL unshare --pid --fork --kill-child --mount-proc \
   --include=systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,procps,e2fsprogs,nano,vim-tiny,less \
   --customize-hook="mkdir -p \"\$1/$repo/partial\"" \
   --customize-hook="chroot \"\$1\" apt-get -q -y --no-install-recommends --download-only \
-    -o Dir::Cache::archives=/$repo install $etcd >&2" \
+    -o Dir::Cache::archives=/$repo install $etcd openssl >&2" \
   "$release" "$root"

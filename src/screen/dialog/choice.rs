@@ -1,6 +1,6 @@
 //! The answers that a dialog can offer.
 
-use crate::training::faults::InjectedFault;
+use crate::training::exercise::Exercise;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {
@@ -26,7 +26,7 @@ pub enum Choice {
     Write,
     /// Stop members one by one, until there is no quorum.
     StopOneByOne,
-    InjectFault(InjectedFault),
+    InjectFault(&'static Exercise),
     /// Inject a fault without saying which.
     Surprise,
     /// Take the pasted list with this index.
@@ -62,7 +62,7 @@ impl Choice {
             Self::MoveAside => "Rename the old file, and save mine",
             Self::Write => "Write it and try again",
             Self::StopOneByOne => "Stop members one by one",
-            Self::InjectFault(fault) => fault.title(),
+            Self::InjectFault(fault) => &fault.title,
             Self::Surprise => "Surprise me",
             Self::List(_) => "This list",
             Self::Submit => "Continue",

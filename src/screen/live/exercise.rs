@@ -1,191 +1,278 @@
-//! A fault injected for practice: the help that the user asks for, and the repair.
+//! The exercise in progress: how it begins, and how it ends.
 
-use jiff::Timestamp;
+pub mod help;
 
 use crate::{
     cluster::MemberName,
     event::{By, Hint, RunEvent, TaskOutcome},
-    history::exercises::{ExerciseRecord, repaired_by},
+    history::exercises::{Ending, ExerciseRecord, repaired_by},
     record::exercise::{ExerciseAction, ExerciseId},
-    screen::{Context, Effect, Job, RunCommand},
-    training::faults::InjectedFault,
+    screen::{Context, Destination, Effect, Job, PageId, RunCommand},
+    training::exercise::{self, Exercise, Placeholders},
     units,
 };
 
+use super::repair_shell;
+
+/// An exercise that has begun, and has not ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Exercise {
-    pub fault: InjectedFault,
-    pub nodes: Vec<MemberName>,
-    is_surprise: bool,
-    /// The most help that the user asked for; [`Hint::Line`] is the answer.
-    help: Option<Hint>,
-    started_at: Timestamp,
-    injection: Injection,
+pub struct Attempt {
+    pub exercise: &'static Exercise,
+    pub record: ExerciseRecord,
+    phase: Phase,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Injection {
-    /// The fault's script is running, so members may go down and come back.
-    Injecting,
+enum Phase {
+    /// The setup script is running, so members may go down and come back.
+    SettingUp,
     /// No poll has seen the fault yet.
-    Injected,
-    Visible,
+    AwaitingSymptom,
+    Running,
 }
 
-impl Exercise {
-    /// Continues an exercise from an earlier run. `None` if this version does not know the fault.
-    #[must_use]
-    pub fn resume(record: ExerciseRecord) -> Option<Self> {
-        let ExerciseRecord { id, nodes, started_at, help, .. } = record;
-        let (fault, is_surprise) = (InjectedFault::from_id(&id.fault)?, id.is_surprise);
-        Some(Self { fault, nodes, is_surprise, help, started_at, injection: Injection::Visible })
+/// Runs an exercise's scripts on the practice machines.
+#[derive(Debug)]
+pub enum ExerciseJob {
+    SetUp(Attempt),
+    Check(Attempt, MemberName),
+    CleanUp(Attempt),
+}
+
+/// Errors are lower-case clauses.
+#[derive(Debug)]
+pub enum ExerciseReport {
+    SetUp(Result<(), String>),
+    Checked {
+        exercise: &'static Exercise,
+        node: MemberName,
+        /// How many steps pass before the first that fails; `None` if the node cannot be reached.
+        passed: Option<usize>,
+    },
+    CleanedUp(Result<(), String>),
+}
+
+impl Attempt {
+    /// Continues an exercise from an earlier run. `None` if this version does not know it.
+    pub(super) fn resume(record: ExerciseRecord) -> Option<Self> {
+        Some(Self { exercise: exercise::named(&record.id.name)?, record, phase: Phase::Running })
     }
 
     #[must_use]
-    pub fn id(&self) -> ExerciseId {
-        ExerciseId { fault: self.fault.id().to_owned(), is_surprise: self.is_surprise }
+    pub fn is_setting_up(&self) -> bool {
+        self.phase == Phase::SettingUp
     }
 
-    pub(super) fn is_injecting(&self) -> bool {
-        self.injection == Injection::Injecting
-    }
-
-    /// Whether the user knows which fault it is.
+    /// Whether this is a fault whose answer the user has not asked for.
     #[must_use]
-    pub fn is_revealed(&self) -> bool {
-        !self.is_surprise || self.help >= Some(Hint::Line)
-    }
-
-    /// The help that `h` gives next: a hint, then the answer.
-    #[must_use]
-    pub fn next_help(&self) -> Option<Hint> {
-        [Hint::Hint, Hint::Line].into_iter().find(|help| Some(*help) > self.help)
-    }
-
-    /// The key hint for `h`.
-    #[must_use]
-    pub fn next_help_label(&self) -> Option<&'static str> {
-        self.next_help().map(|help| if help == Hint::Hint { "hint" } else { "answer" })
-    }
-
-    /// The latest help, with its label.
-    #[must_use]
-    pub fn help_text(&self) -> Option<String> {
-        Some(match self.help? {
-            Hint::Hint => format!("Hint: {}", self.fault.hint(self.nodes.first()?)),
-            Hint::Line | Hint::Done => format!("Answer: {}", self.fault.answer()),
-        })
+    pub fn hides_cause(&self) -> bool {
+        self.exercise.is_fault() && self.record.help_for(None) < Some(Hint::Line)
     }
 }
 
-/// Breaks practice machines, sparing the leader if they can. Without `fault`, picks one as a surprise.
-pub(crate) fn begin(cx: &mut Context, fault: Option<InjectedFault>) -> Vec<Effect> {
-    if cx.live.exercise.as_ref().is_some_and(Exercise::is_injecting) {
-        cx.notice = Some("The last fault is still being injected.".to_owned());
+/// The exercises that work on these machines.
+pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> {
+    let (has_root, version) = (!cx.is_rootless, cx.version());
+    exercise::all().iter().filter(move |exercise| exercise.works_with(has_root, version))
+}
+
+/// Why no exercise can begin now.
+#[must_use]
+pub fn obstacle(cx: &Context) -> Option<&'static str> {
+    match &cx.live.exercise {
+        Some(attempt) if attempt.exercise.is_fault() => Some("Repair the current fault first."),
+        Some(_) => Some("An exercise is in progress. Finish it, or give it up under Exercises."),
+        None => super::if_unhealthy(cx).map(|_| "An exercise needs a healthy cluster."),
+    }
+}
+
+/// Sets an exercise up on random members. Without `exercise`, picks a fault as a surprise.
+pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Vec<Effect> {
+    if let Some(obstacle) = obstacle(cx) {
+        cx.notice = Some(obstacle.to_owned());
         return Vec::new();
     }
-    let is_surprise = fault.is_none();
-    let Some(fault) = fault.or_else(|| surprise(cx)) else { return Vec::new() };
-    let leader = super::leader(cx).filter(|_| !fault.needs_backup());
-    let names = cx.run.nodes.iter().rev().map(|node| node.plan.name.clone());
-    let nodes = names.filter(|name| Some(name) != leader.as_ref()).take(fault.affected_members());
-    let (nodes, started_at) = (nodes.collect(), cx.timestamp());
-    let exercise = Exercise {
-        fault,
-        nodes,
-        is_surprise,
-        help: None,
-        started_at,
-        injection: Injection::Injecting,
-    };
-    (cx.live.exercise, cx.live.last_repair) = (Some(exercise.clone()), None);
-    let bookmark = RunCommand::Bookmark(format!("Fault: {}", fault.title()));
-    vec![Effect::Send(bookmark), Effect::Job(Job::InjectFault(exercise))]
-}
-
-fn surprise(cx: &Context) -> Option<InjectedFault> {
-    // Machines without root cannot mount the disk to fill.
-    let is_possible = |fault: &InjectedFault| !cx.is_rootless || *fault != InjectedFault::FullDisk;
-    let faults: Vec<_> = InjectedFault::ALL.into_iter().filter(is_possible).collect();
     // The moment of a key press is random enough.
-    faults.get(usize::try_from(cx.now.as_millis()).ok()? % faults.len()).copied()
-}
-
-pub(crate) fn on_injected(cx: &mut Context, result: Result<(), String>) {
-    match (result, &mut cx.live.exercise) {
-        (Err(error), _) => {
-            (cx.live.exercise, cx.notice) = (None, Some(format!("Nothing was broken: {error}.")));
-        }
-        (Ok(()), Some(exercise)) => exercise.injection = Injection::Injected,
-        (Ok(()), None) => {}
-    }
-}
-
-/// Gives the next help, and records it for the report.
-pub(crate) fn give_help(cx: &mut Context) -> Vec<Effect> {
-    let Some(exercise) = &mut cx.live.exercise else { return Vec::new() };
-    let Some((hint, node)) = exercise.next_help().zip(exercise.nodes.first().cloned()) else {
+    let mut seed = usize::try_from(cx.now.as_millis()).unwrap_or_default();
+    let is_surprise = exercise.is_none();
+    let mut faults = offered(cx).filter(|exercise| exercise.is_fault()).collect();
+    let Some(exercise) = exercise.or_else(|| draw(&mut faults, &mut seed)) else {
         return Vec::new();
     };
-    exercise.help = Some(hint);
-    let event = RunEvent::Hinted { node: node.clone(), task: exercise.id().task(), hint };
-    let entry = exercise.id().entry(&node, ExerciseAction::Helped { hint }, event);
-    vec![Effect::Send(RunCommand::Record(vec![entry]))]
+    let mut names = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    let drawn = std::iter::from_fn(|| draw(&mut names, &mut seed));
+    let mut nodes: Vec<_> = drawn.take(exercise.node_count()).collect();
+    nodes.sort();
+    let is_task = !exercise.is_fault();
+    let id = ExerciseId { name: exercise.name.to_owned(), is_surprise, is_task };
+    let record = ExerciseRecord::new(id, exercise.title.clone(), nodes, cx.timestamp());
+    let attempt = Attempt { exercise, record, phase: Phase::SettingUp };
+    (cx.live.exercise, cx.live.last_result) = (Some(attempt.clone()), None);
+    let kind = if is_task { "Exercise" } else { "Fault" };
+    let bookmark = RunCommand::Bookmark(format!("{kind}: {}", exercise.title));
+    vec![Effect::Send(bookmark), Effect::Job(Job::Exercise(ExerciseJob::SetUp(attempt)))]
 }
 
-/// Ends the exercise if a poll finds the cluster healthy again: no run has repaired it, so the user has.
-pub(super) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
-    let Some(exercise) = &mut cx.live.exercise else { return Vec::new() };
-    match (exercise.injection, is_healthy) {
-        (Injection::Injected, false) => exercise.injection = Injection::Visible,
-        (Injection::Visible, true) => {
-            let id = exercise.id();
-            let undone = exercise.nodes.iter().map(|node| {
-                let (task, outcome) = (id.task(), TaskOutcome::Changed);
-                let event = RunEvent::TaskUndone { node: node.clone(), task, outcome, took_ms: 0 };
-                id.entry(node, ExerciseAction::RepairedByHand, event)
-            });
-            let record = Effect::Send(RunCommand::Record(undone.collect()));
-            return [record].into_iter().chain(finish(cx, By::Person)).collect();
+/// Removes the item that `seed` selects, and leaves the rest of the seed for the next draw.
+fn draw<T>(items: &mut Vec<T>, seed: &mut usize) -> Option<T> {
+    let index = seed.checked_rem(items.len())?;
+    *seed /= items.len();
+    Some(items.remove(index))
+}
+
+pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect> {
+    match report {
+        ExerciseReport::SetUp(Ok(())) => return on_set_up(cx),
+        ExerciseReport::SetUp(Err(error)) => {
+            (cx.live.exercise, cx.notice) = (None, Some(format!("Not started: {error}.")));
         }
+        ExerciseReport::Checked { exercise, node, passed } => {
+            if repair_shell::on_probed(cx, exercise, &node, passed) {
+                return passed.map(|passed| on_steps_passed(cx, passed)).unwrap_or_default();
+            }
+        }
+        ExerciseReport::CleanedUp(Ok(())) => {}
+        ExerciseReport::CleanedUp(Err(error)) => {
+            cx.notice = Some(format!("Not cleaned up: {error}."));
+        }
+    }
+    Vec::new()
+}
+
+fn on_set_up(cx: &mut Context) -> Vec<Effect> {
+    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+    if attempt.exercise.is_fault() {
+        attempt.phase = Phase::AwaitingSymptom;
+        return Vec::new();
+    }
+    attempt.phase = Phase::Running;
+    if cx.page == PageId::Exercises { resume(cx) } else { Vec::new() }
+}
+
+/// Opens the place of the exercise: the symptoms of a fault, or the shell of a task.
+pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
+    let Some(attempt) = &cx.live.exercise else { return Vec::new() };
+    if attempt.exercise.is_fault() {
+        return vec![Effect::Open(Destination::Page(PageId::Cluster))];
+    }
+    let index = cx.run.nodes.iter().position(|node| attempt.record.nodes.contains(&node.plan.name));
+    let Some(index) = index.filter(|_| !attempt.is_setting_up()) else { return Vec::new() };
+    cx.node = index;
+    vec![Effect::Open(Destination::Shell)]
+}
+
+/// Whether the selected node has a task to work on.
+pub(crate) fn has_task_on_selected(cx: &Context) -> bool {
+    cx.live.task().zip(cx.selected()).is_some_and(|(attempt, node)| {
+        !attempt.is_setting_up() && attempt.record.nodes.contains(&node.plan.name)
+    })
+}
+
+/// Applies `action` to the exercise, and logs it.
+fn record(cx: &mut Context, action: &ExerciseAction) -> Option<Effect> {
+    let time = cx.timestamp();
+    let record = &mut cx.live.exercise.as_mut()?.record;
+    record.apply(action, time);
+    let entry = |node: &MemberName| {
+        let (own, task) = (node.clone(), record.id.task());
+        let event = match *action {
+            ExerciseAction::Helped { hint, .. } => RunEvent::Hinted { node: own, task, hint },
+            ExerciseAction::DoneByHand | ExerciseAction::GivenUp => {
+                RunEvent::TaskUndone { node: own, task, outcome: TaskOutcome::Changed, took_ms: 0 }
+            }
+            _ => RunEvent::Unknown,
+        };
+        record.id.entry(node, action.clone(), event)
+    };
+    // The end undoes the setup on each node.
+    let nodes = record.nodes.iter().take(if record.end.is_some() { usize::MAX } else { 1 });
+    Some(Effect::Send(RunCommand::Record(nodes.map(entry).collect())))
+}
+
+fn on_steps_passed(cx: &mut Context, passed: usize) -> Vec<Effect> {
+    let Some(attempt) = cx.live.task() else { return Vec::new() };
+    let (steps, is_done) =
+        (attempt.record.steps_passed..passed, passed == attempt.exercise.steps.len());
+    let mut effects: Vec<_> =
+        steps.filter_map(|step| record(cx, &ExerciseAction::StepPassed { step })).collect();
+    if is_done {
+        effects.extend(end_with(cx, &ExerciseAction::DoneByHand));
+    }
+    effects
+}
+
+/// Ends a fault if a poll finds the cluster healthy again: no run has repaired it, so the user has.
+pub(super) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
+    let fault = cx.live.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault());
+    let Some(attempt) = fault else { return Vec::new() };
+    match (attempt.phase, is_healthy) {
+        (Phase::AwaitingSymptom, false) => attempt.phase = Phase::Running,
+        (Phase::Running, true) => return end_with(cx, &ExerciseAction::DoneByHand),
         _ => {}
     }
     Vec::new()
 }
 
-/// Forgets an exercise from an earlier run if the machines have been replaced since.
+/// Forgets the exercises of earlier runs if the machines have been replaced since.
 pub(crate) fn on_surveyed(cx: &mut Context) {
     let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
     if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
-        cx.live.exercise = None;
+        (cx.live.exercise, cx.live.history) = (None, Vec::new());
     }
 }
 
-/// Ends an exercise from an earlier run if this one has succeeded.
-pub(crate) fn on_verdict(cx: &mut Context) -> Option<Effect> {
-    if cx.succeeded() { finish(cx, repaired_by(&cx.run)) } else { None }
+/// Ends a fault from an earlier run if this one has succeeded.
+pub(crate) fn on_verdict(cx: &mut Context) -> Vec<Effect> {
+    let end = cx.succeeded().then(|| (Ending::Done(repaired_by(&cx.run)), cx.timestamp()));
+    if let Some(attempt) = cx.live.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault()) {
+        attempt.record.end = end;
+    }
+    finish(cx)
 }
 
-fn finish(cx: &mut Context, by: By) -> Option<Effect> {
-    let exercise = cx.live.exercise.take()?;
-    let ms = u64::try_from(cx.timestamp().duration_since(exercise.started_at).as_millis());
-    let by = if by == By::Person { "by hand" } else { "by quorate" };
-    let (took, title) = (units::elapsed(ms.unwrap_or_default()), exercise.fault.title());
-    cx.live.last_repair = Some(format!("Repaired {by} after {took}. The fault: {title}."));
-    Some(Effect::Send(RunCommand::Bookmark(format!("Repaired {by}"))))
+pub(crate) fn give_up(cx: &mut Context) -> Vec<Effect> {
+    end_with(cx, &ExerciseAction::GivenUp)
 }
 
-/// The status line during an exercise.
+fn end_with(cx: &mut Context, action: &ExerciseAction) -> Vec<Effect> {
+    record(cx, action).into_iter().chain(finish(cx)).collect()
+}
+
+/// Moves an exercise that has ended into the history, and cleans up after it.
+fn finish(cx: &mut Context) -> Vec<Effect> {
+    let attempt = cx.live.exercise.take_if(|attempt| attempt.record.end.is_some());
+    let Some(attempt @ Attempt { record: ExerciseRecord { end: Some((ending, time)), .. }, .. }) =
+        attempt
+    else {
+        return Vec::new();
+    };
+    let ms = u64::try_from(time.duration_since(attempt.record.started_at).as_millis());
+    let (took, title) = (units::elapsed(ms.unwrap_or_default()), &attempt.exercise.title);
+    let (result, subject) = match ending {
+        Ending::GivenUp => ("Given up".to_owned(), "exercise"),
+        Ending::Done(By::Person) if attempt.record.id.is_task => ("Done".to_owned(), "exercise"),
+        Ending::Done(_) => (format!("Repaired {}", ending.label()), "fault"),
+    };
+    cx.live.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));
+    cx.live.history.push(attempt.record.clone());
+    let cleanup = Effect::Job(Job::Exercise(ExerciseJob::CleanUp(attempt)));
+    vec![Effect::Send(RunCommand::Bookmark(result)), cleanup]
+}
+
+/// Fills in the names and addresses for a shell on `node`.
+#[must_use]
+pub fn fill(cx: &Context, node: &MemberName, text: &str) -> String {
+    let members: Vec<_> =
+        cx.run.nodes.iter().map(|own| (&own.plan.name, own.plan.address)).collect();
+    Placeholders::new(node, &members, cx.version()).fill(text)
+}
+
+/// What to do about the fault in progress, until the user asks for help.
 #[must_use]
 pub fn status_line(cx: &Context) -> Option<&'static str> {
-    let exercise = cx.live.exercise.as_ref()?;
-    Some(match (exercise.injection, exercise.is_revealed(), exercise.fault.is_repairable()) {
-        (Injection::Injecting | Injection::Injected, ..) => {
-            "Breaking it now. It takes a moment to show."
-        }
-        (_, false, _) => "Find out what is wrong: s opens a shell there. Press h for help.",
-        _ if exercise.fault.needs_backup() => "Only a backup brings the data back. Choose Backups.",
-        (_, _, true) => "Find out what is wrong: s opens a shell there. Repair does it for you.",
-        (_, _, false) => "quorate cannot repair this for you. Fix it in a shell; press h for help.",
+    Some(match cx.live.fault()?.phase {
+        Phase::SettingUp | Phase::AwaitingSymptom => "Breaking it now. It takes a moment to show.",
+        Phase::Running if super::if_unhealthy(cx).is_none() => "Asking the members how they are.",
+        Phase::Running => "Find out what is wrong: s opens a shell there. Press h for help.",
     })
 }

@@ -32,10 +32,10 @@ pub fn is_available(cx: &Context) -> bool {
     is_about_etcd && cx.capabilities.refresh && cx.replay.is_none()
 }
 
-/// Whether a large window may show the journal unasked. It would give a surprise fault away.
+/// Whether a large window may show the journal unasked. It would give a fault away.
 #[must_use]
 pub fn has_panel(cx: &Context) -> bool {
-    is_available(cx) && cx.live.exercise.as_ref().is_none_or(super::Exercise::is_revealed)
+    is_available(cx) && !cx.live.hides_cause()
 }
 
 /// The time until the next read, if one is scheduled.

@@ -7,6 +7,7 @@ use crate::{
     event::{Ended, Intent},
     findings::Fix,
     screen::{Context, Effect, Job},
+    training::exercise,
     view::{Repair, RunView, cluster::MemberState},
 };
 
@@ -49,7 +50,7 @@ fn needs_check(cx: &Context) -> bool {
     let has_failed = matches!(cx.run.ended, Some(Ended::Refused | Ended::Incomplete));
     cx.capabilities.rerun
         && super::if_unhealthy(cx).is_some()
-        && cx.live.exercise.is_none()
+        && cx.live.fault().is_none()
         && !(has_failed && cx.run.has_intent(Intent::Up))
 }
 
@@ -82,10 +83,15 @@ pub(crate) fn on_checked(cx: &mut Context, outlook: Outlook) {
 #[must_use]
 pub fn current(cx: &Context) -> Option<Outlook> {
     super::if_unhealthy(cx)?;
-    if let Some(exercise) = &cx.live.exercise {
-        let (can_repair, needs_restore) =
-            (exercise.fault.is_repairable(), exercise.fault.needs_backup());
-        return exercise.is_revealed().then_some(Outlook { can_repair, needs_restore });
+    if let Some(attempt) = cx.live.fault() {
+        // The repair of a surprise would give it away, and so would the need for a backup.
+        let is_known = !attempt.hides_cause();
+        let repair =
+            attempt.exercise.repair().filter(|_| is_known || !attempt.record.id.is_surprise);
+        return Some(Outlook {
+            can_repair: repair == Some(exercise::Repair::Up),
+            needs_restore: repair == Some(exercise::Repair::Restore) && is_known,
+        });
     }
     cx.live.outlook.outlook.filter(|_| cx.live.outlook.fault == fault(cx))
 }
@@ -99,5 +105,5 @@ pub fn is_pending(cx: &Context) -> bool {
 /// Whether this replays an older version, which offered a repair for any fault outside an exercise.
 #[must_use]
 pub fn offered_repair_unchecked(cx: &Context) -> bool {
-    cx.run.has_legacy_polls() && cx.live.exercise.is_none()
+    cx.run.has_legacy_polls() && cx.live.fault().is_none()
 }

@@ -1,18 +1,19 @@
-//! The checklist of a shell that was opened to repair a member.
+//! The checklist of a shell that was opened to repair a member, or to do an exercise.
 
+use super::exercise::{self, ExerciseJob};
 use crate::{
     cluster::MemberName,
     screen::{Context, Effect, Job},
-    training::faults::InjectedFault,
+    training::exercise::{Exercise, ExerciseStep},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RepairShell {
     node: MemberName,
-    /// The fault injected on this node, once the user knows it. It stays after the repair.
-    fault: Option<InjectedFault>,
-    /// The result of each of the fault's checks; empty until they have run.
-    passed: Vec<bool>,
+    /// The exercise on this node, unless it hides its cause. It stays after its end.
+    exercise: Option<&'static Exercise>,
+    /// How many of its steps pass before the first that fails; `None` if that is not known.
+    passed: Option<usize>,
     probe_pending: bool,
 }
 
@@ -24,67 +25,92 @@ pub struct Check {
     pub passed: Option<bool>,
     /// What is wrong, as a lower-case clause; can be empty.
     pub problem: String,
-    /// The command that reaches the goal.
-    pub fix: Option<&'static str>,
 }
 
 impl RepairShell {
     pub(crate) fn new(node: MemberName) -> Self {
-        Self { node, fault: None, passed: Vec::new(), probe_pending: false }
+        Self { node, exercise: None, passed: None, probe_pending: false }
     }
 }
 
-/// Runs the fault's checks on the node, unless the last ones are still running.
+/// Runs the exercise's checks on the node, unless the last ones are still running.
 pub(crate) fn probe(cx: &mut Context) -> Option<Effect> {
     let shell = cx.live.shell.as_mut().filter(|shell| !shell.probe_pending)?;
-    let exercise = cx.live.exercise.as_ref();
-    let exercise = exercise.filter(|e| e.is_revealed() && e.nodes.contains(&shell.node))?;
-    (shell.fault, shell.probe_pending) = (Some(exercise.fault), true);
-    Some(Effect::Job(Job::ProbeFault { fault: exercise.fault, node: shell.node.clone() }))
+    let attempt = cx.live.exercise.as_ref();
+    let attempt = attempt.filter(|a| !a.hides_cause() && a.record.nodes.contains(&shell.node))?;
+    (shell.exercise, shell.probe_pending) = (Some(attempt.exercise), true);
+    Some(Effect::Job(Job::Exercise(ExerciseJob::Check(attempt.clone(), shell.node.clone()))))
 }
 
-pub(crate) fn on_probed(cx: &mut Context, node: &MemberName, passed: Vec<bool>) {
-    if let Some(shell) = cx.live.shell.as_mut().filter(|shell| shell.node == *node) {
-        (shell.passed, shell.probe_pending) = (passed, false);
-    }
+/// Returns false if the result is for a shell that has been closed.
+pub(super) fn on_probed(
+    cx: &mut Context,
+    exercise: &Exercise,
+    node: &MemberName,
+    passed: Option<usize>,
+) -> bool {
+    let shell = cx.live.shell.as_mut();
+    let Some(shell) = shell.filter(|shell| shell.node == *node && shell.exercise == Some(exercise))
+    else {
+        return false;
+    };
+    (shell.passed, shell.probe_pending) = (passed, false);
+    true
 }
 
-/// The fault's own checks, followed by those that every member has to pass.
+/// The task that is done in this shell.
+#[must_use]
+pub fn task(cx: &Context) -> Option<&'static Exercise> {
+    cx.live.shell.as_ref()?.exercise.filter(|exercise| !exercise.is_fault())
+}
+
+/// The steps of a task; or else those of a fault, and then the checks that every member has to pass.
 #[must_use]
 pub fn checklist(cx: &Context) -> Vec<Check> {
     let Some(shell) = &cx.live.shell else { return Vec::new() };
     let member = super::member(cx, shell.node.as_str());
     let is_up = member.map(super::MemberStatus::is_up);
-    let own = shell.fault.map(InjectedFault::checks).unwrap_or_default();
-    let own = own.iter().enumerate().map(|(index, check)| Check {
-        goal: check.goal,
-        // There are other ways to a member that serves, and each of them counts.
-        passed: is_up.filter(|is_up| *is_up).or(shell.passed.get(index).copied()),
+    let is_repair = task(cx).is_none();
+    // There are other ways to a member that serves, and each of them counts.
+    let passed = if is_repair && is_up == Some(true) { Some(usize::MAX) } else { shell.passed };
+    let steps = shell.exercise.iter().flat_map(|exercise| &exercise.steps);
+    let own = steps.enumerate().map(|(index, step)| Check {
+        goal: &step.goal,
+        passed: passed.filter(|passed| index <= *passed).map(|passed| index < passed),
         problem: String::new(),
-        fix: check.fix,
     });
     let answers = member.map(|member| member.response.is_ok());
     let problem = member.and_then(|member| super::describe_problem(cx, member)).unwrap_or_default();
     let (unanswered, isolated) =
         if answers == Some(true) { (String::new(), problem) } else { (problem, String::new()) };
     let common = [
-        Check { goal: "answers clients", passed: answers, problem: unanswered, fix: None },
-        Check { goal: "is part of the quorum", passed: is_up, problem: isolated, fix: None },
+        Check { goal: "answers clients", passed: answers, problem: unanswered },
+        Check { goal: "is part of the quorum", passed: is_up, problem: isolated },
     ];
-    own.chain(common).collect()
+    own.chain(common.into_iter().filter(|_| is_repair)).collect()
 }
 
-/// The command for the first check that fails.
+/// The first step of the exercise that fails its check, with its index.
 #[must_use]
-pub fn next_command(cx: &Context) -> Option<&'static str> {
-    checklist(cx)
-        .into_iter()
-        .find(|check| check.passed != Some(true))
-        .filter(|c| c.passed.is_some())?
-        .fix
+pub fn open_step(cx: &Context) -> Option<(usize, &'static ExerciseStep)> {
+    let shell = cx.live.shell.as_ref().filter(|_| !is_done(cx))?;
+    let index = shell.passed?;
+    Some((index, shell.exercise?.steps.get(index)?))
 }
 
-/// Whether the shell's member is up.
+/// Fills in the names and addresses for this shell.
+#[must_use]
+pub fn fill(cx: &Context, text: &str) -> Option<String> {
+    Some(exercise::fill(cx, &cx.live.shell.as_ref()?.node, text))
+}
+
+/// The command for the open step.
+#[must_use]
+pub fn next_command(cx: &Context) -> Option<String> {
+    fill(cx, open_step(cx)?.1.command.as_ref()?)
+}
+
+/// Whether the task is done, or else whether the shell's member is up.
 #[must_use]
 pub fn is_done(cx: &Context) -> bool {
     cx.live.shell.is_some() && checklist(cx).iter().all(|check| check.passed == Some(true))

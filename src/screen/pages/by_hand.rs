@@ -5,6 +5,7 @@
 mod keys;
 mod recording;
 mod repair;
+mod task;
 pub(crate) mod view;
 
 use std::fmt;
@@ -23,7 +24,7 @@ use crate::{
     screen::{
         Context, Destination, Dialog, Effect, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
-        live::{Exercise, RepairShell, exercise, repair_shell},
+        live::{RepairShell, exercise::help, repair_shell},
         widgets::{
             layout::{Extras, Parts, split_top},
             lesson,
@@ -311,8 +312,7 @@ impl ByHand {
 
     /// The commands for the first open task.
     fn command(&self, cx: &Context) -> Option<String> {
-        let repair = repair_shell::next_command(cx).map(str::to_owned);
-        repair.or_else(|| shell_input(&self.open_task(cx)?.plan))
+        repair_shell::next_command(cx).or_else(|| shell_input(&self.open_task(cx)?.plan))
     }
 
     /// Types the commands, for the user to read and to run with Enter.
@@ -364,8 +364,7 @@ impl Page for ByHand {
             };
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }
-        let exercise = cx.live.exercise.as_ref().filter(|_| cx.live.shell.is_some());
-        let help = exercise.and_then(Exercise::next_help_label);
+        let help = help::next_label(cx).filter(|_| cx.live.shell.is_some());
         key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
         key_hints.extend(type_command);
         if !self.tasks(cx).is_empty() {
@@ -392,17 +391,20 @@ impl Page for ByHand {
         match command {
             Command::Focus => self.in_shell = !self.in_shell,
             Command::RecordShell => return self.toggle_recording(),
-            Command::TypeCommand => return self.type_command(cx),
+            Command::TypeCommand => {
+                return self
+                    .type_command(cx)
+                    .into_iter()
+                    .chain(help::on_command_typed(cx))
+                    .collect();
+            }
             Command::Enter if !self.unstarted_peers(cx).is_empty() => {
                 let nodes = self.unstarted_peers(cx);
                 return vec![Effect::Send(RunCommand::RunUntil { nodes, step: Step::Start })];
             }
             Command::Enter | Command::Back => return self.leave(cx),
             Command::Hint if cx.live.shell.is_some() => {
-                return exercise::give_help(cx)
-                    .into_iter()
-                    .chain(repair_shell::probe(cx))
-                    .collect();
+                return help::give(cx).into_iter().chain(repair_shell::probe(cx)).collect();
             }
             Command::Hint => return self.hint(cx),
             Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
@@ -460,8 +462,9 @@ impl Page for ByHand {
         view::draw(self, cx, theme, parts, buf);
     }
 
-    fn sidebar_title(&self, _: &Context) -> String {
-        self.step.map_or("Shell", Step::title).to_owned()
+    fn sidebar_title(&self, cx: &Context) -> String {
+        let shell = if repair_shell::task(cx).is_some() { "This exercise" } else { "Shell" };
+        self.step.map_or(shell, Step::title).to_owned()
     }
 
     fn draw_sidebar(
@@ -471,6 +474,9 @@ impl Page for ByHand {
         writer: &mut RowWriter<'_>,
         mut skip: usize,
     ) {
+        if let Some(exercise) = repair_shell::task(cx) {
+            return task::draw_sidebar(exercise, cx, theme, writer, skip);
+        }
         if cx.lesson.is_none() {
             view::draw_sidebar(self, cx, theme, writer, &mut skip);
         }
@@ -478,7 +484,10 @@ impl Page for ByHand {
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {
-        self.step.or_else(|| cx.step()).or(Some(Step::Verify))
+        self.step
+            .or_else(|| cx.step())
+            .or(Some(Step::Verify))
+            .filter(|_| repair_shell::task(cx).is_none())
     }
 }
 

@@ -22,7 +22,8 @@ use crate::{
         health::shows_failure,
         input::{key_hints::KeyHint, keymap::Command},
         live::{
-            self, Exercise, Status, exercise,
+            self, Status,
+            exercise::{self, help},
             outlook::{self, Outlook},
         },
         operations::COMPACT,
@@ -45,9 +46,10 @@ pub struct Cluster {
     pub failure: FailurePanel,
 }
 
-/// Whether a shell opened now is for repairing a member, and not for a step of the run.
+/// Whether a shell opened now is for a repair or an exercise, and not for a step of the run.
 pub(crate) fn needs_repair_shell(cx: &Context) -> bool {
-    live::if_unhealthy(cx).is_some() && (!shows_failure(cx) || cx.live.exercise.is_some())
+    live::if_unhealthy(cx).is_some() && (!shows_failure(cx) || cx.live.fault().is_some())
+        || exercise::has_task_on_selected(cx)
 }
 
 impl Cluster {
@@ -55,7 +57,7 @@ impl Cluster {
     pub(crate) fn on_status(&mut self, cx: &mut Context, status: Status) -> Vec<Effect> {
         let (before, was_failure) = (choices(cx), shows_failure(cx));
         let was_unhealthy = live::if_unhealthy(cx).is_some();
-        let selected = before.get(self.choice).copied();
+        let (selected, had_fault) = (before.get(self.choice).copied(), cx.live.fault().is_some());
         let effects = live::on_status(cx, status);
         let after = choices(cx);
         let is_unhealthy = live::if_unhealthy(cx).is_some();
@@ -65,6 +67,7 @@ impl Cluster {
                 cx.notice = None;
                 None
             }
+            (_, true) if had_fault => Some(ClusterAction::Exercises),
             (_, true) => (!cx.succeeded()).then_some(ClusterAction::CheckAgain),
             _ => selected.filter(|_| self.choice > 0 || !is_unhealthy),
         };
@@ -90,7 +93,7 @@ impl Cluster {
 
     /// Gives the next help. The answer can add Repair to the choices, which then is the first.
     fn give_help(&mut self, cx: &mut Context) -> Vec<Effect> {
-        let effects = exercise::give_help(cx);
+        let effects = help::give(cx);
         if !choices(cx).contains(&ClusterAction::Help) {
             self.choice = 0;
         }
@@ -142,8 +145,7 @@ impl Page for Cluster {
             KeyHint::new(&[Command::Up], "member"),
             KeyHint::new(&[Command::Down], "").with_help(&["next menu entry"]),
         ];
-        let help = cx.live.exercise.as_ref().and_then(Exercise::next_help_label);
-        let help = help.filter(|_| live::if_unhealthy(cx).is_some());
+        let help = help::next_label(cx).filter(|_| live::if_unhealthy(cx).is_some());
         key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
         if live::if_unhealthy(cx).is_some() && cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
@@ -203,8 +205,12 @@ impl Page for Cluster {
                 Some(ClusterAction::Drill) => {
                     return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
                 }
-                Some(ClusterAction::InjectFault) if cx.capabilities.inject_faults => {
-                    cx.dialogs.push_front(Dialog::faults(can_drill(cx)));
+                Some(ClusterAction::InjectFault) if cx.capabilities.exercises => {
+                    let faults = exercise::offered(cx).filter(|exercise| exercise.is_fault());
+                    cx.dialogs.push_front(Dialog::faults(faults, can_drill(cx)));
+                }
+                Some(ClusterAction::Exercises) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Exercises))];
                 }
                 Some(ClusterAction::InjectFault) => {
                     return vec![Effect::Open(Destination::Drill { breaks_quorum: true })];

@@ -54,7 +54,7 @@ pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<
             | JobResult::JournalRead { .. }
             | JobResult::RepairChecked(_)
             | JobResult::Backup(_)
-            | JobResult::FaultInjected(_),
+            | JobResult::Exercise(_),
         )
         | Msg::Shell(_)
         | Msg::ShellEnded(_)

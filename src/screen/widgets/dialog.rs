@@ -58,7 +58,9 @@ pub(crate) fn draw(
     if let Dialog::Input { input: line, .. } = dialog {
         return Some(draw_input(line.0.value(), line.0.cursor(), inner, &mut writer));
     }
-    for (index, choice) in dialog.choices().iter().enumerate() {
+    let visible = writer.visible(answers, dialog.selected(), 0);
+    for (index, choice) in dialog.choices().iter().enumerate().take(visible.end).skip(visible.start)
+    {
         let (pointer, style) = theme.pointer(index == dialog.selected());
         writer.line(Line::from(vec![pointer, Span::styled(dialog.label(*choice), style)]));
     }
@@ -130,7 +132,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             ],
         ),
         Dialog::Choose { kind: DialogKind::PastedLists(_), .. } => lists_text(),
-        Dialog::Choose { kind: DialogKind::InjectFault { .. }, .. } => (
+        Dialog::Choose { kind: DialogKind::InjectFault(_), .. } => (
             "Break something",
             vec!["Then find out what is wrong, and repair it.".to_owned()],
         ),

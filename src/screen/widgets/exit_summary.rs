@@ -69,7 +69,11 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
         Intent::Up if model.run.went => "Setup",
         _ => "Check",
     };
-    let message = model.pages.cluster.failure.problem(model).map(|problem| problem.message);
+    let message = if intent == Intent::Check && model.live.hides_cause() {
+        Some("The exercise's fault is not repaired yet.".to_owned())
+    } else {
+        model.pages.cluster.failure.problem(model).map(|problem| problem.message)
+    };
     let message = message.unwrap_or_else(|| problems::headline(model));
     vec![
         format!("{run_kind} of {name} ended after {duration}. {message}"),

@@ -144,8 +144,10 @@ fn activity(model: &Model) -> Option<String> {
 }
 
 fn is_about_cluster(model: &Model) -> bool {
-    matches!(model.page, PageId::Cluster | PageId::Changes | PageId::Backups | PageId::Edit)
-        || model.live.shell.is_some()
+    matches!(
+        model.page,
+        PageId::Cluster | PageId::Changes | PageId::Backups | PageId::Edit | PageId::Exercises
+    ) || model.live.shell.is_some()
 }
 
 /// Labels every step if the line fits `width`, otherwise only current and failed steps.

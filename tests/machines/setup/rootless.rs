@@ -2,10 +2,15 @@
 
 use std::{fs, path::Path, process::Command};
 
+use quorate::training::exercise;
+
 use crate::{
-    machines::support::{
-        lab::{Lab, program, wait_until},
-        user::{User, output_of},
+    machines::{
+        support::{
+            lab::{Lab, program, wait_until},
+            user::{User, output_of},
+        },
+        tui::exercises::{self, Machines},
     },
     support::session::Session,
 };
@@ -29,8 +34,6 @@ pub(crate) fn a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster(la
     set_up_cluster(&mut session);
     let network = |process: &str| fs::read_link(format!("/proc/{process}/ns/net")).expect("a link");
     assert_eq!(network(&session.pid.to_string()), network("self"), "real servers are in reach");
-    inject(&mut session, "Fill a disk");
-    session.wait_for("machines without root cannot mount a disk");
     inject(&mut session, "Lose a member's data");
     session.wait_longer("is down. Writes still work", 3);
     quit(session);
@@ -70,6 +73,20 @@ pub(crate) fn a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster(la
     user.sh("quorate practice delete").assert_exit(0).assert_prints("nothing to delete");
 }
 
+pub(crate) fn every_exercise_that_is_offered_works_without_root(lab: &Lab) {
+    let user = User::create(lab);
+    let set_up = format!("quorate practice --plain --yes --machines 3 --subnet {}", lab.subnet());
+    user.sh(&set_up).assert_exit(0);
+    let run = |node: &str, script: &str| {
+        user.sh(&format!("quorate shell {node} practice <<'END'\n{script}END")).code == 0
+    };
+    let version = Some(lab.release().etcd());
+    let offered: Vec<_> = exercise::all().iter().filter(|e| e.works_with(false, version)).collect();
+    let machines = Machines { dir: &user.home.join(OWN_DIR), run: &run };
+    exercises::do_all(&|| exercises::open_known(user.terminal("quorate")), &machines, &offered);
+    user.sh("quorate practice delete").assert_exit(0);
+}
+
 /// Leaves a file if the machine stops its units before it goes off.
 const SHUTDOWN_WITNESS: &str =
     "systemd-run -q --remain-after-exit -p ExecStop='/bin/touch /root/shut-down' true";
@@ -91,6 +108,7 @@ fn inject(session: &mut Session, fault: &str) {
     session.choose(RIGHT, "▸ Break something");
     session.press("\r");
     session.wait_for(fault);
+    assert!(!session.text().contains("Fill a disk"), "it needs root:\n{}", session.text());
     session.choose(DOWN, &format!("▸ {fault}"));
     session.press("\r");
 }

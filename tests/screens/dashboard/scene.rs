@@ -70,7 +70,7 @@ impl Scene {
         ]);
         let all = Capabilities::for_intent(started.intent);
         let capabilities =
-            Capabilities { refresh: true, edit: true, inject_faults: true, backups: false, ..all };
+            Capabilities { refresh: true, edit: true, exercises: true, backups: false, ..all };
         let cx = Context {
             window: (80, 24),
             mode: RunMode::Practice,

@@ -58,8 +58,7 @@ impl Services for WizardServices {
             Job::Import(job) => JobResult::Import(self.importer.run(&self.connector, job)),
             // Only a run's screen starts these jobs.
             Job::SaveArtifact(_)
-            | Job::InjectFault(_)
-            | Job::ProbeFault { .. }
+            | Job::Exercise(_)
             | Job::Refresh
             | Job::ReadJournal { .. }
             | Job::CheckRepair

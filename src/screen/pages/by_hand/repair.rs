@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 use super::{ByHand, view::GOAL_WIDTH};
 use crate::screen::{
     Context,
-    live::{self, Exercise, repair_shell},
+    live::{self, exercise::help, repair_shell},
     widgets::{row_writer::RowWriter, text, theme::Theme},
 };
 
@@ -13,8 +13,14 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
     let checklist = repair_shell::checklist(cx);
     let cells = writer.width();
     let headline = live::status(cx).map(|status| text::wrap(&status.headline(), cells, "", ""));
+    let help = help::for_fault(cx).map(|help| text::wrap(&help, cells, "", "")).unwrap_or_default();
+    let command = repair_shell::next_command(cx).map(|command| text::wrap_code(&command, cells));
+    let advice = help.into_iter().map(|row| Line::styled(row, theme.warn));
+    let advice: Vec<_> = advice
+        .chain(command.into_iter().flatten().map(|row| Line::styled(row, theme.busy)))
+        .collect();
     // In a small window, the checklist matters more.
-    if writer.rows_left() > checklist.len() + 2 {
+    if writer.rows_left() > checklist.len() + advice.len().max(2) {
         for line in headline.into_iter().flatten() {
             writer.line(Span::styled(line, theme.strong));
         }
@@ -30,14 +36,14 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
     }
     if page.done(cx) {
         writer.line(Span::styled(format!("All done. {}", page.continue_hint()), theme.strong));
-    } else if let Some(help) = cx.live.exercise.as_ref().and_then(Exercise::help_text) {
-        writer.wrapped("", "", &help, theme.warn);
+    } else {
+        writer.lines(advice);
     }
 }
 
 pub(super) fn status_line(cx: &Context, node: &str) -> String {
-    let has_help = cx.live.exercise.as_ref().and_then(Exercise::next_help).is_some();
-    match (&cx.live.last_repair, repair_shell::is_done(cx)) {
+    let has_help = help::next(cx).is_some();
+    match (&cx.live.last_result, repair_shell::is_done(cx)) {
         (Some(repair), true) => repair.clone(),
         (None, true) => format!("{node} is up."),
         _ if has_help => format!("Checking {node} every 3 s. For help, press F2, then h."),

@@ -15,6 +15,7 @@ use crate::{
     },
     screen::{
         Context,
+        live::repair_shell,
         pages::by_hand::{self, ByHand},
         widgets::{
             layout::{Parts, split_top},
@@ -40,9 +41,13 @@ const NOT_RECORDED: &str = "This shell was not recorded.";
 
 pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
     let (above, below) = split_top(parts.body, by_hand::lesson_rows(cx.window.1) + 1);
-    let title = page.step.map_or("Repair", Step::title);
-    let panel = Panel::new(title).subtitle("by hand").active(!page.in_shell);
-    draw_checklist(page, cx, theme, &mut panel.draw(theme, above, buf));
+    if let Some(exercise) = repair_shell::task(cx) {
+        super::task::draw(page, exercise, cx, theme, above, buf);
+    } else {
+        let title = page.step.map_or("Repair", Step::title);
+        let panel = Panel::new(title).subtitle("by hand").active(!page.in_shell);
+        draw_checklist(page, cx, theme, &mut panel.draw(theme, above, buf));
+    }
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
     let focus_hint = match (page.is_replay, page.in_shell) {
         (true, _) => "",

@@ -8,7 +8,8 @@ use crate::{
         Context,
         edits::{selector, unlisted_members},
         live::{
-            self, Exercise,
+            self,
+            exercise::help,
             outlook::{self, Outlook},
         },
         operations::{self, COMPACT},
@@ -34,6 +35,8 @@ pub enum ClusterAction {
     Log,
     /// Stop the leader, and watch the cluster recover.
     Drill,
+    /// Show the exercises, and which of them are done.
+    Exercises,
     /// Save a report to hand in.
     Report,
     /// Cause a fault, such as the loss of the quorum.
@@ -62,13 +65,14 @@ impl ClusterAction {
             Self::Compact => operations::label(&COMPACT).0,
             Self::Backups => "Backups".to_owned(),
             Self::Shell => "Shell".to_owned(),
-            Self::Help => match cx.live.exercise.as_ref().and_then(Exercise::next_help) {
+            Self::Help => match help::next(cx) {
                 Some(Hint::Hint) => "Hint".to_owned(),
                 _ => "Answer".to_owned(),
             },
             Self::StartOver => "Start over".to_owned(),
             Self::Log => "Log".to_owned(),
             Self::Drill => "Drill".to_owned(),
+            Self::Exercises => "Exercises".to_owned(),
             Self::Report => "Report".to_owned(),
             Self::InjectFault => "Break something".to_owned(),
             Self::Replay => "Replay".to_owned(),
@@ -97,6 +101,7 @@ impl ClusterAction {
             Self::Help => "Get help with the exercise. The report notes it.",
             Self::Log => return format!("Follow etcd's journal on {node}."),
             Self::Drill => "Stop the leader while a client writes, and watch the election.",
+            Self::Exercises => "Use the cluster yourself, and find faults by their symptoms.",
             Self::Report => "Save a report of this run as Markdown.",
             Self::InjectFault => {
                 "Cause a fault on the practice machines, then find it and repair it."
@@ -132,6 +137,7 @@ impl ClusterAction {
             Self::StartOver => "start over",
             Self::Log => "log",
             Self::Drill => "drill",
+            Self::Exercises => "exercises",
             Self::Report => "report",
             Self::InjectFault => "break it",
             Self::Replay => "replay",
@@ -170,15 +176,21 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     if live::if_unhealthy(cx).is_some() {
         return unhealthy_choices(cx);
     }
+    if cx.live.fault().is_some() {
+        // The symptoms have not shown yet.
+        return vec![Action::Exercises, Action::Leave];
+    }
     let (can, is_practice) = (cx.capabilities, cx.practice());
     let can_connect = can.save && cx.succeeded();
-    let can_break = is_practice && cx.succeeded() && (can.inject_faults || can_drill(cx));
+    let can_break =
+        is_practice && (cx.succeeded() || live::recovered(cx)) && (can.exercises || can_drill(cx));
     let choices = [
         (can.rerun && cx.run.repair() != Repair::Nothing && cx.succeeded(), Action::Repair),
         (can.edit && !unlisted_members(cx).is_empty(), Action::Remove),
         (should_offer_renewal(cx), Action::Renew),
         (can_connect && is_for_kubernetes(cx), Action::Kubernetes),
         (is_practice && can_drill(cx), Action::Drill),
+        (can_break, Action::Exercises),
         (can_break, Action::InjectFault),
         (can.rerun, Action::Change),
         (can.backups, Action::Backups),
@@ -196,17 +208,21 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
 fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     // A repair would only deploy the expired local certificates again.
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
-    let exercise = cx.live.exercise.as_ref();
     let Outlook { can_repair, needs_restore: needs_backup } =
         outlook::current(cx).unwrap_or_default();
     let can_repair = can_repair || outlook::offered_repair_unchecked(cx);
+    let can_repair = cx.capabilities.rerun && !can_renew && can_repair;
+    // While the user searches for a cause, Enter must not do the exercise for them.
+    let is_searching = cx.live.hides_cause();
     let choices = [
+        (cx.live.task().is_some(), ClusterAction::Exercises),
         (cx.capabilities.backups && needs_backup, ClusterAction::Backups),
         (can_renew, ClusterAction::Renew),
         (can_compact(cx), ClusterAction::Compact),
-        (cx.capabilities.rerun && !can_renew && can_repair, ClusterAction::Repair),
+        (can_repair && !is_searching, ClusterAction::Repair),
         (cx.capabilities.shell, ClusterAction::Shell),
-        (exercise.and_then(Exercise::next_help).is_some(), ClusterAction::Help),
+        (help::next(cx).is_some(), ClusterAction::Help),
+        (can_repair && is_searching, ClusterAction::Repair),
         (true, ClusterAction::Log),
         (cx.capabilities.rerun, ClusterAction::CheckAgain),
         (cx.capabilities.rerun, ClusterAction::Change),

@@ -7,7 +7,7 @@ use ratatui::{
 
 use crate::screen::{
     Context,
-    live::{self, Exercise, exercise, outlook},
+    live::{self, exercise, outlook},
     widgets::{text, theme::Theme},
 };
 
@@ -31,7 +31,7 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
             lines.extend(wrap(&names, theme.strong).chain(wrap(&cause, theme.plain)));
         }
     }
-    let help = cx.live.exercise.as_ref().and_then(Exercise::help_text);
+    let help = exercise::help::for_fault(cx);
     let style = if help.is_some() { theme.warn } else { theme.plain };
     if let Some(text) = help.as_deref().or_else(|| advice(cx).filter(|_| theme.has_keys)) {
         lines.extend(wrap(text, style));

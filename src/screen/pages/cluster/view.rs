@@ -66,7 +66,7 @@ impl Dashboard<'_> {
         let mut lines = headline::lines(cx, theme, width);
         let by_hand = manual_work_summary(&cx.run).map(|work| format!("Done by you: {work}."));
         let note =
-            cx.live.last_repair.clone().or(by_hand).filter(|_| live::if_unhealthy(cx).is_none());
+            cx.live.last_result.clone().or(by_hand).filter(|_| live::if_unhealthy(cx).is_none());
         lines.extend(
             note.iter().flat_map(|note| text::wrap(note, width, "  ", "  ")).map(Line::from),
         );

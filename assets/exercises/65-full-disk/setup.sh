@@ -4,10 +4,6 @@ disk=/var/lib/practice-disk
 archives=/var/cache/apt/archives
 unit=/etc/systemd/system/practice-disk.service
 if ! [ -e $unit ]; then
-  grep -qE '^ *0 +0 ' /proc/self/uid_map || {
-    echo 'machines without root cannot mount a disk; choose another fault' >&2
-    exit 1
-  }
   command -v mkfs.ext4 >/dev/null || {
     echo 'these machines have no mkfs.ext4, but new ones do' >&2
     exit 1
@@ -62,7 +58,6 @@ for size in 64M 1M 4K; do
 done
 systemctl start etcd
 # etcd notices a full disk when its database has to grow. quorate's next test value replaces this one.
-. /etc/profile.d/etcdctl.sh
 for _ in $(seq 10); do
   systemctl -q is-active etcd || exit 0
   head -c 1000000 /dev/zero | tr '\0' x | etcdctl --command-timeout=2s put quorate/proof

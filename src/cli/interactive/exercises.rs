@@ -1,0 +1,144 @@
+//! Runs the scripts of exercises on practice machines, over separate SSH connections.
+
+use std::{
+    sync::{Arc, Mutex, mpsc::Sender},
+    time::Instant,
+};
+
+use crate::{
+    backup,
+    cli::support::{backups, find::LoadedCluster},
+    cluster::{Member, MemberName},
+    engine::{Connector, RunCommand, connector::ssh::SshConnector},
+    event::{RunEvent, Step, TaskOutcome, TaskPlan},
+    pki::expired_certificate,
+    record::{Entry, exercise::ExerciseAction},
+    screen::live::exercise::{Attempt, ExerciseJob, ExerciseReport},
+    script::Script,
+    ssh::{Call, Cancel, Host, ScriptOutput},
+    training::exercise::Repair,
+};
+
+pub(super) struct PracticeMachines {
+    loaded: LoadedCluster,
+    connector: Arc<SshConnector>,
+    /// The run whose log records the exercises.
+    run: Sender<RunCommand>,
+    /// Keeps the cleanup of one exercise from undoing the setup of the next.
+    turn: Mutex<()>,
+}
+
+fn run_script(host: &mut dyn Host, script: &Script) -> Result<ScriptOutput, String> {
+    let call = Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
+    let mut outputs = host.run(&[call], &mut |_, _, _| {}).map_err(|error| error.to_string())?;
+    outputs.pop().ok_or_else(|| "the script did not run".to_owned())
+}
+
+impl PracticeMachines {
+    pub(super) fn new(
+        loaded: &LoadedCluster,
+        connector: Arc<SshConnector>,
+        run: Sender<RunCommand>,
+    ) -> Self {
+        Self { loaded: loaded.clone(), connector, run, turn: Mutex::default() }
+    }
+
+    pub(super) fn run(&self, job: ExerciseJob) -> ExerciseReport {
+        let _turn = self.turn.lock();
+        match job {
+            ExerciseJob::SetUp(attempt) => ExerciseReport::SetUp(self.set_up(&attempt)),
+            ExerciseJob::Check(attempt, node) => {
+                let passed = self.check(&attempt, &node);
+                ExerciseReport::Checked { exercise: attempt.exercise, node, passed }
+            }
+            ExerciseJob::CleanUp(attempt) => ExerciseReport::CleanedUp(self.clean_up(&attempt)),
+        }
+    }
+
+    fn connect(&self, member: &Member) -> Result<Box<dyn Host>, String> {
+        let connection = self.connector.connect(member, &Cancel::default());
+        Ok(connection.map_err(|failure| failure.reason)?.host)
+    }
+
+    fn change(&self, member: &Member, script: &Script) -> Result<(), String> {
+        match run_script(&mut *self.connect(member)?, script)? {
+            output if output.status == 0 => Ok(()),
+            output => Err(output.stderr.lines().last().unwrap_or("the script failed").to_owned()),
+        }
+    }
+
+    fn members<'a>(&'a self, attempt: &'a Attempt) -> impl Iterator<Item = &'a Member> {
+        attempt.record.nodes.iter().filter_map(|node| self.loaded.cluster.member(node))
+    }
+
+    fn record(&self, entries: Vec<Entry>) {
+        // The send fails if the user has left the run.
+        let _ = self.run.send(RunCommand::Record(entries));
+    }
+
+    fn back_up(&self) -> color_eyre::Result<()> {
+        let nodes = backups::nodes(&self.loaded, Arc::clone(&self.connector))?;
+        backup::take(&nodes, &backup::default_dir(&self.loaded.file), &mut |_, _| ())?;
+        Ok(())
+    }
+
+    fn set_up(&self, attempt: &Attempt) -> Result<(), String> {
+        if attempt.exercise.repair() == Some(Repair::Restore) {
+            self.back_up().map_err(|error| format!("the backup failed: {error}"))?;
+        }
+        self.members(attempt).try_for_each(|member| self.set_up_on(member, attempt))
+    }
+
+    /// Runs the setup script, and records it in the run's log.
+    fn set_up_on(&self, member: &Member, attempt: &Attempt) -> Result<(), String> {
+        let (cluster, id) = (&self.loaded.cluster, &attempt.record.id);
+        let expired = || expired_certificate(cluster, member, jiff::Timestamp::now().as_second());
+        let script = attempt.exercise.setup_script(cluster, member, expired);
+        let script = script.map_err(|error| error.to_string())?;
+        let (node, task) = (member.name.clone(), id.task());
+        let plan = TaskPlan {
+            id: task.clone(),
+            title: attempt.exercise.title.clone(),
+            holds: String::new(),
+            change: script.text.clone(),
+            undo: None,
+        };
+        let action = ExerciseAction::SettingUp { title: plan.title.clone() };
+        let planned =
+            RunEvent::Planned { node: node.clone(), step: Step::Drill, tasks: vec![plan] };
+        let started = RunEvent::TaskStarted { node: node.clone(), task: task.clone() };
+        self.record(vec![id.entry(&node, action, planned), started.into()]);
+        let started_at = Instant::now();
+        let result = self.change(member, &script);
+        let (outcome, action) = match result.clone() {
+            Ok(()) => (TaskOutcome::Changed, ExerciseAction::SetUp),
+            Err(error) => {
+                (TaskOutcome::Failed { error, tail: Vec::new() }, ExerciseAction::SetupFailed)
+            }
+        };
+        let took_ms = u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let ended = RunEvent::TaskEnded { node, task, outcome, took_ms };
+        self.record(vec![id.entry(&member.name, action, ended)]);
+        result
+    }
+
+    /// The number of steps before the first whose check fails; `None` if `node` cannot be reached.
+    fn check(&self, attempt: &Attempt, node: &MemberName) -> Option<usize> {
+        let (cluster, exercise) = (&self.loaded.cluster, attempt.exercise);
+        let member = cluster.member(node)?;
+        let mut host = self.connect(member).ok()?;
+        for (index, script) in exercise.checks(cluster, member, attempt.record.steps_passed) {
+            if run_script(&mut *host, &script).ok()?.status != 0 {
+                return Some(index);
+            }
+        }
+        Some(exercise.steps.len())
+    }
+
+    fn clean_up(&self, attempt: &Attempt) -> Result<(), String> {
+        self.members(attempt).try_for_each(|member| {
+            let script = attempt.exercise.cleanup_script(&self.loaded.cluster, member);
+            script.map_or(Ok(()), |script| self.change(member, &script))
+        })
+    }
+}

@@ -1,0 +1,185 @@
+//! The exercises for practice machines, from one folder each in `assets/exercises`.
+//!
+//! An exercise is a task to do step by step, or a fault to find and repair. CONTRIBUTING.md
+//! describes the files.
+
+mod placeholders;
+mod scripts;
+
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+
+pub use self::placeholders::Placeholders;
+use crate::cluster::EtcdVersion;
+
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Exercise {
+    /// The name in run logs: the folder's, without its number.
+    #[serde(skip)]
+    pub name: &'static str,
+    /// For a fault, this names the cause.
+    pub title: String,
+    /// Shown before the exercise begins, so it must not give a fault away.
+    pub summary: String,
+    /// What a task has shown, or the answer to a fault.
+    pub conclusion: String,
+    #[serde(default)]
+    needs_root: bool,
+    min_etcd: Option<EtcdVersion>,
+    pub fault: Option<Fault>,
+    #[serde(rename = "step")]
+    pub steps: Vec<ExerciseStep>,
+    #[serde(skip)]
+    setup: &'static str,
+    #[serde(skip)]
+    cleanup: &'static str,
+}
+
+/// Makes an exercise a fault: its setup takes members down, and it ends when all are up again.
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Fault {
+    /// Replaces the title until the user knows the cause.
+    pub symptom: String,
+    /// Where to start looking.
+    pub hint: String,
+    members: Option<usize>,
+    pub repair: Option<Repair>,
+}
+
+/// How quorate can repair a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Repair {
+    Up,
+    /// The fault hits every member, and a backup is saved before.
+    Restore,
+}
+
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ExerciseStep {
+    /// The row in the checklist.
+    pub goal: String,
+    /// What to do; only in a task.
+    #[serde(default)]
+    pub text: String,
+    /// How to do it; only in a task.
+    #[serde(default)]
+    pub hint: String,
+    /// The solution. `None` if it is the fault's [`Repair`].
+    pub command: Option<String>,
+    check: String,
+    /// A later step undoes this one, so it is not checked again once it has passed.
+    #[serde(default)]
+    once: bool,
+}
+
+/// The files of one exercise; a missing one is empty.
+struct Folder {
+    name: &'static str,
+    text: &'static str,
+    setup: &'static str,
+    cleanup: &'static str,
+}
+
+/// `build.rs` writes this list.
+const FOLDERS: &[Folder] = include!(concat!(env!("OUT_DIR"), "/exercises.rs"));
+
+// The files are embedded, and a test checks that each one parses.
+static EXERCISES: LazyLock<Vec<Exercise>> =
+    LazyLock::new(|| FOLDERS.iter().flat_map(Folder::parse).collect());
+
+impl Folder {
+    fn parse(&self) -> Result<Exercise, toml::de::Error> {
+        let name = self.name.trim_start_matches(|c: char| c.is_ascii_digit() || c == '-');
+        Ok(Exercise {
+            name,
+            setup: self.setup,
+            cleanup: self.cleanup,
+            ..toml::from_str(self.text)?
+        })
+    }
+}
+
+/// All exercises, in the order of their folders.
+#[must_use]
+pub fn all() -> &'static [Exercise] {
+    &EXERCISES
+}
+
+#[must_use]
+pub fn named(name: &str) -> Option<&'static Exercise> {
+    all().iter().find(|exercise| exercise.name == name)
+}
+
+impl Exercise {
+    #[must_use]
+    pub fn is_fault(&self) -> bool {
+        self.fault.is_some()
+    }
+
+    #[must_use]
+    pub fn repair(&self) -> Option<Repair> {
+        self.fault.as_ref()?.repair
+    }
+
+    /// A title that gives no fault away.
+    #[must_use]
+    pub fn public_title(&self) -> &str {
+        self.fault.as_ref().map_or(&self.title, |fault| &fault.symptom)
+    }
+
+    /// On how many nodes the exercise is set up.
+    #[must_use]
+    pub fn node_count(&self) -> usize {
+        match &self.fault {
+            Some(Fault { repair: Some(Repair::Restore), .. }) => usize::MAX,
+            Some(Fault { members: Some(members), .. }) => *members,
+            _ => 1,
+        }
+    }
+
+    /// Whether the exercise works on these machines, as far as is known.
+    #[must_use]
+    pub fn works_with(&self, has_root: bool, version: Option<EtcdVersion>) -> bool {
+        (has_root || !self.needs_root) && version >= self.min_etcd
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_folder_is_an_exercise_with_a_name_of_its_own() {
+        for folder in FOLDERS {
+            let exercise = folder.parse().unwrap_or_else(|e| panic!("{}: {e}", folder.name));
+            assert_eq!(named(exercise.name), Some(&exercise), "{}", folder.name);
+        }
+    }
+
+    #[test]
+    fn the_faults_in_stored_logs_keep_their_names() {
+        let names = "two-stopped no-data wrong-setting partition full-disk expired-certificate \
+                     all-data-lost";
+        for name in names.split(' ') {
+            assert!(named(name).is_some_and(Exercise::is_fault), "{name}");
+        }
+    }
+
+    #[test]
+    fn every_step_has_a_solution_and_every_task_explains_its_steps() {
+        for exercise in all() {
+            assert!(!exercise.steps.is_empty(), "{}", exercise.name);
+            for step in &exercise.steps {
+                let is_explained = !step.text.is_empty() && !step.hint.is_empty();
+                assert!(step.command.is_some() || exercise.repair().is_some(), "{step:?}");
+                assert!(exercise.is_fault() || is_explained, "{step:?}");
+                assert!(step.command.iter().all(|command| !command.contains('\n')), "{step:?}");
+            }
+        }
+    }
+}

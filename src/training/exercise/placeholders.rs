@@ -1,0 +1,36 @@
+//! Fills in the names and addresses in an exercise's texts and commands.
+
+use crate::cluster::{Address, EtcdVersion, MemberName};
+
+/// The first release in which `etcdutl` has the offline commands.
+const FIRST_WITH_ETCDUTL: EtcdVersion = EtcdVersion::new(3, 5, 0);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Placeholders(Vec<(&'static str, String)>);
+
+impl Placeholders {
+    /// The values for a shell on `node`, which is one of `members`.
+    #[must_use]
+    pub fn new(
+        node: &MemberName,
+        members: &[(&MemberName, Address)],
+        version: Option<EtcdVersion>,
+    ) -> Self {
+        let own = members.iter().find(|(name, _)| *name == node);
+        let other = members.iter().find(|(name, _)| *name != node).or(own);
+        let has_etcdutl = version >= Some(FIRST_WITH_ETCDUTL);
+        let mut values = vec![
+            ("{node}", node.to_string()),
+            ("{etcdutl}", if has_etcdutl { "etcdutl" } else { "etcdctl" }.to_owned()),
+        ];
+        values.extend(own.map(|(_, address)| ("{address}", address.to_string())));
+        values.extend(other.map(|(name, _)| ("{other_node}", name.to_string())));
+        values.extend(other.map(|(_, address)| ("{other_address}", address.to_string())));
+        Self(values)
+    }
+
+    #[must_use]
+    pub fn fill(&self, text: &str) -> String {
+        self.0.iter().fold(text.to_owned(), |text, (name, value)| text.replace(name, value))
+    }
+}
