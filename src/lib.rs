@@ -43,6 +43,7 @@ pub mod spec;
 pub mod ssh;
 pub mod status;
 pub mod steps;
+pub mod student;
 pub mod survey;
 pub mod training;
 #[expect(clippy::disallowed_methods, reason = "uses the terminal, the clock and threads")]

@@ -38,7 +38,10 @@ use self::{
     machine::{Machine, MachineConfig},
     settings::{resolve_settings, settings, validate},
 };
-use crate::cluster::{EtcdVersion, MemberName, Release, Secret, Token, etcd::Source};
+use crate::{
+    cluster::{EtcdVersion, MemberName, Release, Secret, Token, etcd::Source},
+    student::Student,
+};
 
 pub const DEFAULT_DIR: &str = "/var/lib/quorate";
 /// The default subnet. It is in RFC 2544 space, which few LANs use.
@@ -60,6 +63,8 @@ pub struct Options {
     pub subnet: Option<Ipv4Addr>,
     /// The cluster token for `cluster.toml`. Defaults to the lab's token.
     pub token: Option<Token>,
+    /// The name for the report. It determines the token.
+    pub student: Option<Student>,
     /// The upstream etcd release for `cluster.toml`, and its source. `None` selects Debian's
     /// package.
     pub etcd: Option<(EtcdVersion, Source)>,
@@ -75,6 +80,7 @@ impl Default for Options {
             machines: None,
             subnet: None,
             token: None,
+            student: None,
             etcd: None,
             without_root: false,
         }
@@ -201,6 +207,12 @@ pub fn status(options: &Options) -> Result<Vec<Status>, Error> {
     let machines = existing_machines(&options.dir)?;
     let status = |m: Machine| Status { state: state(&m), name: m.name, address: m.address };
     Ok(machines.into_iter().map(status).collect())
+}
+
+/// The student that the machines in `dir` were built for.
+#[must_use]
+pub fn student(dir: &std::path::Path) -> Option<Student> {
+    LabDir::open(dir)?.settings()?.student
 }
 
 /// Returns the machines that are off. Read-only, and must be fast because every run calls it.

@@ -5,16 +5,18 @@
 
 pub mod change;
 pub mod exercise;
+pub mod prediction;
 
 use serde::{Deserialize, Deserializer, Serialize};
 
 use self::{
     change::{PlannedChange, Voter},
     exercise::ExerciseEvent,
+    prediction::PredictionEvent,
 };
 use crate::{
     cluster::{MemberId, MemberName},
-    event::RunEvent,
+    event::{RunEvent, TaskId},
     findings::Diagnosis,
     status::Status,
     steps::OperationKind,
@@ -47,6 +49,9 @@ pub enum Detail {
         kind: OperationKind,
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         installs_release: bool,
+        /// The name that the practice machines were built for.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        student: Option<String>,
     },
     /// With [`RunEvent::Progress`], while a file is sent to the node.
     Upload {
@@ -85,6 +90,13 @@ pub enum Detail {
     /// A poll after the verdict, if its result differs from the previous one.
     StatusPolled(Status),
     Exercise(ExerciseEvent),
+    Prediction(PredictionEvent),
+    /// quorate typed a command into the user's shell.
+    CommandTyped {
+        node: MemberName,
+        /// `None` in a shell for a repair.
+        task: Option<TaskId>,
+    },
 }
 
 fn if_known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Box<Detail>>, D::Error> {

@@ -21,6 +21,7 @@ mod navigation;
 pub mod operations;
 mod page;
 pub mod pages;
+pub mod predictions;
 pub mod problems;
 pub mod replay;
 mod run_events;

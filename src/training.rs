@@ -4,3 +4,4 @@ pub mod checklist;
 pub mod drill;
 pub mod exercise;
 pub mod lesson;
+pub mod predictions;

@@ -7,6 +7,7 @@ pub mod cluster;
 pub mod history;
 mod legacy;
 mod operation;
+pub mod predictions;
 mod sightings;
 #[cfg(test)]
 mod tests;
@@ -16,13 +17,13 @@ use std::{collections::BTreeMap, ops::Deref};
 pub use self::sightings::FRESH_MS;
 use self::{
     activity::Activities, changes::Changes, cluster::ClusterState, history::History,
-    sightings::Sightings,
+    predictions::Predictions, sightings::Sightings,
 };
 use crate::{
     cluster::MemberName,
     event::{
         Ended, Finding, Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome,
-        drill::Drilled, observation::NodeSeen,
+        TaskId, drill::Drilled, observation::NodeSeen,
     },
     findings::{Diagnosis, Fix, Tag, has_tag},
     record::{Detail, Record, exercise::ExerciseEvent},
@@ -40,6 +41,11 @@ pub struct RunView {
     pub changes: Changes,
     pub activities: Activities,
     pub history: History,
+    pub predictions: Predictions,
+    /// The name that the practice machines were built for.
+    pub student: Option<String>,
+    /// The commands that quorate has typed into the user's shell: where, and for which task.
+    pub typed_commands: Vec<(MemberName, Option<TaskId>)>,
     /// When the latest drill began.
     pub drill_began_ms: Option<u64>,
     /// etcd comes from an upstream release, not from the distribution's package.
@@ -117,6 +123,7 @@ impl RunView {
     fn apply_event(&mut self, ms: u64, event: &RunEvent) {
         self.changes.apply(event);
         self.activities.apply(event);
+        self.predictions.apply(event);
         match event {
             // Older logs reveal the method only by its tasks.
             RunEvent::Planned { step: Step::Install, tasks, .. } => {
@@ -150,7 +157,8 @@ impl RunView {
 
     fn apply_detail(&mut self, ms: u64, event: &RunEvent, detail: &Detail) {
         match (detail, event) {
-            (Detail::Operation { kind, installs_release }, _) => {
+            (Detail::Operation { kind, installs_release, student }, _) => {
+                self.student.clone_from(student);
                 (self.operation, self.installs_release) = (Some(*kind), *installs_release);
             }
             (Detail::Upload { sent, bytes }, RunEvent::Progress { node, .. }) => {
@@ -182,6 +190,10 @@ impl RunView {
             }
             (Detail::ShellScreen { node, rows }, _) => {
                 self.shell_screen = Some((node.clone(), rows.clone()));
+            }
+            (Detail::Prediction(event), _) => self.predictions.record(event),
+            (Detail::CommandTyped { node, task }, _) => {
+                self.typed_commands.push((node.clone(), task.clone()));
             }
             (Detail::FinishingFirst, _) => self.is_finishing_first = true,
             (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),

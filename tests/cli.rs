@@ -176,7 +176,8 @@ fn an_expired_api_server_certificate_is_renewed_for_the_same_user() {
 #[test]
 fn a_report_saved_in_windows_1252_is_verified() {
     let dir = TempDir::new().unwrap();
-    fs::write(dir.path().join("run.ndjson"), include_str!("../assets/demo/run.ndjson")).unwrap();
+    fs::write(dir.path().join("run.ndjson"), include_str!("stored-by-ca5c682/restore.ndjson"))
+        .unwrap();
     let mut report = quorate(&dir, "report run.ndjson").output().unwrap().stdout;
     report.retain(u8::is_ascii);
     report.extend(b"\nJ\xf6rg\n");

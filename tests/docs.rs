@@ -37,7 +37,8 @@ fn scratch(with_certificates: bool) -> TempDir {
     fs::create_dir_all(at("state/runs/practice")).unwrap();
     std::os::unix::fs::symlink(QUORATE, at("bin/quorate")).unwrap();
     fs::copy(root().join("assets/cluster.toml"), at("icc-etcd/cluster.toml")).unwrap();
-    fs::copy(root().join("assets/demo/run.ndjson"), at("state/runs/practice/1.ndjson")).unwrap();
+    let log = root().join("tests/stored-by-ca5c682/exercise.ndjson");
+    fs::copy(log, at("state/runs/practice/1.ndjson")).unwrap();
     let issue = |into: &str| run(&dir, &format!("quorate certs issue icc-etcd/ --into {into}"));
     issue("answers/");
     if with_certificates {

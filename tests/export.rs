@@ -11,6 +11,8 @@ mod players;
 #[expect(dead_code, reason = "each test program uses a part of the driver")]
 #[path = "support/session.rs"]
 mod session;
+#[path = "export/verify.rs"]
+mod verify;
 
 use std::{
     path::{Path, PathBuf},
@@ -297,9 +299,11 @@ fn a_picture_has_its_text_as_text() {
 fn a_report_tells_the_hints_and_the_drill() {
     let (_, report) = quorate(&["report", "tests/screens/by-hand.ndjson"]);
     for words in [
-        "These hints were used:",
-        "- icc-etcd-1: a hint for \"",
-        "- icc-etcd-1: the full command for \"",
+        "## Help used",
+        " | a hint |",
+        " | the full command |",
+        // The log has 10 s between the step's start and its end, of which quorate's checks took 0.4.
+        "**by hand, done, 10.0 s**",
     ] {
         assert!(report.contains(words), "{words} in\n{report}");
     }

@@ -112,6 +112,7 @@ mod machines {
         pub(crate) mod operator;
         pub(crate) mod replay;
         pub(crate) mod review;
+        pub(crate) mod student;
         pub(crate) mod wizard;
     }
 }

@@ -42,6 +42,8 @@ mod live;
 mod logs;
 #[path = "screens/operations.rs"]
 mod operations;
+#[path = "screens/predictions.rs"]
+mod predictions;
 #[path = "screens/progress.rs"]
 mod progress;
 #[path = "screens/recorded_shell.rs"]

@@ -49,6 +49,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         cluster: spec.cluster,
         intent: Intent::Up,
         practice: true,
+        student: None,
         approved: true,
         request: Arc::default(),
         lock: None,

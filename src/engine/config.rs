@@ -18,6 +18,8 @@ pub struct RunConfig {
     pub intent: Intent,
     /// The nodes are practice machines.
     pub practice: bool,
+    /// The name that the practice machines were built for.
+    pub student: Option<String>,
     /// The user has approved changes in advance.
     pub approved: bool,
     /// After its verdict, the run keeps accepting commands until the user leaves.

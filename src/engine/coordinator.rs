@@ -133,7 +133,8 @@ impl Coordinator {
             self.config.start_event(&format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE));
         let kind = self.config.request.operation.kind();
         let installs_release = self.config.vault.spec().etcd.version.is_some();
-        let operation = Detail::Operation { kind, installs_release };
+        let student = self.config.student.clone();
+        let operation = Detail::Operation { kind, installs_release, student };
         self.emit(Entry::new(RunEvent::RunStarted(started), operation));
         if self.start_workers(connector, cancel, inbox).is_err() {
             self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });

@@ -208,18 +208,25 @@ impl StatusReader {
         name: &MemberName,
         cursor: &str,
     ) -> Result<Option<JournalTail>, String> {
+        self.read(name, &journal::script(cursor)).map(|output| JournalTail::parse(&output))
+    }
+
+    /// Runs a read-only script on a member's node, and returns its output.
+    ///
+    /// # Errors
+    /// A lower-case clause, if the node cannot be reached or the script fails.
+    pub fn read(&self, name: &MemberName, script: &Script) -> Result<String, String> {
         let member = self.cluster.member(name).ok_or("it is not in the cluster file")?;
-        let script = journal::script(cursor);
         let call =
             Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
         let mut host = self.take_host(member).map_err(|error| error.to_string())?;
         let outputs = host.run(&[call], &mut |_, _, _| {}).map_err(|error| error.to_string())?;
         self.hosts().insert(name.clone(), host);
         match outputs.first() {
-            Some(output) if output.status == 0 => Ok(JournalTail::parse(&output.stdout)),
+            Some(output) if output.status == 0 => Ok(output.stdout.clone()),
             output => {
                 let reason = output.and_then(|output| output.stderr.lines().last());
-                Err(reason.unwrap_or("journalctl failed").to_owned())
+                Err(reason.unwrap_or("its script failed").to_owned())
             }
         }
     }

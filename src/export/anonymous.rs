@@ -63,7 +63,12 @@ pub fn anonymize(
         visit_strings(value, &mut |text| replacer.learn_domains(text));
     }
     let events = values.into_iter().map(|value| replace_strings(value, &mut replacer));
-    let events = events.map(serde_json::from_value).collect::<Result<_, _>>()?;
+    let mut events: Vec<Record> = events.map(serde_json::from_value).collect::<Result<_, _>>()?;
+    for detail in events.iter_mut().filter_map(|record| record.detail.as_deref_mut()) {
+        if let Detail::Operation { student, .. } = detail {
+            *student = None;
+        }
+    }
     for Chapter { title, key, caption, .. } in chapters {
         for text in [title, key].into_iter().chain(caption) {
             replacer.learn_domains(text);

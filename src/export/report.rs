@@ -1,8 +1,12 @@
 //! Exports a lab report to hand in or attach to a ticket. It covers all runs of the lab: the result,
-//! who did each step, the exercises, and questions with space for answers.
+//! who did each step, the predictions, the help, the exercises, and questions with space for answers.
 
+mod checksums;
 mod commands;
 mod drill;
+mod effort;
+mod help;
+mod predictions;
 pub mod verify;
 mod work;
 
@@ -10,6 +14,7 @@ use std::fmt::Write;
 
 use jiff::Timestamp;
 
+use self::effort::Effort;
 use super::{
     markdown::{escape_markdown, row, table_header},
     run_record::RunRecord,
@@ -17,7 +22,7 @@ use super::{
 };
 use crate::{
     cluster::{Address, MemberId, MemberName},
-    event::{RunStarted, Step, observation::KnownMember},
+    event::{Ended, RunStarted, Step, observation::KnownMember},
     findings::{Tag, has_tag},
     history::runs::{self, Run},
     record::Record,
@@ -45,11 +50,15 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
         |r: &&RunRecord| r.state.went || r.state.nodes.iter().any(|n| n.member.is_some());
     let latest = records.iter().rfind(is_conclusive).or(records.last());
     let (Some(first), Some(latest)) = (runs.first(), latest) else { return String::new() };
+    let effort = effort::measure(&runs);
     let mut out = render_header(&first.started, &runs, latest);
-    out.push_str("\n## Result\n\n");
+    out.push_str(&render_summary(&runs, &records, &effort));
+    let is_up = matches!(latest.state.ended, Some(Ended::Well | Ended::WithFindings));
+    let _ = write!(out, "## Result\n\n{} ", if is_up { '✓' } else { '✗' });
     out.push_str(&render_result(latest));
-    out.push_str(&render_ids(&first.started, &member_table::members(&latest.state).0));
-    out.push_str(&work::render_steps(&records));
+    out.push_str(&work::render_steps(&records, &effort));
+    out.push_str(&predictions::render(&runs));
+    out.push_str(&help::render(&records));
     out.push_str(&work::render_exercises(&runs));
     out.push_str(&work::render_changes(&runs));
     out.extend(runs.iter().map(|run| drill::render_drills(&run.events)));
@@ -64,6 +73,8 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     } else {
         let _ = writeln!(out, "{}", render_findings(&problems));
     }
+    out.push_str(&render_ids(&first.started, &member_table::members(&latest.state).0));
+    let _ = writeln!(out, "{}", checksums::render(&out));
     out.push_str(&render_questions(&work::steps(&records)));
     match detail {
         Detail::Summary => {
@@ -78,13 +89,15 @@ fn render_header(first: &RunStarted, runs: &[Run], latest: &RunRecord) -> String
     let name = escape_markdown(first.cluster.as_str());
     let mut out = format!("# Report: {name}\n\n{}", table_header(&["", ""]));
     let start = |run: Option<&Run>| {
-        let at = run.map(|run| run.started.at.replace('T', " ").replace('Z', " UTC"));
-        escape_markdown(&at.unwrap_or_default())
+        run.map(|run| escape_markdown(&format_start(&run.started))).unwrap_or_default()
     };
+    let student = runs.first().and_then(|run| run.state.student.as_deref());
     let machines = if first.practice { "practice machines" } else { "live machines" };
     let version = runs.last().map_or("", |run| run.started.quorate.as_str());
     for (name, value) in [
-        ("submitted by", String::new()),
+        student.map_or((checksums::BLANK_ROW, String::new()), |name| {
+            ("student", escape_markdown(name))
+        }),
         ("runs", format!("{}, on {machines}", runs.len())),
         ("first run", start(runs.first())),
         ("last run", start(runs.last())),
@@ -94,6 +107,21 @@ fn render_header(first: &RunStarted, runs: &[Run], latest: &RunRecord) -> String
         out.push_str(&row([name, &value]));
     }
     out
+}
+
+fn format_start(started: &RunStarted) -> String {
+    started.at.replace('T', " ").replace('Z', " UTC")
+}
+
+/// What a teacher looks at first. An operator's report has none of it.
+fn render_summary(runs: &[Run], records: &[RunRecord], effort: &Effort) -> String {
+    let cells =
+        [work::summary(records, effort), predictions::summary(runs), help::summary(runs, records)];
+    if cells.iter().all(Option::is_none) {
+        return "\n".to_owned();
+    }
+    let cells = cells.map(|cell| cell.unwrap_or_else(|| "none".to_owned()));
+    format!("\n{}{}\n", table_header(&["done by hand", "predictions", "help used"]), row(cells))
 }
 
 fn format_time(time: Option<Timestamp>) -> String {

@@ -17,6 +17,7 @@ use super::{
 use crate::{
     atomic_file,
     cluster::{Digest, MemberName, Release, Token},
+    student::Student,
 };
 
 /// Marks a directory as managed by quorate, and stores the owner's user ID.
@@ -31,6 +32,8 @@ pub(super) struct Settings {
     pub(super) machines: usize,
     pub(super) subnet: Ipv4Addr,
     pub(super) token: Token,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) student: Option<Student>,
 }
 
 /// The practice directory. A value from [`LabDir::acquire`] keeps it locked until dropped.

@@ -7,7 +7,7 @@ use super::{
     error::Error,
     lab_dir::{LabDir, Settings},
 };
-use crate::cluster::Release;
+use crate::{cluster::Release, student::Student};
 
 /// The cluster token that the lab uses.
 const DEFAULT_TOKEN: &str = "etcd-cluster-0";
@@ -19,6 +19,7 @@ pub(super) fn settings(lab_dir: &LabDir) -> Result<Settings, Error> {
         machines: DEFAULT_MACHINES,
         subnet: DEFAULT_SUBNET,
         token: DEFAULT_TOKEN.parse()?,
+        student: None,
     };
     Ok(lab_dir.settings().unwrap_or(defaults))
 }
@@ -41,11 +42,13 @@ pub(super) fn validate(options: &Options) -> Result<(), Error> {
 pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Settings, Error> {
     let existing = lab_dir.settings();
     let base = settings(lab_dir)?;
+    let token = options.student.as_ref().map(Student::token).or(options.token.as_ref());
     let requested = Settings {
         release: options.release.unwrap_or(base.release),
         machines: options.machines.unwrap_or(base.machines),
         subnet: options.subnet.unwrap_or(base.subnet),
-        token: options.token.clone().unwrap_or(base.token),
+        token: token.cloned().unwrap_or(base.token),
+        student: options.student.clone().or(base.student),
     };
     if let Some(existing) = existing {
         let ensure_same = |setting, existing: String, requested: String| {
@@ -82,6 +85,17 @@ mod tests {
         let three = Options { machines: Some(3), ..Options::default() };
         let error = resolve_in(dir.path(), &three).unwrap_err();
         assert!(error.starts_with("the number of the existing machines is 7, not 3;"));
+    }
+
+    #[test]
+    fn a_students_name_determines_the_token_and_stays_with_the_machines() {
+        let dir = tempfile::tempdir().unwrap();
+        let named = |name: &str| Options { student: name.parse().ok(), ..Options::default() };
+        let ada = resolve_in(dir.path(), &named("Ada")).unwrap();
+        assert_eq!(Some(&ada.token), named("Ada").student.as_ref().map(Student::token));
+        LabDir::acquire(dir.path(), true).unwrap().unwrap().save_settings(&ada).unwrap();
+        assert_eq!(resolve_in(dir.path(), &Options::default()), Ok(ada));
+        assert!(resolve_in(dir.path(), &named("Bob")).unwrap_err().starts_with("the token"));
     }
 
     #[test]

@@ -15,13 +15,14 @@ use super::{
     answers::{access, certificates, etcd, nodes},
     backups, live,
     pages::welcome::MenuItem,
-    replay,
+    predictions, replay,
 };
 use crate::{
     cluster::EtcdVersion,
     event::{Ended, Intent, Step, state::NodeState},
     ssh::host_keys::EntryLocation,
     steps::Request,
+    student::Student,
     view::{RunView, cluster::ClusterState},
 };
 
@@ -193,6 +194,9 @@ pub struct Context {
     /// The current status of the cluster.
     pub live: live::State,
     pub backups: backups::State,
+    pub predicting: predictions::State,
+    /// The name to build practice machines for.
+    pub student: Option<Student>,
     /// The issuer of the members' certificates.
     pub signer: Option<String>,
     /// What this run was asked to do, or else the next one, after [`Exit::Requested`](super::Exit).

@@ -64,6 +64,8 @@ pub enum DialogKind {
     ChangeCa,
     /// Confirms resetting the practice machines.
     StartOver,
+    /// Asks for the name that new practice machines are built for.
+    Student,
     /// Asks for a bookmark's name.
     Bookmark,
     /// Asks which fault to inject.
@@ -210,6 +212,11 @@ impl Dialog {
     }
 
     #[must_use]
+    pub fn student() -> Self {
+        Self::Input { kind: DialogKind::Student, name: String::new(), input: TextInput::default() }
+    }
+
+    #[must_use]
     pub fn takes_text(&self) -> bool {
         if let Self::Input { .. } = self {
             return true;
@@ -253,6 +260,7 @@ impl Dialog {
                     | DialogKind::Restore
                     | DialogKind::ChangeCa
                     | DialogKind::StartOver
+                    | DialogKind::Student
                     | DialogKind::Bookmark,
                 ..
             } => &[Choice::Cancel],
@@ -291,18 +299,22 @@ impl Dialog {
             Self::Prompt(pending) if self.takes_text() => Some(&pending.input),
             _ => None,
         };
-        let label = match self {
-            // Hide the hint for Enter while the input is empty.
-            _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
-            Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
-            Self::Input { kind: DialogKind::Restore, .. } => "restore",
-            Self::Input { kind: DialogKind::ChangeCa, .. } => "change the CA",
-            Self::Input { kind: DialogKind::StartOver, .. } => "start over",
-            Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
-            Self::Input { kind: DialogKind::Bookmark, .. } => "save",
-            Self::Prompt(_) if self.takes_text() => "continue",
-            _ => self.choices().get(self.selected()).map_or("close", |c| c.title()),
-        };
+        let label =
+            match self {
+                Self::Input { kind: DialogKind::Student, input, .. } => {
+                    if input.0.value().is_empty() { "go on without a name" } else { "continue" }
+                }
+                // Hide the hint for Enter while the input is empty.
+                _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
+                Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
+                Self::Input { kind: DialogKind::Restore, .. } => "restore",
+                Self::Input { kind: DialogKind::ChangeCa, .. } => "change the CA",
+                Self::Input { kind: DialogKind::StartOver, .. } => "start over",
+                Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
+                Self::Input { kind: DialogKind::Bookmark, .. } => "save",
+                Self::Prompt(_) if self.takes_text() => "continue",
+                _ => self.choices().get(self.selected()).map_or("close", |c| c.title()),
+            };
         let mut key_hints = vec![KeyHint::new(&[Command::Enter], label.to_lowercase())];
         if self.choices().len() > 1 {
             let arrows = &[Command::Up, Command::Down, Command::Left, Command::Right];
@@ -413,6 +425,9 @@ fn confirm_name(
     if kind == DialogKind::Bookmark {
         return add_bookmark(model, input.0.value().trim());
     }
+    if kind == DialogKind::Student {
+        return set_student(model, input);
+    }
     if input.0.value().trim() != name {
         model.notice = Some(format!("That is not {name}. Type it again, or press Esc to cancel."));
         model.dialogs.push_front(Dialog::Input { kind, name, input });
@@ -427,6 +442,23 @@ fn confirm_name(
         DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
         _ => Vec::new(),
     }
+}
+
+/// Takes the typed name, if there is one. The dialog stays open until it is valid.
+fn set_student(model: &mut Model, input: TextInput) -> Vec<Effect> {
+    let typed = Some(input.0.value().trim()).filter(|text| !text.is_empty());
+    let Ok(student) = typed.map(str::parse).transpose() else {
+        model.notice =
+            Some("Use letters, digits, spaces and .,'- for the name; at most 60.".to_owned());
+        model.dialogs.push_front(Dialog::Input {
+            kind: DialogKind::Student,
+            name: String::new(),
+            input,
+        });
+        return Vec::new();
+    };
+    model.student = student;
+    forward_answer(model, DialogKind::Student, Choice::Submit)
 }
 
 /// Saves a bookmark in the log, where it becomes a chapter of the replay.

@@ -21,6 +21,7 @@ use super::{
 use crate::{
     cluster::{Address, Cluster, MemberName},
     practice::Check,
+    script::Script,
     status::Status,
     survey::journal::JournalTail,
 };
@@ -71,6 +72,8 @@ pub enum Job {
     /// Read etcd's journal on a node, unless it still ends at `cursor`; responds with
     /// [`JobResult::JournalRead`].
     ReadJournal { node: MemberName, cursor: String },
+    /// Run a read-only script that answers a prediction; responds with [`JobResult::Observed`].
+    Observe { node: MemberName, script: Script },
     /// Check the cluster in the background; responds with [`JobResult::RepairChecked`].
     CheckRepair,
     /// Work with backups. Reports [`JobProgress::Transfer`], and responds with
@@ -130,6 +133,8 @@ pub enum JobResult {
         node: MemberName,
         tail: Result<Option<JournalTail>, String>,
     },
+    /// The script's output. The error is a lower-case clause.
+    Observed(Result<String, String>),
     RepairChecked(Outlook),
     Backup(Box<BackupReport>),
     Edit(EditReport),

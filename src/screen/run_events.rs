@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use super::{Destination, Effect, Exit, Model, OpenedFrom, PageId, live::exercise};
+use super::{Destination, Effect, Exit, Model, OpenedFrom, PageId, live::exercise, predictions};
 use crate::{
     event::{Ended, Intent, RunEvent, drill::Drilled},
-    record::Record,
+    record::{Detail, Record},
 };
 
 pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
@@ -15,6 +15,9 @@ pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     // `RunEnded` must not reopen the result if `Judged` has already shown it.
     let had_verdict = model.run.ended.is_some();
     model.run.apply(record);
+    if let Some(Detail::Prediction(event)) = record.detail.as_deref() {
+        predictions::on_recorded(model, event);
+    }
     match &record.event {
         // The progress of a check would give the fault of an exercise away.
         RunEvent::RunStarted(started) if started.intent == Intent::Check && is_searching(model) => {

@@ -46,6 +46,9 @@ pub fn status_line(model: &Model) -> String {
 /// The status line below a dialog.
 fn dialog_status(dialog: &Dialog) -> &'static str {
     match dialog {
+        Dialog::Input { kind: DialogKind::Student, .. } => {
+            "The name goes into your run logs and your report. You can leave it empty."
+        }
         Dialog::Choose { kind: DialogKind::Stop, .. } => "Still running. Ctrl-C stops it.",
         Dialog::Choose { kind: DialogKind::Remedy { .. }, .. } => {
             "Nothing is written yet. Afterwards, the node is tried again."

@@ -11,7 +11,7 @@ use super::{
     answers::{access, certificates, etcd, nodes},
     backups, dialog,
     input::keymap::{Command, command_for},
-    live, navigation, pages, replay, run_events, status_line,
+    live, navigation, pages, predictions, replay, run_events, status_line,
 };
 use crate::event::{Looked, Step, state::NodeState};
 
@@ -28,6 +28,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         let view = recorded_view(model).filter(|now| Some(now) != before.as_ref());
         effects.extend(view.map(|view| Effect::Send(RunCommand::RecordView(view))));
     }
+    effects.extend(predictions::advance(model));
     effects
 }
 
@@ -136,6 +137,9 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
     match result {
         JobResult::Refreshed(status) => return pages.cluster.on_status(cx, *status),
         JobResult::JournalRead { node, tail } => live::journal::on_read(cx, &node, tail),
+        JobResult::Observed(output) => {
+            return predictions::on_script_ended(cx, &output).into_iter().collect();
+        }
         JobResult::RepairChecked(outlook) => pages.cluster.on_repair_checked(cx, outlook),
         JobResult::Exercise(report) => return live::exercise::on_report(cx, report),
         JobResult::Backup(report) => return pages.backups.on_report(cx, *report),
@@ -323,6 +327,9 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
         (Command::Log, _) | (Command::Enter, PageId::Run) => toggle_overlay(model, Overlay::Log),
         (Command::Enter, PageId::Guided) if model.pages.guided.choices(model).is_empty() => {
             toggle_overlay(model, Overlay::Log);
+        }
+        (Command::Member(number), page) if page != PageId::Building => {
+            return predictions::answer(model, number).into_iter().collect();
         }
         (Command::Table, _) => toggle_overlay(model, Overlay::Table),
         (Command::Bookmark, _) => model.dialogs.push_front(Dialog::bookmark()),

@@ -9,7 +9,7 @@ use super::{
     widgets::{
         ascii, dialog, diffs, header, help, hints, journal,
         layout::{self, Extras, Parts},
-        log, member_table, replay,
+        log, member_table, prediction, replay,
         row_writer::RowWriter,
         script, sidebar,
         theme::Theme,
@@ -44,9 +44,11 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     let parts = Parts::new(area, extras);
     let buf = frame.buffer_mut();
     header::draw(model, theme, &parts, buf);
-    match model.overlay.filter(|_| !is_why || parts.sidebar.is_none()) {
-        Some(overlay) => draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf)),
-        None => page.draw(model, theme, &parts, buf),
+    if let Some(overlay) = model.overlay.filter(|_| !is_why || parts.sidebar.is_none()) {
+        draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf));
+    } else {
+        let body = prediction::draw(model, theme, parts.body, buf);
+        page.draw(model, theme, &Parts { body, ..parts }, buf);
     }
     if let Some(area) = parts.sidebar {
         match model.replay.as_ref().filter(|_| !is_why) {

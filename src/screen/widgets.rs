@@ -26,6 +26,7 @@ pub(crate) mod menu;
 pub(crate) mod overview;
 pub(crate) mod panel;
 pub(crate) mod picture;
+pub(crate) mod prediction;
 pub(crate) mod progress;
 pub(crate) mod prose;
 pub(crate) mod questions;

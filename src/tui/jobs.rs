@@ -51,6 +51,7 @@ pub(super) fn thread_name(job: &Job) -> String {
         Job::Exercise(_) => "exercise",
         Job::Refresh => "status",
         Job::ReadJournal { .. } => "journal",
+        Job::Observe { .. } => "observe",
         Job::CheckRepair => "check-repair",
         Job::Backup(_) => "backup",
         Job::Edit(_) => "edit",

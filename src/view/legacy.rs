@@ -40,7 +40,11 @@ impl Decoder {
     ) -> Option<Detail> {
         match event {
             RunEvent::Found { finding } if finding.id == "restore-loses-writes" => {
-                Some(Detail::Operation { kind: OperationKind::Restore, installs_release: false })
+                Some(Detail::Operation {
+                    kind: OperationKind::Restore,
+                    installs_release: false,
+                    student: None,
+                })
             }
             RunEvent::Seen { what: Observation::Quorum { node, answers, decided } } => {
                 let status = match (answers, decided) {

@@ -21,7 +21,11 @@ fn check() -> RunView {
         0,
         Entry::new(
             started,
-            Detail::Operation { kind: OperationKind::Apply, installs_release: false },
+            Detail::Operation {
+                kind: OperationKind::Apply,
+                installs_release: false,
+                student: None,
+            },
         ),
     ));
     view

@@ -8,6 +8,7 @@
 //! | `restore.ndjson` | `quorate restore --plain` |
 //! | `cluster-page.ndjson` | icc-etcd-3 went down and came back; a rolling restart; icc-etcd-2 was stopped, and repaired |
 //! | `exercise.ndjson` | three faults: one repaired by quorate, one by hand after a hint, one by a restore |
+//! | `report.md` | `quorate report exercise.ndjson`; `tests/export/verify.rs` verifies it |
 //! | `imported/` | `quorate import`, without keys |
 //! | `status-*.json` | `quorate status --json`; `tests/machines/health/status.rs` compares today's output with them |
 

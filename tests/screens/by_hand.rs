@@ -95,7 +95,7 @@ fn a_step_in_the_persons_own_hands() {
     let typed = update(&mut model, Msg::Key(KeyCode::F(3).into()));
     let shown = b"apt-get install -y etcd-server etcd-client";
     assert!(
-        matches!(typed.as_slice(), [Effect::ShellInput(bytes)] if bytes == shown),
+        matches!(typed.as_slice(), [Effect::ShellInput(bytes), Effect::Send(RunCommand::Record(_))] if bytes == shown),
         "and no Enter"
     );
     key(&mut model, KeyCode::F(2));

@@ -259,8 +259,15 @@ fn nothing_is_built_before_the_question() {
     update(&mut model, Msg::Done(JobResult::HostChecked(vec![check("packages", Verdict::Ok)])));
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("Build practice machines?"), "{}", ui_text(&model));
+    key(&mut model, KeyCode::Enter);
+    assert!(ui_text(&model).contains("Enter go on without a name"), "{}", ui_text(&model));
+    "Ada|".chars().for_each(|letter| key(&mut model, KeyCode::Char(letter)));
+    assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
+    super::save_pictures("welcome-name", &model);
+    key(&mut model, KeyCode::Backspace);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
+    assert_eq!(model.student, "Ada".parse().ok());
 
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let there = check(practice::MACHINES_LABEL, Verdict::Ok);
@@ -308,9 +315,10 @@ fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
     key(&mut model, KeyCode::Esc);
     assert!(model.menu_choice.is_none() && model.dialogs.is_empty());
     key(&mut model, KeyCode::Enter);
+    key(&mut model, KeyCode::Enter);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
-    assert_eq!(model.menu_choice, Some(MenuItem::Practice));
+    assert_eq!((&model.menu_choice, &model.student), (&Some(MenuItem::Practice), &None));
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let wrong = |mut check: Check| {
         check.verdict = Verdict::Wrong;

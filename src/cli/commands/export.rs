@@ -84,7 +84,7 @@ pub(crate) struct ReportArgs {
     /// Replace an existing file
     #[arg(long)]
     pub force: bool,
-    /// Check that the IDs in a report match its token
+    /// Check a report's IDs, name and checksums
     #[arg(long, value_name = "FILE", conflicts_with_all = ["log", "commands", "out", "anonymous", "force"])]
     pub verify: Option<PathBuf>,
 }
@@ -225,11 +225,13 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     if let Some(file) = &args.verify {
         let text = read_text(file)
             .map_err(|error| usage_error(format!("failed to read {}: {error}", file.display())))?;
-        let verdict = report::verify::verify(&text).map_err(|error| {
+        let demo = Recording::open(true, "demo")?.events;
+        let demo = start_event(&demo).ok_or_else(|| usage_error("the demo has no run"))?;
+        let verdict = report::verify::verify(&text, demo).map_err(|error| {
             usage_error(format!("failed to verify {}: {error}", file.display()))
         })?;
         io::stdout().write_all(verdict.to_string().as_bytes())?;
-        return Ok(if verdict.mismatches.is_empty() { Exit::Success } else { Exit::Incomplete });
+        return Ok(if verdict.has_passed() { Exit::Success } else { Exit::Incomplete });
     }
     if let Some(out) = &args.out {
         check_output_path(out, args.force)?;

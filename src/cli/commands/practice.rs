@@ -35,6 +35,7 @@ use crate::{
         network::{Network, SocketServer, pass_socket},
     },
     steps::Request,
+    student::Student,
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
@@ -68,6 +69,9 @@ pub(crate) struct PracticeOptions {
     /// The cluster's token, which is part of every ID
     #[arg(long, global = true)]
     pub token: Option<Token>,
+    /// Your name, for the report; the token is derived from it
+    #[arg(long, global = true, value_name = "NAME", conflicts_with = "token")]
+    pub student: Option<Student>,
     /// The etcd release to install, such as 3.6.17 [default: Debian's package]
     #[arg(long, global = true, value_name = "VERSION", value_parser = etcd::release)]
     pub etcd: Option<EtcdVersion>,
@@ -247,6 +251,7 @@ fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
         machines: args.machines.as_ref().and_then(|n| n.parse().ok()),
         subnet: args.subnet,
         token: args.token.clone(),
+        student: args.student.clone(),
         etcd,
     })
 }

@@ -36,8 +36,9 @@ pub(crate) fn build(
 ) -> Result<BuildOutcome> {
     let machines = practice::status(options).unwrap_or_default();
     let up = machines.iter().filter(|machine| machine.state == State::Running).count();
+    let is_own = options.student.is_none() || options.student == practice::student(&options.dir);
     let matches_options =
-        options.machines.is_none_or(|wanted| wanted == up) && options.etcd.is_none();
+        options.machines.is_none_or(|wanted| wanted == up) && options.etcd.is_none() && is_own;
     if up > 0 && up == machines.len() && matches_options {
         return Ok(BuildOutcome::Up);
     }

@@ -129,6 +129,7 @@ impl Services for RunServices {
             Job::ReadJournal { node, cursor } => {
                 JobResult::JournalRead { tail: self.status.read_journal(&node, &cursor), node }
             }
+            Job::Observe { node, script } => JobResult::Observed(self.status.read(&node, &script)),
             Job::CheckRepair => JobResult::RepairChecked(self.check_repair().unwrap_or_default()),
             Job::Backup(job) => {
                 let mut progress = |bytes, total| progress(JobProgress::Transfer { bytes, total });

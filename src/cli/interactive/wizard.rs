@@ -106,6 +106,7 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
     });
     let saved = draft::load().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
     model.pages.welcome.unfinished = saved;
+    model.pages.welcome.has_token = options.student.is_some() || options.token.is_some();
     // The command line asked for practice, so keep it selected.
     model.pages.welcome.touched = select_practice;
     if !select_practice {
@@ -156,7 +157,8 @@ fn run_practice(
     options: &Options,
     model: &Model,
 ) -> Result<NextAction> {
-    match building::build(terminal, options, model)? {
+    let student = model.student.clone().or_else(|| options.student.clone());
+    match building::build(terminal, &Options { student, ..options.clone() }, model)? {
         building::BuildOutcome::Up => {}
         building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),
         building::BuildOutcome::Quit => return Ok(NextAction::Exit(Exit::Stopped)),

@@ -19,7 +19,7 @@ use signal_hook::{
 use super::{
     find::{LoadedCluster, find},
     lock_file,
-    machines::{ensure_readable, ssh_connector},
+    machines::{ensure_readable, ssh_connector, student},
     renewal::Renewal,
     terminal_table::terminal_table,
 };
@@ -81,6 +81,7 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
         vault,
         intent,
         practice: loaded.practice,
+        student: student(loaded).map(|student| student.to_string()),
         approved: false,
         keep_open: false,
         request: Arc::default(),

@@ -27,6 +27,7 @@ use crate::{
     practice::{self, Check, Mode, Options},
     ssh::{network::Network, prompt::Prompter},
     steps::install::tarball::{ARCHITECTURES, archive_name},
+    student::Student,
 };
 
 /// Progress of the process that builds the machines, as JSON lines.
@@ -45,6 +46,11 @@ pub(crate) fn switched_off(loaded: &LoadedCluster) -> Vec<MemberName> {
 
 fn lab_dir(loaded: &LoadedCluster) -> Option<&Path> {
     loaded.file.parent().filter(|_| loaded.practice)
+}
+
+/// Returns the student that a practice cluster was built for, unless its token was changed since.
+pub(crate) fn student(loaded: &LoadedCluster) -> Option<Student> {
+    practice::student(lab_dir(loaded)?).filter(|student| *student.token() == loaded.cluster.token)
 }
 
 /// Returns the network that the cluster's nodes are in.
@@ -277,6 +283,7 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
     add("--machines", options.machines.map(|machines| machines.to_string()));
     add("--subnet", options.subnet.map(|subnet| subnet.to_string()));
     add("--token", options.token.as_ref().map(ToString::to_string));
+    add("--student", options.student.as_ref().map(ToString::to_string));
     if let Some((version, source)) = &options.etcd {
         add("--etcd", Some(version.to_string()));
         let source = match source {

@@ -148,6 +148,7 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
         cluster: Arc::new(cluster),
         intent: Intent::Up,
         practice: false,
+        student: None,
         approved: true,
         keep_open: false,
         request: Arc::default(),

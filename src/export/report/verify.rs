@@ -1,11 +1,17 @@
-//! Verifies that the IDs in a report match its token, names and addresses.
+//! Verifies a report: that its IDs follow from its token, its token from its student, and that
+//! nothing was edited. The verdict also says what cannot be checked.
 //!
 //! Reports get edited, printed and converted. So the parser reads only the rows it needs,
 //! regardless of their position and formatting.
 
 use std::{collections::BTreeMap, fmt};
 
-use crate::cluster::{Address, ClusterId, Identity, MemberId, MemberName, Token};
+use super::{checksums, format_start};
+use crate::{
+    cluster::{Address, ClusterId, Identity, MemberId, MemberName, Token},
+    event::RunStarted,
+    student::Student,
+};
 
 /// A report cannot be parsed. Messages follow "failed to verify FILE: ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -27,36 +33,86 @@ pub struct Verdict {
     pub token: Token,
     /// The number of members checked.
     pub members: usize,
-    /// One sentence for each mismatch.
+    /// One sentence for each ID that does not match.
     pub mismatches: Vec<String>,
+    /// The student that the report names.
+    pub student: Option<Student>,
+    /// One sentence for each edit; `None` for a report from before checksums.
+    pub edits: Option<Vec<String>>,
+    /// The report is that of the recorded run, which comes with quorate.
+    pub is_demo: bool,
+}
+
+impl Verdict {
+    /// Whether every check that could be made has passed.
+    #[must_use]
+    pub fn has_passed(&self) -> bool {
+        self.mismatches.is_empty()
+            && self.student.as_ref().is_none_or(|student| *student.token() == self.token)
+            && self.edits.as_ref().is_none_or(Vec::is_empty)
+            && !self.is_demo
+    }
 }
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.mismatches.is_empty() {
-            return writeln!(
-                f,
-                "✓ The IDs of the cluster and its {} members match the token {} and the addresses.",
-                self.members, self.token
-            );
+        let (token, members) = (&self.token, self.members);
+        if self.is_demo {
+            writeln!(f, "✗ This is the report of quorate's demo, not of anyone's own cluster.")?;
         }
-        writeln!(f, "✗ The IDs do not match the token {} and the addresses:", self.token)?;
-        self.mismatches.iter().try_for_each(|line| writeln!(f, "  {line}"))
+        if self.mismatches.is_empty() {
+            writeln!(
+                f,
+                "✓ The IDs of the cluster and its {members} members match the token {token} and the addresses."
+            )?;
+        } else {
+            writeln!(f, "✗ The IDs do not match the token {token} and the addresses:")?;
+        }
+        self.mismatches.iter().try_for_each(|line| writeln!(f, "  {line}"))?;
+        match &self.student {
+            Some(student) if student.token() == token => {
+                writeln!(f, "✓ The token is that of {student}.")
+            }
+            Some(student) => {
+                writeln!(f, "✗ The token is not that of {student}, which is {}.", student.token())
+            }
+            None => writeln!(
+                f,
+                "? Not checked: whose cluster this is. Its token is not derived from a name."
+            ),
+        }?;
+        match self.edits.as_deref() {
+            Some([]) => writeln!(f, "✓ The sections above the checksums match them."),
+            Some(_) => writeln!(f, "✗ The report was changed after quorate wrote it:"),
+            None => writeln!(
+                f,
+                "? Not checked: who did what. The report has no checksums, like those of older versions."
+            ),
+        }?;
+        self.edits.iter().flatten().try_for_each(|line| writeln!(f, "  {line}"))?;
+        writeln!(
+            f,
+            "? Cannot be checked: who was at the keyboard, help from elsewhere, and the answers.\n  \
+             Anyone who edits the run log, or computes new checksums, can forge a report."
+        )
     }
 }
 
-/// Recomputes the report's IDs and compares them.
+/// Recomputes the report's IDs, token and checksums. `demo` is the start of the recorded run.
 ///
 /// # Errors
 /// If a required row is missing, invalid or contradicted by another.
-pub fn verify(report: &str) -> Result<Verdict, ParseError> {
+pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
     let (mut token, mut cluster) = (None::<Token>, None::<ClusterId>);
     let mut members: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
     let mut joined: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
-    let mut listed = Vec::new();
+    let (mut listed, mut student, mut is_demo) = (Vec::new(), None::<Student>, false);
     for cells in report.lines().filter_map(cells) {
         match cells.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
             ["token", value, ..] => set_once("token", &mut token, parse("token", value)?)?,
+            ["student", name] => set_once("student", &mut student, parse("student", name)?)?,
+            // An anonymous report of the demo has other IDs.
+            ["first run", time] => is_demo |= *time == format_start(demo),
             ["cluster", _, _, id, ..] => set_once("cluster", &mut cluster, parse("cluster", id)?)?,
             ["member", name, address, id, ..] => {
                 let member = (parse(name, address)?, parse(name, id)?);
@@ -103,11 +159,15 @@ pub fn verify(report: &str) -> Result<Verdict, ParseError> {
             mismatches.push(format!("the member list says {name} is {id} at {peer}"));
         }
     }
-    Ok(Verdict { token, members: members.len(), mismatches })
+    let had_checksums = student.is_some() || report.contains(checksums::NOTE);
+    let removed = || vec!["the checksums were removed".to_owned()];
+    let edits = checksums::find_edits(report).or_else(|| had_checksums.then(removed));
+    let is_demo = is_demo || cluster == demo.cluster_id;
+    Ok(Verdict { token, members: members.len(), mismatches, student, edits, is_demo })
 }
 
 /// Splits a table row into cells, without padding or markup.
-fn cells(line: &str) -> Option<Vec<String>> {
+pub(super) fn cells(line: &str) -> Option<Vec<String>> {
     let line = line.trim_start_matches([' ', '>', '\t']).trim_end();
     let inside = line.strip_prefix('|')?;
     let inside = inside.strip_suffix('|').unwrap_or(inside);
@@ -143,6 +203,12 @@ fn set_once<T: PartialEq + fmt::Display>(
 mod tests {
     use super::*;
     use crate::{event::RunEvent, record::Record};
+
+    fn verify(report: &str) -> Result<Verdict, ParseError> {
+        let line = include_str!("../../../assets/demo/run.ndjson").lines().next().unwrap();
+        let first = [serde_json::from_str(line).unwrap()];
+        super::verify(report, crate::export::start_event(&first).unwrap())
+    }
 
     /// The lab's own IDs (token `etcd-cluster-0`).
     const REPORT: &str = "\

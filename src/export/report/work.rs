@@ -1,6 +1,6 @@
 //! The report's sections on who did what: the steps, the exercises, and the changes to the cluster.
 
-use std::fmt::Write;
+use std::{collections::BTreeSet, fmt::Write};
 
 use super::{
     super::{
@@ -8,14 +8,15 @@ use super::{
         run_record::{RunRecord, format_duration},
         transcript::step_outcome_label,
     },
+    effort::Effort,
     format_time,
 };
 use crate::{
     cluster::MemberName,
     event::{
-        Hint, Intent, Observation, RunEvent, Step, StepOutcome,
+        Intent, Observation, RunEvent, Step, StepOutcome,
         state::NodeState,
-        words::{capitalize, number},
+        words::{capitalize, count, number},
     },
     history::{exercises, runs::Run},
 };
@@ -28,8 +29,22 @@ pub(super) fn steps(records: &[RunRecord]) -> Vec<Step> {
     steps
 }
 
-/// Renders a table of nodes and steps, and the hints that were used.
-pub(super) fn render_steps(records: &[RunRecord]) -> String {
+/// `3 steps, in 12:40`; `None` if quorate did every step.
+pub(super) fn summary(records: &[RunRecord], effort: &Effort) -> Option<String> {
+    let nodes = records.iter().flat_map(|record| &record.state.nodes);
+    let done =
+        nodes.flat_map(|node| node.by_hand.iter().map(|step| (node.plan.name.clone(), *step)));
+    let done: BTreeSet<_> = done.collect();
+    let ms = done.iter().try_fold(0, |total: u64, work| total.checked_add(*effort.get(work)?));
+    match (done.len(), ms) {
+        (0, _) => None,
+        (steps, Some(ms)) => Some(format!("{}, in {}", count(steps, "step"), format_duration(ms))),
+        (steps, None) => Some(count(steps, "step")),
+    }
+}
+
+/// Renders a table of nodes and steps.
+pub(super) fn render_steps(records: &[RunRecord], effort: &Effort) -> String {
     let steps = steps(records);
     let mut nodes: Vec<&MemberName> = Vec::new();
     for node in records.iter().flat_map(|record| &record.state.nodes) {
@@ -45,7 +60,9 @@ pub(super) fn render_steps(records: &[RunRecord]) -> String {
         let history: Vec<_> = records.iter().filter_map(|record| record.state.node(name)).collect();
         let is_by_hand = |step: &&Step| history.iter().any(|node| node.by_hand.contains(step));
         by_hand += steps.iter().filter(is_by_hand).count();
-        let cells = steps.iter().map(|step| step_cell(&history, *step));
+        let cells = steps
+            .iter()
+            .map(|step| step_cell(&history, *step, effort.get(&(name.clone(), *step)).copied()));
         out.push_str(&row([name.to_string()].into_iter().chain(cells)));
     }
     let sentence = match by_hand {
@@ -57,16 +74,11 @@ pub(super) fn render_steps(records: &[RunRecord]) -> String {
         ),
     };
     let _ = writeln!(out, "\n{sentence}\n");
-    let hints: Vec<_> = records.iter().flat_map(hint_lines).collect();
-    if !hints.is_empty() {
-        let help = if hints.len() == 1 { "One hint was" } else { "These hints were" };
-        let _ = writeln!(out, "{help} used:\n\n{}\n", hints.join("\n"));
-    }
     out
 }
 
 /// Describes the run that did the step on a node: by hand, or else first, or else last.
-fn step_cell(history: &[&NodeState], step: Step) -> String {
+fn step_cell(history: &[&NodeState], step: Step, effort_ms: Option<u64>) -> String {
     let attempts = history.iter().filter_map(|node| {
         let (_, outcome, took_ms) = node.ended.iter().rfind(|(ended, ..)| *ended == step)?;
         Some((node.by_hand.contains(&step), *outcome, *took_ms))
@@ -83,26 +95,12 @@ fn step_cell(history: &[&NodeState], step: Step) -> String {
         }
         .to_owned();
     };
-    let by = if *by_hand { "by hand" } else { "by quorate" };
-    format!("{by}, {}, {}", step_outcome_label(step, *outcome), format_duration(*took_ms))
-}
-
-fn hint_lines(record: &RunRecord) -> Vec<String> {
-    let mut lines = Vec::new();
-    for node in &record.state.nodes {
-        // The table of exercises has their help.
-        for (id, hint) in node.hints.iter().filter(|(id, _)| id.step != Step::Drill) {
-            let label = match hint {
-                Hint::Hint => "a hint",
-                Hint::Line => "the full command",
-                Hint::Done => "done by quorate",
-            };
-            let task = record.tasks.iter().find(|task| task.id == *id);
-            let title = task.map(|task| escape_markdown(&task.title)).unwrap_or_default();
-            lines.push(format!("- {}: {label} for \"{title}\" (`{id}`)", node.plan.name));
-        }
+    let outcome = step_outcome_label(step, *outcome);
+    match (by_hand, effort_ms) {
+        (true, Some(ms)) => format!("**by hand, {outcome}, {}**", format_duration(ms)),
+        (true, None) => format!("**by hand, {outcome}**"),
+        (false, _) => format!("by quorate, {outcome}, {}", format_duration(*took_ms)),
     }
-    lines
 }
 
 /// Renders a table of the exercises; nothing if there were none.

@@ -9,7 +9,7 @@ use super::{
     form::LetterKeys,
     keymap::{Command, key_of},
 };
-use crate::screen::{Context, Model, Overlay, replay};
+use crate::screen::{Context, Model, Overlay, predictions, replay};
 
 /// A group of enabled commands with a shared label.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -90,6 +90,7 @@ fn page_hints(model: &Model) -> Vec<KeyHint> {
         return replay::key_hints(model, replay);
     }
     let mut key_hints = model.current_page().key_hints(model);
+    key_hints.extend(predictions::key_hint(model));
     if model.current_page().letter_keys(model) == LetterKeys::StartTyping {
         let is_letter = |command: &Command| {
             key_of(*command)

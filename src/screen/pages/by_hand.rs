@@ -21,6 +21,7 @@ use crate::{
         state::{NodeState, TaskState, WatchState},
         words::number,
     },
+    record::{Detail, Entry},
     screen::{
         Context, Destination, Dialog, Effect, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
@@ -320,7 +321,15 @@ impl ByHand {
         self.in_shell = true;
         let Some(command) = self.command(cx) else { return Vec::new() };
         let bracketed = command.contains('\n') && self.shell.screen().bracketed_paste();
-        vec![Effect::ShellInput(encode_paste(&command, bracketed))]
+        let task = self.open_task(cx).map(|task| task.plan.id.clone());
+        let typed = self
+            .node
+            .clone()
+            .map(|node| Entry::new(RunEvent::Unknown, Detail::CommandTyped { node, task }));
+        let record = typed.map(|entry| Effect::Send(RunCommand::Record(vec![entry])));
+        std::iter::once(Effect::ShellInput(encode_paste(&command, bracketed)))
+            .chain(record)
+            .collect()
     }
 
     fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {

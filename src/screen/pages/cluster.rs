@@ -14,7 +14,7 @@ use ratatui::buffer::Buffer;
 
 use self::failure::FailurePanel;
 use crate::{
-    event::{RunState, Step, words::number},
+    event::{Step, words::number},
     screen::{
         Artifact, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, OpenedFrom,
         Overlay, Page, PageId, ReplaySource,
@@ -29,6 +29,7 @@ use crate::{
         operations::COMPACT,
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
+    view::RunView,
 };
 
 pub use self::choices::{ClusterAction, choices};
@@ -306,13 +307,15 @@ pub(crate) fn on_report_written(cx: &mut Context, result: Result<PathBuf, String
 
 /// Summarizes the manual steps: `3 of 5 steps on icc-etcd-1, with three hints`.
 #[must_use]
-pub fn manual_work_summary(run: &RunState) -> Option<String> {
+pub fn manual_work_summary(run: &RunView) -> Option<String> {
     let steps = run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
     let total = steps.iter().filter(|step| **step != Step::Preflight).count();
     let manual_nodes = run.nodes.iter().filter(|n| !n.by_hand.is_empty());
     let summaries = manual_nodes.map(|n| {
         let (name, steps) = (&n.plan.name, n.by_hand.len());
-        let hints = match n.hints.iter().filter(|(task, _)| task.step != Step::Drill).count() {
+        let typed = run.typed_commands.iter().filter(|(node, task)| node == name && task.is_some());
+        let hints = n.hints.iter().filter(|(task, _)| task.step != Step::Drill);
+        let hints = match hints.count() + typed.count() {
             0 => "without hints".to_owned(),
             1 => "with one hint".to_owned(),
             many => format!("with {} hints", number(many)),

@@ -32,6 +32,8 @@ pub struct Welcome {
     pub practice_pending: bool,
     /// Whether the user has moved the selection, which turns off automatic selection.
     pub touched: bool,
+    /// The command line has set the practice cluster's token, so no name is asked for.
+    pub has_token: bool,
 }
 
 /// The summary of a cluster whose practice machines are all off.
@@ -155,6 +157,10 @@ impl Welcome {
         }
     }
 
+    fn has_machines(&self) -> bool {
+        self.checks.iter().any(|check| check.label == practice::MACHINES_LABEL)
+    }
+
     /// Starts practice. If a prerequisite is missing, shows the remedy or offers to install it.
     fn request_practice(&mut self, cx: &mut Context) -> Vec<Effect> {
         if self.checks.is_empty() {
@@ -167,8 +173,7 @@ impl Welcome {
         }
         let checks = &self.checks;
         let missing: Vec<_> = checks.iter().flat_map(|check| &check.to_install).copied().collect();
-        if missing.is_empty() && checks.iter().any(|check| check.label == practice::MACHINES_LABEL)
-        {
+        if missing.is_empty() && self.has_machines() {
             return start_practice(cx);
         }
         let install = Dialog::install(missing.join(", "));
@@ -266,7 +271,14 @@ impl Page for Welcome {
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
-        if choice == Choice::Install { start_practice(cx) } else { Vec::new() }
+        match choice {
+            Choice::Install if !self.has_token && !self.has_machines() => {
+                cx.dialogs.push_front(Dialog::student());
+                Vec::new()
+            }
+            Choice::Install | Choice::Submit => start_practice(cx),
+            _ => Vec::new(),
+        }
     }
 
     fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {

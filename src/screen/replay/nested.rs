@@ -53,6 +53,7 @@ pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<
             JobResult::Refreshed(_)
             | JobResult::JournalRead { .. }
             | JobResult::RepairChecked(_)
+            | JobResult::Observed(_)
             | JobResult::Backup(_)
             | JobResult::Exercise(_),
         )

@@ -139,6 +139,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
         Dialog::Choose { kind: DialogKind::Remedy { node, remedy }, .. } => {
             remedy_text(node, remedy)
         }
+        Dialog::Choose { kind: DialogKind::Student, .. } | Dialog::Input { kind: DialogKind::Student, .. } => student_text(),
         Dialog::Choose { kind: DialogKind::Bookmark, .. } | Dialog::Input { kind: DialogKind::Bookmark, .. } => (
             "Bookmark this moment",
             vec!["Give it a short name. It becomes a chapter of the replay.".to_owned()],
@@ -174,6 +175,12 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }
+}
+
+fn student_text() -> (&'static str, Vec<String>) {
+    let reason = "If you hand in a report, type your name. The cluster's token and all its IDs are \
+                  derived from it, so it cannot be added later.";
+    ("Your name", vec![reason.to_owned()])
 }
 
 fn lists_text() -> (&'static str, Vec<String>) {

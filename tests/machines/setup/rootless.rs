@@ -96,6 +96,8 @@ fn set_up_cluster(session: &mut Session) {
     session.press("\r");
     session.wait_for("Build practice machines?");
     session.press("\r");
+    session.wait_for("Enter go on without a name");
+    session.press("\r");
     session.wait_longer("Enter continue", BUILDING);
     session.press("\r");
     session.wait_longer("Enter guided", 3);

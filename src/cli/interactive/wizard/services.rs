@@ -61,6 +61,7 @@ impl Services for WizardServices {
             | Job::Exercise(_)
             | Job::Refresh
             | Job::ReadJournal { .. }
+            | Job::Observe { .. }
             | Job::CheckRepair
             | Job::Backup(_)
             | Job::Edit(_)

@@ -1,0 +1,40 @@
+//! A student's prediction. The log has the question's text, so that a replay and a report do not
+//! depend on the questions of the version that reads it.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Detail, Entry};
+use crate::event::{RunEvent, Step};
+
+/// Each event after the first is about the question that was asked last.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum PredictionEvent {
+    Asked(AskedQuestion),
+    Predicted { answer: String },
+    Observed(ObservedAnswer),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AskedQuestion {
+    pub step: Step,
+    /// In a drill, the number of members that the stop leaves down.
+    #[serde(default)]
+    pub down: usize,
+    pub text: String,
+    pub answers: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ObservedAnswer {
+    /// `None` if the cluster could not be observed.
+    pub answer: Option<String>,
+    /// What was seen, or why nothing was: a sentence without its period.
+    pub evidence: String,
+}
+
+impl From<PredictionEvent> for Entry {
+    fn from(event: PredictionEvent) -> Self {
+        Self::new(RunEvent::Unknown, Detail::Prediction(event))
+    }
+}
