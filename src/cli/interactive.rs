@@ -209,7 +209,7 @@ fn run_once(
     let outcome = tui::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
     if outcome.ended.is_none() {
         // The run may take a while to stop, unless it only waits at its plan.
-        if outcome.exit != screen::Exit::Back {
+        if !matches!(outcome.exit, screen::Exit::Back | screen::Exit::Check) {
             terminal.release()?;
         }
         // The user left, so begin no new change. The send fails if the run has ended.

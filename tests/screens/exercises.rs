@@ -302,6 +302,10 @@ fn a_task_can_be_given_up_and_blocks_the_others_until_then() {
     lab.press(&[F(2), Esc, Down, Enter]);
     lab.assert_shows(&["An exercise is in progress.", "u give up"], &[]);
     assert_eq!(lab.attempt().exercise.name, "member");
+    lab.press(&[Esc]);
+    lab.choose(ClusterAction::StartOver);
+    lab.assert_shows(&["An exercise is in progress."], &["To confirm"]);
+    lab.choose(ClusterAction::Exercises);
     lab.press(&[Char('u')]);
     lab.assert_shows(&[&progress(0), "Enter start"], &["u give up"]);
     assert_eq!(lab.cleanups, 1);
@@ -412,6 +416,7 @@ fn coming_back_to_a_fault_shows_neither_a_plan_nor_the_progress_of_a_check() {
         lab.model.capabilities.back = Some(back);
         lab.play(&log);
         assert_eq!((lab.model.page, lab.exit), expected);
+        assert_eq!(lab.text().contains("Preflight"), lab.model.page != PageId::Cluster);
     }
 }
 

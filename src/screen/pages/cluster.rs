@@ -196,6 +196,10 @@ impl Page for Cluster {
                 }
                 Some(ClusterAction::Shell) => return vec![Effect::Open(Destination::Shell)],
                 Some(ClusterAction::Help) => return self.give_help(cx),
+                // A reset does not know what an exercise has set up.
+                Some(ClusterAction::StartOver) if cx.live.exercise.is_some() => {
+                    cx.notice = exercise::obstacle(cx).map(str::to_owned);
+                }
                 Some(ClusterAction::StartOver) => {
                     let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
                     cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));

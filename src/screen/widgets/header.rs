@@ -29,7 +29,9 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     let mut writer = RowWriter::new(parts.header, buf);
     writer.put(1, title(model, theme, column.saturating_sub(2)));
     writer.put(cells(column), right);
-    if !is_about_cluster(model) || health::checked_at(model).is_none() {
+    // The step that fails a check would give the fault of an exercise away.
+    let is_running_steps = health::checked_at(model).is_none() && !model.live.hides_cause();
+    if !is_about_cluster(model) || is_running_steps {
         let width = usize::from(parts.breadcrumbs.width).saturating_sub(1);
         RowWriter::new(parts.breadcrumbs, buf).put(1, breadcrumbs(model, theme, width));
     }
