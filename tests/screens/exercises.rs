@@ -400,6 +400,18 @@ fn an_expired_certificate_is_a_failed_handshake_until_the_answer() {
 }
 
 #[test]
+fn a_fault_without_an_effect_is_called_off_and_does_not_count() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.start(named("two-stopped"));
+    for _ in 0..11 {
+        lab.assert_shows(&["Breaking it now."], &[]);
+        lab.poll(&[]);
+    }
+    lab.assert_shows(&["Not started: the fault had no effect.", "Break something"], &[]);
+    assert_eq!(exercises::list(&runs::split(&lab.log)), []);
+}
+
+#[test]
 fn coming_back_to_a_fault_shows_neither_a_plan_nor_the_progress_of_a_check() {
     let mut first = Lab::new(HEALTHY);
     first.start(named("no-data"));

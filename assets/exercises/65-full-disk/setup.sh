@@ -57,8 +57,9 @@ for size in 64M 1M 4K; do
   done
 done
 systemctl start etcd
-# etcd notices a full disk when its database has to grow. quorate's next test value replaces this one.
-for _ in $(seq 10); do
+# etcd notices a full disk when its database has to grow, and the file can have 16 MB to spare.
+# quorate's next test value replaces this one.
+for _ in $(seq 40); do
   systemctl -q is-active etcd || exit 0
   head -c 1000000 /dev/zero | tr '\0' x | etcdctl --command-timeout=2s put quorate/proof
 done >/dev/null 2>&1

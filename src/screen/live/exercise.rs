@@ -14,6 +14,9 @@ use crate::{
 
 use super::repair_shell;
 
+/// Half a minute.
+const MAX_POLLS_WITHOUT_SYMPTOM: u8 = 10;
+
 /// An exercise that has begun, and has not ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attempt {
@@ -27,7 +30,9 @@ enum Phase {
     /// The setup script is running, so members may go down and come back.
     SettingUp,
     /// No poll has seen the fault yet.
-    AwaitingSymptom,
+    AwaitingSymptom {
+        polls: u8,
+    },
     Running,
 }
 
@@ -123,9 +128,7 @@ fn draw<T>(items: &mut Vec<T>, seed: &mut usize) -> Option<T> {
 pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect> {
     match report {
         ExerciseReport::SetUp(Ok(())) => return on_set_up(cx),
-        ExerciseReport::SetUp(Err(error)) => {
-            (cx.live.exercise, cx.notice) = (None, Some(format!("Not started: {error}.")));
-        }
+        ExerciseReport::SetUp(Err(error)) => fail(cx, &error),
         ExerciseReport::Checked { exercise, node, passed } => {
             if repair_shell::on_probed(cx, exercise, &node, passed) {
                 return passed.map(|passed| on_steps_passed(cx, passed)).unwrap_or_default();
@@ -139,10 +142,14 @@ pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect>
     Vec::new()
 }
 
+fn fail(cx: &mut Context, reason: &str) {
+    (cx.live.exercise, cx.notice) = (None, Some(format!("Not started: {reason}.")));
+}
+
 fn on_set_up(cx: &mut Context) -> Vec<Effect> {
     let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
     if attempt.exercise.is_fault() {
-        attempt.phase = Phase::AwaitingSymptom;
+        attempt.phase = Phase::AwaitingSymptom { polls: 0 };
         return Vec::new();
     }
     attempt.phase = Phase::Running;
@@ -184,8 +191,9 @@ fn record(cx: &mut Context, action: &ExerciseAction) -> Option<Effect> {
         };
         record.id.entry(node, action.clone(), event)
     };
-    // The end undoes the setup on each node.
-    let nodes = record.nodes.iter().take(if record.end.is_some() { usize::MAX } else { 1 });
+    // Like the setup, its failure and its end concern each node.
+    let is_over = record.end.is_some() || *action == ExerciseAction::SetupFailed;
+    let nodes = record.nodes.iter().take(if is_over { usize::MAX } else { 1 });
     Some(Effect::Send(RunCommand::Record(nodes.map(entry).collect())))
 }
 
@@ -206,7 +214,15 @@ pub(super) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
     let fault = cx.live.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault());
     let Some(attempt) = fault else { return Vec::new() };
     match (attempt.phase, is_healthy) {
-        (Phase::AwaitingSymptom, false) => attempt.phase = Phase::Running,
+        (Phase::AwaitingSymptom { .. }, false) => attempt.phase = Phase::Running,
+        (Phase::AwaitingSymptom { polls: MAX_POLLS_WITHOUT_SYMPTOM }, true) => {
+            let failed = record(cx, &ExerciseAction::SetupFailed);
+            fail(cx, "the fault had no effect");
+            return Vec::from_iter(failed);
+        }
+        (Phase::AwaitingSymptom { polls }, true) => {
+            attempt.phase = Phase::AwaitingSymptom { polls: polls + 1 };
+        }
         (Phase::Running, true) => return end_with(cx, &ExerciseAction::DoneByHand),
         _ => {}
     }
@@ -271,7 +287,9 @@ pub fn fill(cx: &Context, node: &MemberName, text: &str) -> String {
 #[must_use]
 pub fn status_line(cx: &Context) -> Option<&'static str> {
     Some(match cx.live.fault()?.phase {
-        Phase::SettingUp | Phase::AwaitingSymptom => "Breaking it now. It takes a moment to show.",
+        Phase::SettingUp | Phase::AwaitingSymptom { .. } => {
+            "Breaking it now. It takes a moment to show."
+        }
         Phase::Running if super::if_unhealthy(cx).is_none() => "Asking the members how they are.",
         Phase::Running => "Find out what is wrong: s opens a shell there. Press h for help.",
     })
