@@ -404,7 +404,7 @@ fn a_fault_without_an_effect_is_called_off_and_does_not_count() {
     let mut lab = Lab::new(HEALTHY);
     lab.start(named("two-stopped"));
     for _ in 0..11 {
-        lab.assert_shows(&["Breaking it now."], &[]);
+        lab.assert_shows(&["Breaking it now.", "▸ Exercises"], &[]);
         lab.poll(&[]);
     }
     lab.assert_shows(&["Not started: the fault had no effect.", "Break something"], &[]);
@@ -439,6 +439,7 @@ fn a_surprise_gives_a_hint_and_only_then_the_answer() {
     lab.model.now = Duration::from_millis((10_000 * faults().count() + position) as u64);
     lab.break_with("Surprise me");
     assert_eq!((lab.attempt().exercise.name, lab.victims().len()), ("two-stopped", 2));
+    lab.assert_shows(&["▸ Exercises"], &[]);
     lab.poll(&[]);
     lab.assert_shows(&["Breaking it now."], &["Repaired"]);
     lab.poll(&lab.victims());

@@ -84,6 +84,13 @@ impl Cluster {
         }
     }
 
+    /// Selects the first choice during an exercise's fault, which has a menu of its own.
+    fn follow_fault(&mut self, cx: &Context) {
+        if cx.live.fault().is_some() {
+            self.choice = 0;
+        }
+    }
+
     /// Takes in whether quorate can repair the fault. Repair is selected, unless the user has moved on.
     pub(crate) fn on_repair_checked(&mut self, cx: &mut Context, result: Outlook) {
         let selected = choices(cx).get(self.choice).copied().filter(|_| self.choice > 0);
@@ -262,6 +269,7 @@ impl Page for Cluster {
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
         self.failure = FailurePanel::default();
+        self.follow_fault(cx);
         if shows_failure(cx) {
             self.failure.select_node(cx);
         }
@@ -273,12 +281,14 @@ impl Page for Cluster {
         if let (DialogKind::Remedy { .. }, Choice::Write) = (&kind, choice) {
             return self.failure.on_answer(kind);
         }
-        match choice {
+        let effects = match choice {
             Choice::StopOneByOne => vec![Effect::Open(Destination::Drill { breaks_quorum: true })],
             Choice::InjectFault(fault) => exercise::begin(cx, Some(fault)),
             Choice::Surprise => exercise::begin(cx, None),
-            _ => Vec::new(),
-        }
+            _ => return Vec::new(),
+        };
+        self.follow_fault(cx);
+        effects
     }
 
     fn shows_cluster(&self) -> bool {
