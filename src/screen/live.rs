@@ -204,7 +204,13 @@ pub fn down_members(cx: &Context) -> Vec<&MemberStatus> {
 
 /// Selects a member that is down, unless one is selected already.
 pub(crate) fn select_down_member(cx: &mut Context) {
-    let down = down_members(cx);
+    let mut down = down_members(cx);
+    // Without a quorum, members that an exercise has not touched can be down too.
+    let broken = cx.live.fault().map(|fault| fault.record.nodes.as_slice()).unwrap_or_default();
+    let is_broken = |member: &&MemberStatus| broken.iter().any(|node| node.as_str() == member.name);
+    if down.iter().any(is_broken) {
+        down.retain(is_broken);
+    }
     let is_down = |index: &usize| {
         let name = cx.run.nodes.get(*index).map(|node| node.plan.name.as_str());
         down.iter().any(|member| Some(member.name.as_str()) == name)

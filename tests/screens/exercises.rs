@@ -520,7 +520,8 @@ fn the_hint_and_the_shell_name_the_same_member_that_is_still_down() {
         lab.model.now = Duration::from_millis(ms);
         lab.break_with("Stop two members");
         let mut down = lab.victims();
-        lab.poll(&down);
+        // Without a quorum, etcd 3.3 does not answer at all.
+        lab.poll(&[0, 1, 2, 3, 4]);
         lab.press(&[Char('h')]);
         while !down.is_empty() {
             let name = format!("icc-etcd-{}", down.remove(0) + 1);
