@@ -5,13 +5,17 @@
 
 pub mod change;
 pub mod exercise;
+pub mod guidance;
 pub mod prediction;
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, Serialize};
 
 use self::{
     change::{PlannedChange, Voter},
     exercise::ExerciseEvent,
+    guidance::{ManualMode, Pause},
     prediction::PredictionEvent,
 };
 use crate::{
@@ -63,6 +67,16 @@ pub enum Detail {
     /// With [`RunEvent::Watched`], if the mistakes in a manual step have changed.
     Mistakes {
         diagnoses: Vec<Diagnosis>,
+    },
+    /// With [`RunEvent::Planned`], for a step that the user does by hand.
+    Checklist {
+        /// What to type, by the name of the task.
+        commands: BTreeMap<String, String>,
+        mode: ManualMode,
+    },
+    /// Where the changes to an existing cluster wait for the user; `None` once they continue.
+    Paused {
+        pause: Option<Pause>,
     },
     /// For the review, and again after each survey of an existing cluster.
     Changes {

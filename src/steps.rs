@@ -32,22 +32,7 @@ pub use self::{
     preflight::cross_node::check_across_nodes,
     request::{Consents, Operation, OperationKind, Request},
 };
-use self::{backup::schedule, install::drop_in};
 use crate::{event::Step, script::Task};
-
-/// Returns the tasks for a user who performs the step by hand, in order.
-#[must_use]
-pub fn manual_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
-    if step == Step::Verify {
-        return vec![verify::manual_task()];
-    }
-    // No lesson asks for these; the next `up` adds them.
-    let skipped = [drop_in::TASK_NAME, schedule::TASK_NAME];
-    setup_tasks(step, node)
-        .into_iter()
-        .filter(|task| !skipped.contains(&task.id.name.as_str()))
-        .collect()
-}
 
 /// Returns a step's tasks for a node of a new cluster, in order. Preflight and verify have none.
 #[must_use]

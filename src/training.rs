@@ -4,4 +4,5 @@ pub mod checklist;
 pub mod drill;
 pub mod exercise;
 pub mod lesson;
+pub mod manual;
 pub mod predictions;

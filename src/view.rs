@@ -4,6 +4,7 @@
 pub mod activity;
 pub mod changes;
 pub mod cluster;
+pub mod guidance;
 pub mod history;
 mod legacy;
 mod operation;
@@ -16,14 +17,14 @@ use std::{collections::BTreeMap, ops::Deref};
 
 pub use self::sightings::FRESH_MS;
 use self::{
-    activity::Activities, changes::Changes, cluster::ClusterState, history::History,
-    predictions::Predictions, sightings::Sightings,
+    activity::Activities, changes::Changes, cluster::ClusterState, guidance::Guidance,
+    history::History, predictions::Predictions, sightings::Sightings,
 };
 use crate::{
     cluster::MemberName,
     event::{
         Ended, Finding, Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome,
-        TaskId, drill::Drilled, observation::NodeSeen,
+        TaskId, drill::Drilled, observation::NodeSeen, state::TaskState,
     },
     findings::{Diagnosis, Fix, Tag, has_tag},
     record::{Detail, Record, exercise::ExerciseEvent},
@@ -48,6 +49,7 @@ pub struct RunView {
     pub typed_commands: Vec<(MemberName, Option<TaskId>)>,
     /// When the latest drill began.
     pub drill_began_ms: Option<u64>,
+    pub guidance: Guidance,
     /// etcd comes from an upstream release, not from the distribution's package.
     pub installs_release: bool,
     /// The user has asked to stop, at a point where the run has to continue for a while.
@@ -124,6 +126,7 @@ impl RunView {
         self.changes.apply(event);
         self.activities.apply(event);
         self.predictions.apply(event);
+        self.guidance.apply(event);
         match event {
             // Older logs reveal the method only by its tasks.
             RunEvent::Planned { step: Step::Install, tasks, .. } => {
@@ -188,6 +191,15 @@ impl RunView {
                 self.changes.update(ms, remaining, voters);
                 self.sightings.set_voters(ms, &self.state, voters);
             }
+            (Detail::Checklist { commands, mode }, _) => {
+                self.guidance.set_commands(event, commands, *mode);
+            }
+            (Detail::Paused { pause }, _) => {
+                if self.guidance.paused_change().is_some_and(|change| change.part.is_none()) {
+                    self.changes.restart_clock(ms);
+                }
+                self.guidance.set_pause(pause.as_ref());
+            }
             (Detail::ShellScreen { node, rows }, _) => {
                 self.shell_screen = Some((node.clone(), rows.clone()));
             }
@@ -215,6 +227,11 @@ impl RunView {
         self.sightings.set_status(ms, &status);
         self.status = Some((ms, status));
         self.history.observe(ms, self.cluster(None));
+    }
+
+    /// Takes in a poll during a run. It updates the members' states, and is not a verdict.
+    pub fn set_sightings(&mut self, ms: u64, status: &Status) {
+        self.sightings.set_status(ms, status);
     }
 
     /// The cluster's state at `now_ms`. Pass `None` for a recording: a log has only the changes, so
@@ -253,6 +270,13 @@ impl RunView {
     pub fn mistakes(&self, node: &MemberName) -> &[Diagnosis] {
         let is_watched = self.node(node).is_some_and(|node| node.watch.is_some());
         self.mistakes.get(node).filter(|_| is_watched).map_or(&[], Vec::as_slice)
+    }
+
+    /// Whether `task` is among the latest tasks of `step` on `node`, and not from an earlier round.
+    #[must_use]
+    pub fn is_planned(&self, node: &MemberName, step: Step, task: &TaskState) -> bool {
+        let checklist = self.guidance.checklist(node, step).filter(|_| task.plan.id.step == step);
+        checklist.is_some_and(|checklist| checklist.names.contains(&task.plan.id.name))
     }
 
     /// What quorate can do about the problems that stop the run, each once.

@@ -103,12 +103,14 @@ mod machines {
 
     pub(crate) mod tui {
         pub(crate) mod by_hand;
+        pub(crate) mod checklist;
         pub(crate) mod common_mistakes;
         pub(crate) mod dashboard;
         pub(crate) mod drill;
         pub(crate) mod exercises;
         pub(crate) mod failure;
         pub(crate) mod faults;
+        pub(crate) mod guided;
         pub(crate) mod operator;
         pub(crate) mod replay;
         pub(crate) mod review;

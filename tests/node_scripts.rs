@@ -22,7 +22,7 @@ use quorate::{
     render::{plan_text::Basis, puppet, shell_script},
     script::{LocalFile, Script, Task},
     steps::{
-        self, Assignment, NodeContext, NodeFiles, Operation, SurveyedNode,
+        Assignment, NodeContext, NodeFiles, NodeInputs, Operation, SurveyedNode,
         backup::{
             restore, save, schedule,
             snapshot::{Snapshot, SnapshotContent},
@@ -47,6 +47,7 @@ use quorate::{
     training::{
         drill,
         exercise::{self, Placeholders},
+        manual,
     },
 };
 
@@ -194,6 +195,8 @@ fn add_changes(scripts: &mut Scripts, node: &NodeContext<'_>) {
         });
         for step in assignment.steps() {
             scripts.add_tasks(reconcile::assigned_tasks(step, &assignment, node));
+            let inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
+            scripts.add_tasks(manual::tasks(step, &NodeContext { inputs: &inputs, ..*node }, true));
         }
     }
     let NodeContext { cluster, member, facts, inputs, .. } = *node;
@@ -301,8 +304,8 @@ fn render_all() -> Scripts {
         for node in &[fresh, running, busy].map(context) {
             for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
                 scripts.add_tasks(reconcile::tasks(step, node));
+                scripts.add_tasks(manual::tasks(step, node, true));
             }
-            scripts.add_tasks(steps::manual_tasks(Step::Verify, node));
         }
         if etcd.source == Source::Upstream {
             add_changes(&mut scripts, &context(running));

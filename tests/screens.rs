@@ -28,6 +28,8 @@ mod edits;
 mod exercises;
 #[path = "screens/failure.rs"]
 mod failure;
+#[path = "screens/guided.rs"]
+mod guided;
 #[path = "screens/history.rs"]
 mod history;
 #[path = "screens/import.rs"]
@@ -185,7 +187,7 @@ fn guided_mode_marks_the_step_shown_and_asks_for_its_commands() {
     let mut model = play(HEALTHY, &[(800, &[KeyCode::Enter])], 500);
     let effects = update(&mut model, Msg::Key(KeyCode::Char('x').into()));
     let watches = |effect: &Effect| {
-        matches!(effect, Effect::Send(RunCommand::Watch { step: Step::Certificates, .. }))
+        matches!(effect, Effect::Send(RunCommand::Probe { step: Step::Certificates, .. }))
     };
     assert!(effects.iter().any(watches) && model.overlay == Some(Overlay::Script));
 }

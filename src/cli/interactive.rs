@@ -67,6 +67,7 @@ struct Session<'a> {
     login: Option<&'a SharedLogin>,
     back: Option<OpenedFrom>,
     edits: &'a PendingEdits,
+    opens_drill: bool,
 }
 
 /// Shows one run after another until the user leaves. All of them share one log, and each reads
@@ -82,6 +83,7 @@ pub(super) fn run_loop(
     let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::new(&loaded.file));
     // The cluster has been up in this session, and the current plan came from its page.
     let (mut is_up, mut is_change) = (false, false);
+    let mut opens_drill = false;
     // A repair keeps the command's consents, but must never repeat its operation, such as a restore.
     let apply = Arc::new(Request {
         operation: Operation::Apply,
@@ -91,10 +93,16 @@ pub(super) fn run_loop(
         let in_wizard = origin.is_some();
         let back = origin.map(|(page, _)| page);
         let back = if is_change { Some(OpenedFrom::Cluster { in_wizard }) } else { back };
-        let session =
-            Session { accept_new, login: origin.and_then(|(_, login)| login), back, edits: &edits };
+        let session = Session {
+            accept_new,
+            login: origin.and_then(|(_, login)| login),
+            back,
+            edits: &edits,
+            opens_drill,
+        };
         let tui::Outcome { exit, ended, request } =
             run_once(terminal, &loaded, next.clone(), session, &mut log)?;
+        opens_drill = exit == screen::Exit::CheckForDrill;
         let succeeded = matches!(ended, Some(Ended::Well | Ended::WithFindings));
         is_up = (is_up || succeeded) && next.intent != Intent::Reset;
         is_change &= next.intent != Intent::Reset;
@@ -121,7 +129,7 @@ pub(super) fn run_loop(
                     Arc::new(Request { operation, consents: next.request.consents.clone() });
             }
             // A check compares the cluster with its file, whatever the last run was asked to do.
-            (screen::Exit::Check, _) => {
+            (screen::Exit::Check | screen::Exit::CheckForDrill, _) => {
                 (next.intent, next.request, is_change) = (Intent::Check, Arc::default(), false);
             }
             (screen::Exit::Repair | screen::Exit::Requested, _) => {
@@ -150,7 +158,7 @@ fn run_once(
     terminal: &mut tui::Session,
     loaded: &LoadedCluster,
     mut config: RunConfig,
-    Session { accept_new, login, back, edits }: Session<'_>,
+    Session { accept_new, login, back, edits, opens_drill }: Session<'_>,
     shared_log: &mut Option<RunLog>,
 ) -> Result<tui::Outcome> {
     let now = jiff::Timestamp::now();
@@ -190,6 +198,7 @@ fn run_once(
     let zone = jiff::tz::TimeZone::system();
     let model = Model::from(Context {
         signer,
+        opens_drill,
         mode,
         request,
         live: live::State::resume(earlier_exercises.unwrap_or_default()),

@@ -15,6 +15,19 @@ pub enum RunCommand {
         nodes: Vec<MemberName>,
         step: Step,
     },
+    /// Run this change to an existing cluster if it is still the next one, and pause after it.
+    RunChange {
+        serial: usize,
+        /// Also pause before each of its parts, so that the user can do them.
+        by_hand: bool,
+    },
+    /// Pause before the next change to an existing cluster.
+    PauseChanges,
+    /// Check this step once, and change nothing. If it is done, check the next one.
+    Probe {
+        nodes: Vec<MemberName>,
+        step: Step,
+    },
     /// Only check this step on these nodes, because the user does it manually.
     Watch {
         nodes: Vec<MemberName>,
@@ -67,7 +80,10 @@ impl RunCommand {
     /// Whether the run may change machines after this command.
     #[must_use]
     pub fn is_approval(&self) -> bool {
-        matches!(self, Self::Go | Self::RunUntil { .. } | Self::Undo { .. })
+        matches!(
+            self,
+            Self::Go | Self::RunUntil { .. } | Self::RunChange { .. } | Self::Undo { .. }
+        )
     }
 }
 

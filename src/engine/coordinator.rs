@@ -40,7 +40,7 @@ use crate::{
     event::{Ended, Intent, RunEvent, Severity, Step},
     findings::{Diagnosis, Tag},
     plan::{Change, ChangeKind, Reconciler},
-    record::{Detail, Entry, Record, change::PlannedChange},
+    record::{Detail, Entry, Record, change::PlannedChange, guidance::Pause},
     ssh::{Cancel, frame},
     survey::Facts,
     view::RunView,
@@ -80,6 +80,8 @@ pub(super) struct Coordinator {
     reconciler: Option<Reconciler>,
     /// The changes in the review, and any that came on top, with their descriptions.
     reviewed: Vec<(Change, PlannedChange)>,
+    /// The pause that was last reported.
+    pause: Option<Pause>,
     /// The last survey of all nodes. `None` while a round is changing them.
     overview: Option<super::evaluate::Overview>,
     /// When the first survey of all nodes was complete, or the first one after the last change.
@@ -112,6 +114,7 @@ impl Coordinator {
             stopping: Cancel::default(),
             reconciler: None,
             reviewed: Vec::new(),
+            pause: None,
             overview: None,
             surveyed_at: None,
             deferred: Vec::new(),
@@ -274,6 +277,7 @@ impl Coordinator {
                     NextAction::BeginManualStep(step) => {
                         self.run.begin_manual_step(&self.config, &node, step)
                     }
+                    NextAction::PlanManualStep => self.run.plan_manual_step(&self.config, &node),
                     NextAction::Job(job) => {
                         jobs.push((node, job));
                         Vec::new()
@@ -284,6 +288,10 @@ impl Coordinator {
             self.run.mark_busy(&jobs);
             for (node, job) in jobs {
                 if job.is_mutating() {
+                    // Choosing to work by hand approves the tasks with which quorate assists.
+                    if self.run.nodes.get(&node).is_some_and(|progress| progress.is_manual) {
+                        self.emit_approval();
+                    }
                     self.changing.insert(node.clone());
                 }
                 if let Some((worker, _)) = self.workers.get(&node) {
@@ -292,6 +300,7 @@ impl Coordinator {
                 }
             }
         }
+        self.report_pause();
         let busy = self.run.nodes.values().any(|progress| progress.busy);
         !busy && !self.waits_for_user() && !self.collect_evidence()
     }
@@ -307,7 +316,9 @@ impl Coordinator {
         let last = self.config.steps().last();
         let needs_approval =
             self.run.nodes.keys().any(|n| self.run.run_until.get(n) != last.as_ref().copied());
-        needs_approval && !self.run.nodes.values().any(progress::NodeProgress::failed)
+        let mut present =
+            self.run.nodes.iter().filter(|(name, _)| !self.run.absent.contains(*name));
+        needs_approval && !present.any(|(_, node)| node.failed())
     }
 
     /// Whether the grace period for starting members is still running.

@@ -96,8 +96,8 @@ pub enum JobResult {
     LockConflict(Box<Diagnosis>),
     /// The tasks that are already done.
     Probed(Vec<TaskId>),
-    /// Whether the user has completed all tasks of the manual step.
-    ManualStepChecked(bool),
+    /// The first task of the manual step that is not done.
+    ManualStepChecked(Option<TaskId>),
     Undone(TaskOutcome),
     Applied(TaskOutcome),
     /// The result of [`Job::FindCopy`].

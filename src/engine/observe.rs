@@ -19,11 +19,12 @@ use crate::{
     diagnose::common_mistakes,
     event::{Intent, Step},
     findings::Diagnosis,
-    reconcile::{KnownCluster, tasks},
+    reconcile::KnownCluster,
     script::{Script, Task, task::probe_passed},
     ssh::{Cancel, Host, HostError, ScriptOutput},
     steps::{self, NodeContext, NodeFiles, SurveyedNode},
     survey::{self, Facts, ParseFactsError},
+    training::manual,
 };
 
 /// Surveys a node and queries its etcd. Returns `Ok(Err(_))` if the survey's output is malformed.
@@ -188,7 +189,8 @@ pub fn first_incomplete_step(
     let node = NodeContext::new(cluster, member, files, &surveyed);
     let host = connection.host.as_mut();
     for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {
-        let (step_tasks, mistake_probe) = (tasks(step, &node), common_mistakes::probe(step));
+        let (step_tasks, mistake_probe) =
+            (manual::tasks(step, &node, false), common_mistakes::probe(step));
         let scripts: Vec<_> =
             step_tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
         let calls: Vec<_> = scripts.into_iter().map(root_call).collect();

@@ -7,6 +7,7 @@ mod action;
 mod data_hash;
 pub mod manual_step;
 pub(super) mod node_lock;
+pub mod pause;
 pub(super) mod peer_copy;
 pub mod progress;
 pub mod round;
@@ -68,7 +69,7 @@ fn next_action(
         return peer_copy::abort_wait(run, copy);
     }
     if progress.failed() {
-        return manual_step::check_finished(config, name, progress);
+        return manual_step::next_action(run, progress);
     }
     if let Some(outcome) = progress.ended.get(&progress.step) {
         let next_step =
@@ -81,10 +82,11 @@ fn next_action(
             };
             enters.then_some(NextAction::GoTo(step)).or_else(begin_manual)
         });
-        return advance.or_else(|| manual_step::check_finished(config, name, progress));
+        return advance.or_else(|| manual_step::next_action(run, progress));
     }
     // Take over a manual step once the user allows it.
-    if progress.is_manual && may_enter(config, run, name, progress.step) {
+    let is_allowed = run.allows(name, progress.step);
+    if progress.is_manual && is_allowed && may_enter(config, run, name, progress.step) {
         return Some(NextAction::GoTo(progress.step));
     }
     if progress.surveyed.is_none() {
@@ -92,11 +94,16 @@ fn next_action(
     }
     match progress.step {
         Step::Preflight => Some(NextAction::EndStep(StepOutcome::Unchanged)),
-        _ if progress.is_manual && progress.tasks.planned => manual_step::next_check(run, progress),
+        _ if progress.is_manual => manual_step::next_action(run, progress),
         Step::Verify => verify(config, run, name, progress),
         _ if !progress.tasks.planned => Some(NextAction::PlanStep),
         _ if !progress.tasks.probed => {
             Some(NextAction::Job(Job::Probe(progress.tasks.todo.iter().cloned().collect())))
+        }
+        _ if run.is_held(name, progress) => {
+            let begins = manual_step::may_begin(config, run, progress, progress.step);
+            let begin = begins.then_some(NextAction::BeginManualStep(progress.step));
+            begin.or_else(|| manual_step::next_action(run, progress))
         }
         _ if waits_for_another(config, run, progress) => None,
         _ => Some(next_task_action(config, run, progress)),
@@ -116,7 +123,7 @@ fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgr
     };
     let step = task.id.step;
     let will_run = run.takes_part(first)
-        && run.run_until.get(first).is_some_and(|run_until| step <= *run_until)
+        && run.allows(first, step)
         && !other.failed()
         && !other.is_manual
         && !other.ended.contains_key(&step);
@@ -181,8 +188,8 @@ fn verify(
 /// Whether a node may start `step`: the user has allowed it, and all nodes have reached its
 /// barrier.
 fn may_enter(config: &RunConfig, run: &RunProgress, name: &MemberName, step: Step) -> bool {
-    let allowed =
-        run.is_changing() || run.run_until.get(name).is_some_and(|run_until| step <= *run_until);
+    // In a round, a node probes its tasks before it waits for the user.
+    let allowed = run.is_changing() || run.allows(name, step);
     let previous = run.steps(config).iter().take_while(|s| **s != step).last();
     let barrier = match previous {
         None => true,

@@ -476,10 +476,10 @@ impl Worker {
         let scripts: Vec<_> = tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
         let answers = self.run(&scripts, &mut |_, _, _| {})?;
         let node = self.member.name.clone();
-        let (mut all_done, mut output) = (true, Vec::new());
+        let (mut first_open, mut output) = (None, Vec::new());
         for (task, answer) in tasks.iter().zip(&answers) {
-            let (passed, probe_output) = (probe_passed(answer.status), output_lines(answer));
-            all_done &= passed;
+            let (passed, probe_output) = (answer.status == 0, output_lines(answer));
+            first_open = first_open.or((!passed).then(|| task.id.clone()));
             if self.last_probe.update_task(&task.id, passed, &probe_output) {
                 let (node, task, probe_output) =
                     (node.clone(), task.id.clone(), probe_output.clone());
@@ -498,7 +498,7 @@ impl Worker {
         let wrong = mistakes.as_ref().map(|all| all.iter().map(Diagnosis::finding).collect());
         let detail = mistakes.map(|diagnoses| Box::new(Detail::Mistakes { diagnoses }));
         self.emit(Entry { event: RunEvent::Watched { node, step, wrong }, detail });
-        Ok(JobResult::ManualStepChecked(all_done))
+        Ok(JobResult::ManualStepChecked(first_open))
     }
 
     fn undo(&mut self, task: &Task) -> Result<JobResult, HostError> {

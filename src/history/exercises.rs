@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use super::runs::{self, Run};
 use crate::{
     cluster::MemberName,
-    event::{By, Hint, RunState, Step, words::count},
+    event::{By, Hint, Step, words::count},
     record::exercise::{ExerciseAction, ExerciseEvent, ExerciseId},
     view::RunView,
 };
@@ -89,10 +89,10 @@ impl ExerciseRecord {
 
 /// Who repaired a fault, given the next run that succeeded.
 #[must_use]
-pub fn repaired_by(run: &RunState) -> By {
+pub fn repaired_by(run: &RunView) -> By {
     let steps = [Step::Members, Step::Certificates, Step::Install, Step::Configure, Step::Start];
     let changed = steps.into_iter().any(|step| run.changed(step).next().is_some());
-    if changed { By::Quorate } else { By::Person }
+    if changed && !run.guidance.is_all_by_hand() { By::Quorate } else { By::Person }
 }
 
 /// Lists the exercises in `runs`, oldest first.

@@ -1,5 +1,7 @@
 //! The changes a plan can consist of, and the actions of each.
 
+use serde::{Deserialize, Serialize};
+
 use super::{
     ca_rotation::CaStage,
     observed::{MemberEntry, NodeIndex},
@@ -22,7 +24,9 @@ pub struct Change {
     pub pauses_writes: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Run logs store these names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum ChangeKind {
     SetUp,
     /// Start exactly a quorum of a stopped cluster, or let its members reach each other again.

@@ -105,6 +105,30 @@ impl Reconciler {
             .map_or_else(Decision::Stop, |round| round.map_or(Decision::Done, Decision::Run))
     }
 
+    /// Like [`Self::decide`], but begins a new change only if `may_begin` allows it. Otherwise,
+    /// returns that change, and the next call decides again.
+    ///
+    /// # Errors
+    /// The change that is next, but may not begin.
+    pub fn decide_if(
+        &mut self,
+        situation: Situation<'_>,
+        may_begin: impl FnOnce(&[Change], &Change) -> bool,
+    ) -> Result<Decision, Change> {
+        let permits = self.permits.clone();
+        let decision = self.decide(situation);
+        match &self.current {
+            Some((change, 1))
+                if matches!(decision, Decision::Run(_)) && !may_begin(&self.finished, change) =>
+            {
+                let change = change.clone();
+                (self.permits, self.current) = (permits, None);
+                Err(change)
+            }
+            _ => Ok(decision),
+        }
+    }
+
     /// The change that has begun, but is not finished.
     #[must_use]
     pub fn current(&self) -> Option<&Change> {

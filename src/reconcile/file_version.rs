@@ -16,7 +16,7 @@ use crate::{
     survey::records::{FileVersion, ReplacedValue},
 };
 
-pub(super) const TASK_NAME: &str = "applied";
+pub const TASK_NAME: &str = "applied";
 /// Keeps the record within one line of a survey. The oldest values are forgotten.
 const MAX_REPLACED_VALUES: usize = 250;
 

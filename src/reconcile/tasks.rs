@@ -6,7 +6,7 @@ use crate::{
     event::Step,
     plan::{Action, CaStage, CertificateState, Change, ChangeKind},
     script::{
-        Script, Task,
+        Task,
         layout::{CA, CERT, CLIENT_CA, KEY},
     },
     steps::{
@@ -14,7 +14,7 @@ use crate::{
         assignment::step_of,
         backup::{restore, save, schedule},
         certificates,
-        configure::{self, data_dir, env_file, etcdctl_profile},
+        configure::{self, data_dir, etcdctl_profile},
         defragment,
         install::{self, tarball},
         recover, start,
@@ -121,7 +121,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         | Action::WriteMemberSettings => {
             vec![configure::settings(node)]
         }
-        Action::MarkJoined => vec![mark_joined(node.member)],
+        Action::MarkJoined => vec![start::mark_joined(Step::Configure, node.member)],
         Action::AddSecondAddress => {
             vec![address::second_address(node.cluster, node.member.address)]
         }
@@ -173,10 +173,4 @@ fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Op
         CERT | KEY if assignment.ca_stage == CaStage::AcceptBoth && is_usable => None,
         _ => Some(Action::WriteCertificates),
     }
-}
-
-fn mark_joined(member: &Member) -> Task {
-    let (probe, change) = (env_file::probe_joined(member), env_file::mark_joined(member));
-    let title = "Keep etcd from starting without its data";
-    Task::new(Step::Configure, "joined", title, Script::new(probe), Script::new(change))
 }

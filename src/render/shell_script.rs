@@ -16,6 +16,7 @@ use crate::{
     event::Step,
     reconcile::tasks,
     script::{Script, Task, Upload, fill, here_doc, quote},
+    steps::start::{JOINED_TASK, READY_TASK},
     steps::{NodeContext, NodeFiles, SurveyedNode},
 };
 
@@ -67,9 +68,9 @@ pub fn as_sh(
         .into()
 }
 
-/// The last task of a start waits for a quorum.
+/// The last tasks of a start need a quorum.
 fn waits_for_quorum(task: &Task) -> bool {
-    task.id.step == Step::Start && task.id.name == "ready"
+    task.id.step == Step::Start && [READY_TASK, JOINED_TASK].contains(&task.id.name.as_str())
 }
 
 fn preamble(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {

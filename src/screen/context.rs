@@ -142,6 +142,7 @@ pub enum Overlay {
 
 /// State that all pages share.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Context {
     /// Time since the screen opened.
     pub now: Duration,
@@ -197,6 +198,8 @@ pub struct Context {
     pub predicting: predictions::State,
     /// The name to build practice machines for.
     pub student: Option<Student>,
+    /// The drill opens once this run has found the cluster healthy.
+    pub opens_drill: bool,
     /// The issuer of the members' certificates.
     pub signer: Option<String>,
     /// What this run was asked to do, or else the next one, after [`Exit::Requested`](super::Exit).
@@ -204,11 +207,14 @@ pub struct Context {
 }
 
 impl Context {
-    /// Pauses every node after the step that the furthest one has reached.
+    /// Pauses after the current change, or every node after the step that the furthest one has reached.
     pub(crate) fn pause_after_step(&mut self) -> Vec<Effect> {
         let furthest = self.run.nodes.iter().filter_map(|n| n.step).max();
         let Some(step) = furthest else { return Vec::new() };
         self.run_until = Some(step);
+        if !self.run.changes.is_empty() && !self.run.changes.is_verifying() {
+            return vec![Effect::Send(RunCommand::PauseChanges)];
+        }
         let nodes = self.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
         vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
     }

@@ -80,7 +80,9 @@ fn is_visible(cx: &Context) -> bool {
     // A drill watches the members itself.
     let awaits_drill = cx.page == PageId::Drill && !is_drilling(cx);
     let is_open = pages.contains(&cx.page) || awaits_drill || cx.live.shell.is_some();
-    has_source && is_open && cx.run.ended.is_some() && cluster_exists(cx)
+    // While a guided change waits, the run does not survey the members.
+    let is_paused = cx.running() && cx.run.guidance.pause().is_some() && cx.page != PageId::Review;
+    has_source && (is_paused || is_open && cx.run.ended.is_some() && cluster_exists(cx))
 }
 
 fn is_drilling(cx: &Context) -> bool {
@@ -139,6 +141,13 @@ pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
     }
     if cx.live.hides_cause() {
         status.conceal_expiry();
+    }
+    if cx.running() {
+        if cx.run.guidance.pause().is_some() {
+            let ms = cx.clock_ms();
+            cx.run.set_sightings(ms, &status);
+        }
+        return Vec::new();
     }
     let health = status.health();
     let is_news = match &cx.run.status {

@@ -142,6 +142,8 @@ pub enum Exit {
     Rerun,
     /// Reopen the screen with a read-only check of all members.
     Check,
+    /// The same, and then the drill, which needs a healthy verdict.
+    CheckForDrill,
     /// Repair what a check has found; the plan is shown first.
     Repair,
     /// Carry out [`super::Context::request`]; the plan is shown first.
@@ -161,6 +163,7 @@ impl Exit {
             | Self::StartOver
             | Self::Rerun
             | Self::Check
+            | Self::CheckForDrill
             | Self::Repair
             | Self::Requested => true,
             Self::Quit | Self::Saved | Self::Back | Self::MenuChoice | Self::Terminated => false,

@@ -50,7 +50,8 @@ pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
         RunEvent::RunEnded { .. } if !had_verdict => return show_result(model),
         _ => {}
     }
-    model.pages.by_hand.on_event(&mut model.cx, &record.event)
+    let shell = model.pages.guided.on_record(&mut model.cx, record);
+    model.pages.by_hand.on_event(&mut model.cx, &record.event).into_iter().chain(shell).collect()
 }
 
 /// Whether the user has not asked for the cause of an exercise's fault yet.
@@ -82,5 +83,8 @@ fn show_result(model: &mut Model) -> Vec<Effect> {
         return Vec::new();
     }
     model.dialogs.clear();
+    if std::mem::take(&mut model.opens_drill) && model.succeeded() {
+        return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
+    }
     vec![Effect::Open(Destination::Page(PageId::Cluster))]
 }

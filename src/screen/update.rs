@@ -13,15 +13,19 @@ use super::{
     input::keymap::{Command, command_for},
     live, navigation, pages, predictions, replay, run_events, status_line,
 };
-use crate::event::{Looked, Step, state::NodeState};
+use crate::{
+    event::{Looked, Step, state::NodeState},
+    record::Detail,
+};
 
 /// How far Page Up and Page Down scroll, in lines.
 const PAGE_LINES: usize = 8;
 
 /// Applies `msg` to the model, and returns the effects for the front end to perform.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    // Record view changes caused by keys, so that a replay can reproduce them.
-    let view_before = matches!(msg, Msg::Key(_)).then(|| recorded_view(model));
+    // Record view changes caused by keys or by a pause, so that a replay can reproduce them.
+    let is_pause = matches!(&msg, Msg::Run(record) if matches!(record.detail.as_deref(), Some(Detail::Paused { .. })));
+    let view_before = (is_pause || matches!(msg, Msg::Key(_))).then(|| recorded_view(model));
     let effects = dispatch(model, msg);
     let mut effects = open_pages(model, effects);
     if let Some(before) = view_before {
@@ -107,7 +111,10 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             cx.window = (columns, rows);
             return pages.by_hand.resize(cx);
         }
-        Msg::Shell(bytes) => pages.by_hand.on_output(&bytes),
+        Msg::Shell(bytes) => {
+            pages.by_hand.on_output(&bytes);
+            return pages.by_hand.on_prompt(cx);
+        }
         Msg::ShellFinding(finding) => return pages::by_hand::on_shell_finding(cx, finding),
         Msg::ShellEnded(result) => pages.by_hand.ended = Some(result),
         Msg::Redraw => return vec![Effect::Redraw],
@@ -200,7 +207,7 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
         return Vec::new();
     }
     model.notice = None;
-    if model.shell_has_focus() && !matches!(key.code, KeyCode::F(2 | 3)) {
+    if model.shell_has_focus() && !matches!(key.code, KeyCode::F(2..=4)) {
         let application_cursor = model.pages.by_hand.shell.screen().application_cursor();
         let bytes = pages::by_hand::encode_key(key, application_cursor);
         return model.pages.by_hand.send_input(&model.cx, bytes);

@@ -27,6 +27,8 @@ pub struct Task {
     pub probe: Script,
     pub change: Script,
     pub undo: Option<Script>,
+    /// What a user types instead of `change`. Only double quotes, so that it can wrap anywhere.
+    pub command: Option<String>,
     /// Whether to survey the node again after the change, because later tasks depend on the result.
     pub resurvey: bool,
     /// The member that begins the same task first.
@@ -50,6 +52,7 @@ impl Task {
             probe,
             change,
             undo: None,
+            command: None,
             resurvey: false,
             after: None,
             passed_in_survey: false,
@@ -61,6 +64,13 @@ impl Task {
     #[must_use]
     pub fn with_undo(mut self, undo: impl Into<String>) -> Self {
         self.undo = Some(Script::new(undo));
+        self
+    }
+
+    /// Adds the command for doing the task by hand.
+    #[must_use]
+    pub fn with_command(mut self, command: impl Into<String>) -> Self {
+        self.command = Some(command.into());
         self
     }
 

@@ -27,7 +27,8 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
         "Create /etc/etcd",
         Script::new("[ -d /etc/etcd ] || { echo '/etc/etcd does not exist'; exit 1; }\n"),
         Script::new("install -d -o root -g root -m 0755 /etc/etcd\n"),
-    );
+    )
+    .with_command("mkdir -p /etc/etcd");
     let mut tasks =
         vec![directory, public_file(step, "ca", "Copy ca.pem", CA, &node.files.ca, node.facts)];
     if node.facts.etcd_runs() && node.facts.installed.is_some() && !node.facts.is_foreign() {
@@ -83,8 +84,15 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
         cert.probe().include(key.probe()).build(),
         change.build().with_inline_file(node.files.key.clone()),
     )
+    .with_command(format!("{}; {}", copy_command(CERT, "0644"), copy_command(KEY, "0640 -g etcd")))
     .with_undo(move_aside::rename(CERT) + &move_aside::rename(KEY))
     .passed_in_survey(cert.is_in(node.facts) && key.is_in(node.facts))
+}
+
+/// Copies the file with the same name from the current directory, as the lab does.
+fn copy_command(path: &str, mode: &str) -> String {
+    let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
+    format!("install -m {mode} {name} {dir}/")
 }
 
 /// A task that copies a key, which only root can read.
@@ -99,6 +107,7 @@ fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Fac
         expected.probe().build(),
         change.build().with_inline_file(key.clone()),
     )
+    .with_command(copy_command(path, "0600"))
     .with_undo(move_aside::rename(path))
     .passed_in_survey(expected.is_in(facts))
 }
@@ -116,6 +125,7 @@ pub fn public_file(
     let expected = ExpectedFile::public(path, content);
     let change = write_atomically(path, "root:root", "0644", facts, |temp| cat(content, temp));
     Task::new(step, name, title, expected.probe().build(), change.build())
+        .with_command(copy_command(path, "0644"))
         .with_undo(move_aside::rename(path))
         .passed_in_survey(expected.is_in(facts))
 }

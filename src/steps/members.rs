@@ -60,6 +60,7 @@ pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, name: &str) -> Task 
     let (title, change) =
         (format!("Remove {name} from the cluster"), include_str!("members/remove.sh"));
     host.task(&format!("remove-{id}"), &title, variables, &probe, change)
+        .with_command(format!("etcdctl member remove {id}"))
 }
 
 /// Disables etcd and its backup timer on the machine of a member that has left. Changes nothing
@@ -99,6 +100,7 @@ pub fn add(host: &Host<'_>, new: &Member) -> Task {
         include_str!("members/probe_added.sh"),
         &change,
     )
+    .with_command(format!("etcdctl member add {name} {flag}--peer-urls={}", new.address.peer_url()))
 }
 
 /// Promotes a learner, once it has caught up.
@@ -114,6 +116,7 @@ pub fn promote(host: &Host<'_>, id: MemberId, name: &str) -> Task {
         &probe,
         include_str!("members/promote.sh"),
     )
+    .with_command(format!("etcdctl member promote {id}"))
 }
 
 /// Updates a member's peer URL. The others cannot reach the member until it listens on the new URL,

@@ -18,6 +18,7 @@ use super::{
     install::{drop_in, tarball},
 };
 use crate::{
+    cluster::Member,
     event::Step,
     plan::ChangeKind,
     script::{
@@ -36,6 +37,8 @@ const READY_TIMEOUT: Duration = Duration::from_secs(100);
 pub const START_TASK: &str = crate::event::changes::START_TASK;
 /// The name of the task that waits for a quorum.
 pub const READY_TASK: &str = "ready";
+/// The name of the task that rewrites the bootstrap settings of a member that has joined.
+pub const JOINED_TASK: &str = "joined";
 
 /// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
 /// machine, the probe of [`START_TASK`] can run in between.
@@ -44,11 +47,19 @@ pub fn await_environment() -> Script {
     Script::builder().include(READ_UNIT).include(include_str!("start/await_environment.sh")).build()
 }
 
-/// Returns the tasks that reload systemd, start and enable etcd, and wait for a quorum.
+/// Returns the tasks that reload systemd, start and enable etcd, wait for a quorum, and mark the
+/// member as joined.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    // Enabling the unit is slow, so it overlaps with the leader election.
-    vec![reload_units(node.facts), start_etcd(node), enable_etcd(node.facts), await_quorum(node)]
+    let is_joined = env_file::has_joined(node.member, node.facts) && node.facts.data.is_some();
+    vec![
+        reload_units(node.facts),
+        start_etcd(node),
+        // Enabling the unit is slow, so it overlaps with the leader election.
+        enable_etcd(node.facts),
+        await_quorum(node),
+        mark_joined(Step::Start, node.member).passed_in_survey(is_joined),
+    ]
 }
 
 fn unit_has(facts: &Facts, property: &str, expected: &str) -> bool {
@@ -67,6 +78,7 @@ pub(crate) fn reload_units(facts: &Facts) -> Task {
         probe.build(),
         Script::new("systemctl daemon-reload\n"),
     )
+    .with_command("systemctl daemon-reload")
     .passed_in_survey(
         unit_has(facts, "NeedDaemonReload", "no") && unit_has(facts, "DropInPaths", drop_in::PATH),
     )
@@ -82,6 +94,7 @@ pub(crate) fn enable_etcd(facts: &Facts) -> Task {
         // reloads. With `--no-reload`, `systemctl status` would still print "disabled".
         Script::new("SYSTEMCTL_SKIP_SYSV=1 systemctl enable etcd\n"),
     )
+    .with_command("systemctl enable etcd")
     .with_undo("systemctl disable etcd\n")
     .passed_in_survey(facts.has_boot_link && unit_has(facts, "UnitFileState", "enabled"))
 }
@@ -139,14 +152,12 @@ pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
         probe_started(node).build(),
         change.build().with_timeout(restart_guard::TIMEOUT),
     )
+    .with_command("systemctl restart --no-block etcd")
     .with_undo("systemctl stop etcd\n")
     .after(first.filter(|first| **first != node.member.name).cloned())
 }
 
 fn await_quorum(node: &NodeContext<'_>) -> Task {
-    let probe = Script::builder()
-        .include(include_str!("start/probe_active.sh"))
-        .include(env_file::probe_joined(node.member));
     // `systemctl start` joins the pending start job, and returns once etcd is ready.
     // An upstream release's unit has no start timeout of its own.
     let start = if node.release().is_some() {
@@ -154,17 +165,22 @@ fn await_quorum(node: &NodeContext<'_>) -> Task {
     } else {
         "systemctl start etcd || exit 1\n"
     };
-    let change = Script::builder().include(start).include(env_file::mark_joined(node.member));
     Task::new(
         Step::Start,
         READY_TASK,
         "Wait for a quorum",
-        probe.build(),
-        change.build().with_timeout(READY_TIMEOUT),
+        Script::new(include_str!("start/probe_active.sh")),
+        Script::new(start).with_timeout(READY_TIMEOUT),
     )
-    .passed_in_survey(
-        node.facts.active_pid().is_some() && env_file::has_joined(node.member, node.facts),
-    )
+    .with_command("systemctl start etcd")
+    .passed_in_survey(node.facts.active_pid().is_some())
+}
+
+/// Rewrites the two settings that etcd reads only while it has no data.
+pub(crate) fn mark_joined(step: Step, member: &Member) -> Task {
+    let (probe, change) = (env_file::probe_joined(member), env_file::mark_joined(member));
+    let title = "Keep etcd from starting without its data";
+    Task::new(step, JOINED_TASK, title, Script::new(probe), Script::new(change))
 }
 
 #[cfg(test)]

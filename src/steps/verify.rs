@@ -43,6 +43,7 @@ pub fn manual_task() -> Task {
         Script::builder().line(format!(". {PROFILE}")).line(format!("etcdctl put {KEY} by-hand"));
     let title = "Write a value through this member";
     Task::new(Step::Verify, "written", title, probe.build(), change.build())
+        .with_command(format!("etcdctl put {KEY} by-hand"))
 }
 
 /// A request to etcd's JSON gateway: path and body.

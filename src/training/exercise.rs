@@ -116,6 +116,12 @@ pub fn named(name: &str) -> Option<&'static Exercise> {
 }
 
 impl Exercise {
+    /// The repair that guided mode teaches, if single commands on the broken node are not enough.
+    #[must_use]
+    pub fn guided_repair(&self) -> Option<Repair> {
+        self.repair().filter(|_| self.steps.iter().any(|step| step.command.is_none()))
+    }
+
     #[must_use]
     pub fn is_fault(&self) -> bool {
         self.fault.is_some()

@@ -4,7 +4,7 @@
 
 use std::sync::LazyLock;
 
-use crate::event::Step;
+use crate::{event::Step, plan::ChangeKind};
 
 /// The explanation of a step.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,7 +18,7 @@ pub struct Lesson<'a> {
     pub commands: Vec<Block<'a>>,
     /// Why quorate's commands differ from the lab's.
     pub rationale: Vec<Block<'a>>,
-    /// The command to type by hand, and what to know about it.
+    /// What to know while doing the step by hand.
     pub by_hand: Vec<Block<'a>>,
     /// Background, for the side column.
     pub background: Vec<Block<'a>>,
@@ -28,17 +28,6 @@ pub struct Lesson<'a> {
     pub question: Vec<Block<'a>>,
     /// Mistakes in the lab, and how quorate handles them.
     pub defects: Vec<Defect<'a>>,
-}
-
-impl<'a> Lesson<'a> {
-    /// The command to type by hand.
-    #[must_use]
-    pub fn manual_command(&self) -> Option<&'a str> {
-        self.by_hand.iter().find_map(|block| match block {
-            Block::Code(line) => Some(*line),
-            Block::Text(_) => None,
-        })
-    }
 }
 
 /// A piece of a lesson.
@@ -91,6 +80,46 @@ pub fn lesson_for(step: Step, installs_release: bool) -> Lesson<'static> {
 #[must_use]
 pub fn backups() -> Lesson<'static> {
     parse(include_str!("../../assets/lessons/backups.md"))
+}
+
+/// Why a change to an existing cluster is needed, and what it does.
+#[must_use]
+pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
+    let title = match kind {
+        ChangeKind::Remove => "Remove",
+        ChangeKind::JoinAsLearner => "Add a learner",
+        ChangeKind::JoinAsVoter | ChangeKind::FinishJoin => "Join",
+        ChangeKind::Promote => "Promote",
+        ChangeKind::Start | ChangeKind::SetUp => "Start",
+        ChangeKind::StartQuorum => "Start a quorum",
+        ChangeKind::Restart | ChangeKind::MoveData | ChangeKind::TakeOver => "Restart",
+        ChangeKind::Upgrade => "Upgrade",
+        ChangeKind::BackUp => "Back up",
+        ChangeKind::Restore => "Restore",
+        ChangeKind::StopOldCluster => "Stop the old cluster",
+        ChangeKind::FinishRestore => "Finish the restore",
+        ChangeKind::ContinueAlone => "Continue alone",
+        ChangeKind::RenewCertificates => "Renew",
+        ChangeKind::Repair => "Update",
+        ChangeKind::ProtectVotes => "Mark as joined",
+        ChangeKind::MoveAddress | ChangeKind::BringBackAddress | ChangeKind::FreeAddress => "Move",
+        ChangeKind::Compact => "Compact",
+        ChangeKind::Defragment => "Defragment",
+        ChangeKind::Disarm => "Disarm",
+    };
+    let mut sections = include_str!("../../assets/lessons/changes.md").split("\n## ");
+    let body = sections.find_map(|section| section.strip_prefix(title)?.strip_prefix('\n'));
+    blocks(body.unwrap_or_default())
+}
+
+/// The whole lesson that a change belongs to, if there is one.
+#[must_use]
+pub fn behind_change(kind: ChangeKind) -> Option<Lesson<'static>> {
+    match kind {
+        ChangeKind::Restore | ChangeKind::FinishRestore | ChangeKind::BackUp => Some(backups()),
+        ChangeKind::Remove | ChangeKind::Promote => Some(lesson(Step::Members)),
+        _ => kind.joins().then(|| lesson(Step::Members)),
+    }
 }
 
 /// The glossary: ten terms and their meanings.

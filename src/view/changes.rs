@@ -157,6 +157,15 @@ impl Changes {
         }
     }
 
+    /// The wait before a change is not part of its time.
+    pub(super) fn restart_clock(&mut self, ms: u64) {
+        for row in &mut self.rows {
+            if let ChangeStatus::Running { since_ms } = &mut row.status {
+                *since_ms = ms;
+            }
+        }
+    }
+
     fn start_task(&mut self, node: &MemberName, task: &TaskId) {
         self.busy_node = Some(node.clone());
         voting::start_task(&mut self.voters, node, task);

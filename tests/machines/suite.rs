@@ -182,7 +182,7 @@ fn backup() -> Vec<Test> {
 
 fn tui() -> Vec<Test> {
     tests! { tui:
-        by_hand::icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter => bare(5),
+        by_hand::the_setup_of_one_node_is_done_by_typing_what_the_screen_shows => bare(5),
         by_hand::f3_and_enter_complete_every_step_and_repair_every_fault => bare(5),
         by_hand::in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt => bare(5),
         common_mistakes::each_mistake_in_the_labs_commands_is_explained_within_3_s => bare(5).alone(),
@@ -200,6 +200,12 @@ fn tui() -> Vec<Test> {
         exercises::every_check_fails_before_its_solution_and_passes_after_it => cluster(3).on(Bullseye),
         exercises::a_task_that_is_given_up_leaves_the_cluster_as_it_was => cluster(3).gate(),
         faults::every_fault_is_detected_and_can_be_repaired => cluster(5).gate(),
+        guided::each_enter_of_a_guided_repair_changes_only_what_its_label_names => cluster(3).gate(),
+        guided::a_rejoin_is_done_by_typing_what_the_screen_shows => cluster(3),
+        guided::lost_data_is_repaired_by_hand_from_the_faults_shell => cluster(3),
+        guided::a_guided_restart_takes_one_member_and_checks_the_next_after_the_wait => cluster(3),
+        guided::a_restore_is_done_by_typing_what_the_screen_shows => cluster(3),
+        guided::a_package_that_started_etcd_gets_no_tick_and_the_next_visit_resumes_there => bare(3),
         operator::a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard => bare(5),
         operator::promise_3_the_files_are_written_at_go_and_not_by_a_killed_wizard => installed(3),
         operator::the_lab_built_by_hand_is_opened_from_welcome => installed(3),
@@ -229,6 +235,7 @@ fn setup() -> Vec<Test> {
         bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye),
         rootless::a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster => nothing().gate(),
         rootless::every_exercise_that_is_offered_works_without_root => nothing(),
+        rootless::a_rejoin_and_a_restore_are_done_by_hand_without_root => nothing(),
         rootless::sudo_is_used_if_it_is_available_and_wanted => nothing(),
         rootless::what_is_missing_is_named_before_any_download => nothing(),
         rootless::root_in_a_container_is_refused_before_any_download => nothing(),

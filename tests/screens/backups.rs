@@ -129,5 +129,14 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
         assert_eq!(model.page, PageId::Review);
     }
     update(&mut model, Msg::Paste("icc-etcd".to_owned()));
+    assert!(!enter(&mut model).iter().any(|effect| matches!(effect, Effect::Send(RunCommand::Go))));
+    assert_eq!(model.page, PageId::Guided);
+
+    let mut model = model_at(HEALTHY, 500);
+    model.request = Arc::new(Operation::Restore(verified()).into());
+    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    key(&mut model, KeyCode::Left);
+    assert!(enter(&mut model).is_empty());
+    update(&mut model, Msg::Paste("icc-etcd".to_owned()));
     assert!(enter(&mut model).iter().any(|effect| matches!(effect, Effect::Send(RunCommand::Go))));
 }

@@ -4,11 +4,11 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
     event::{Finding, RunEvent, Severity, Step, TaskId, TaskPlan},
-    record::Record,
+    record::{Detail, Entry, Record, guidance::ManualMode},
     screen::{Appearance, Effect, Model, Msg, PageId, RunCommand, pages::guided, update},
 };
 
-use super::{HEALTHY, draw, key, play, snapshot};
+use super::{HEALTHY, draw, key, play, snapshot, ui_text};
 
 /// Covers finished and open tasks, a diagnosed mistake, and the shell.
 #[test]
@@ -49,7 +49,16 @@ fn a_step_in_the_persons_own_hands() {
             undo: None,
         };
         let tasks = ticks.iter().map(plan).collect();
-        tell(model, RunEvent::Planned { node: node.clone(), step, tasks });
+        let commands = [
+            ("packages", "apt-get install -y etcd-server etcd-client"),
+            ("release", "systemctl unmask etcd"),
+            ("ready", "systemctl start etcd"),
+        ];
+        let commands = commands.map(|(name, line)| (name.to_owned(), line.to_owned())).into();
+        let planned = RunEvent::Planned { node: node.clone(), step, tasks };
+        let entry = Entry::new(planned, Detail::Checklist { commands, mode: ManualMode::Assist });
+        update(model, Msg::Run(Box::new(Record::new(model.run.ms, entry))));
+        assert!(!ui_text(model).contains("│ ✗"), "nothing has been checked yet");
         for (name, holds, says) in ticks {
             let task = TaskId::new(step, name);
             let says = if *holds { Vec::new() } else { vec![(*says).to_owned()] };
@@ -99,11 +108,9 @@ fn a_step_in_the_persons_own_hands() {
         "and no Enter"
     );
     key(&mut model, KeyCode::F(2));
-    for name in ["by-hand-hint", "by-hand-line"] {
-        let effects = update(&mut model, Msg::Key(KeyCode::Char('h').into()));
-        assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
-        insta::assert_snapshot!(name, draw(&model, 80, 24).backend());
-    }
+    let effects = update(&mut model, Msg::Key(KeyCode::Char('h').into()));
+    assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
+    insta::assert_snapshot!("by-hand-hint", draw(&model, 80, 24).backend());
     let effects = update(&mut model, Msg::Key(KeyCode::Char('h').into()));
     let [Effect::Send(RunCommand::RecordHint { .. }), Effect::Send(RunCommand::RunUntil { .. })] =
         effects.as_slice()

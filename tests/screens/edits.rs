@@ -219,7 +219,10 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
 fn a_new_ca_needs_the_name_of_the_cluster() {
     let mut model = model_at(NO_PACKAGES, 500);
     model.run.state.findings.push(found("clients-need-new-ca", None, &[]).finding());
-    assert!(!ui_text(&model).contains("Guided"));
+    key(&mut model, KeyCode::Right);
+    assert!(enter(&mut model).is_empty() && model.page == PageId::Review, "Guided asks, too");
+    key(&mut model, KeyCode::Esc);
+    key(&mut model, KeyCode::Left);
     let starts =
         |effects: Vec<Effect>| effects.iter().any(|e| matches!(e, Effect::Send(RunCommand::Go)));
     assert!(!starts(enter(&mut model)));

@@ -28,9 +28,10 @@ use crate::{
     exit::Exit,
     plain::{ask, lines::Paint},
     screen::widgets::text,
+    steps::verify,
     training::{
         checklist::checklist_item,
-        lesson::{Block, lesson, lesson_for},
+        lesson::{Block, lesson_for},
     },
 };
 
@@ -93,11 +94,7 @@ fn next_lesson(loaded: &LoadedCluster, member: &Member, paint: Paint) -> Result<
         .map_err(|problem| problem.finding())
         .map_err(|finding| usage_error(format!("{} {}", finding.says, finding.cause)))?;
     let Some(observed) = observed else {
-        let example = lesson(Step::Verify).by_hand.into_iter().find_map(|block| match block {
-            Block::Code(line) => Some(line.replace('\n', "\n    ")),
-            Block::Text(_) => None,
-        });
-        let example = example.unwrap_or_default();
+        let example = verify::manual_task().command.unwrap_or_default();
         return Ok(format!(
             "{} All steps are done on {name}. Try it:\n    {example}\n\n",
             paint.green("✓")
@@ -133,14 +130,14 @@ fn format_lesson(
     }
     let mut commands = Vec::new();
     for (task, done, differences) in &observed.tasks {
-        let Some(item) = checklist_item(&task.plan()) else { continue };
+        let Some(item) = checklist_item(&task.id) else { continue };
         let output = differences.first().map_or("", String::as_str);
         let (sign, detail) =
             if *done { (paint.green("✓"), item.check) } else { (paint.red("✗"), output) };
         // Writing to a String cannot fail.
         let _ = writeln!(out, "  {sign} {:24} {detail}", item.goal);
         if !done {
-            commands.push(item.command.unwrap_or_else(|| WHOLE_FILE_HINT.to_owned()));
+            commands.push(task.command.clone().unwrap_or_else(|| WHOLE_FILE_HINT.to_owned()));
         }
     }
     let output: Vec<_> =

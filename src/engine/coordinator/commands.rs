@@ -4,12 +4,19 @@ use std::time::{Duration, Instant};
 
 use super::Coordinator;
 use crate::{
-    engine::{command::RunCommand, scheduler::manual_step},
+    engine::{
+        command::RunCommand,
+        scheduler::{manual_step, pause::ChangeLimit},
+    },
     event::RunEvent,
+    record::guidance::ManualMode,
 };
 
 impl Coordinator {
     pub(super) fn handle_command(&mut self, command: RunCommand) {
+        if command.is_approval() {
+            self.run.forget_held_surveys();
+        }
         match command {
             RunCommand::Go => {
                 self.run.let_all_run(&self.config);
@@ -19,8 +26,21 @@ impl Coordinator {
                 self.run.run_until.extend(nodes.into_iter().map(|node| (node, step)));
                 self.emit_approval();
             }
+            RunCommand::RunChange { serial, by_hand } => {
+                let by_hand = by_hand && self.config.practice;
+                let limit = if by_hand { ChangeLimit::ByHand } else { ChangeLimit::One };
+                self.run.limit_changes(limit(serial));
+                self.emit_approval();
+            }
+            RunCommand::PauseChanges => self.run.limit_changes(ChangeLimit::Current),
+            RunCommand::Probe { nodes, step } => {
+                let events = self.run.watch_manual_step(&nodes, step, ManualMode::Probe);
+                self.emit_all(events);
+            }
             RunCommand::Watch { nodes, step } => {
-                let events = self.run.watch_manual_step(&nodes, step);
+                let mode =
+                    if self.config.practice { ManualMode::Assist } else { ManualMode::Watch };
+                let events = self.run.watch_manual_step(&nodes, step, mode);
                 self.emit_all(events);
                 self.next_check = Some(Instant::now() + manual_step::POLL_INTERVAL);
             }
@@ -62,7 +82,7 @@ impl Coordinator {
     }
 
     /// Emits the user's approval to change machines, at most once.
-    fn emit_approval(&mut self) {
+    pub(super) fn emit_approval(&mut self) {
         if !self.state.went {
             self.emit(RunEvent::Went);
         }

@@ -12,7 +12,9 @@ use crate::{
     findings::{Diagnosis, found},
     plan::{Change, Decision, Reason, Reconciler, Scope},
     reconcile::{self, Advice, Approval, KnownCluster},
+    record::{Detail, Entry, guidance::PausedChange},
     survey::records::FileVersion,
+    training::manual,
 };
 
 /// The pause between two surveys while members start or elect a leader.
@@ -80,6 +82,9 @@ impl Coordinator {
         // All nodes wait for go. They are surveyed again only if the user is asked.
         self.run.phase = Phase::Deciding;
         self.run.observing = self.config.approved;
+        if let Some(first) = plan.changes.first().filter(|_| !self.config.approved) {
+            self.pause_before(first, 0);
+        }
         for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
             self.emit(finding);
         }
@@ -89,6 +94,9 @@ impl Coordinator {
     pub(super) fn next_round(&mut self) -> bool {
         let busy = self.run.nodes.values().any(|progress| progress.busy);
         if !self.run.is_changing() || busy || self.run.stopping || !self.state.went {
+            return false;
+        }
+        if self.run.is_before_change || self.run.is_in_manual_round() {
             return false;
         }
         if !self.run.observing {
@@ -119,7 +127,22 @@ impl Coordinator {
     fn decide(&mut self, overview: Overview) {
         let patient = self.in_grace_period();
         let Some(reconciler) = &mut self.reconciler else { return };
-        let decision = reconciler.decide(overview.assessment.situation());
+        let mut serial = 0;
+        let decision = reconciler.decide_if(overview.assessment.situation(), |finished, next| {
+            let (cluster, reviewed) = (&self.config.cluster, &mut self.reviewed);
+            let remaining = change_report::remaining(cluster, reviewed, finished, Some(next));
+            serial = remaining.first().map_or(serial, |change| change.serial);
+            self.run.change_limit.includes(serial)
+        });
+        let decision = match decision {
+            Ok(decision) => decision,
+            Err(next) => {
+                self.pause_before(&next, serial);
+                self.report_changes(&overview, Some(&next));
+                self.overview = Some(overview);
+                return;
+            }
+        };
         let is_expected =
             matches!(decision, Decision::Stop(reason) if reconciler.is_expected(reason));
         if decision == Decision::Done {
@@ -148,10 +171,31 @@ impl Coordinator {
         self.overview = Some(overview);
     }
 
-    /// Reports who is up, and which changes remain.
+    /// Waits for the user. The nodes are surveyed again afterwards, so the change is still checked.
+    fn pause_before(&mut self, change: &Change, serial: usize) {
+        let can_be_manual = self.config.practice && manual::supports(change);
+        self.run.paused_change =
+            Some(PausedChange { serial, kind: change.kind, can_be_manual, part: None });
+        self.run.is_before_change = true;
+    }
+
+    /// Tells the screen where the changes wait, if that is news.
+    pub(super) fn report_pause(&mut self) {
+        let pause = self.run.pause().filter(|_| self.config.keep_open);
+        if pause != self.pause {
+            self.pause.clone_from(&pause);
+            self.emit(Entry::new(RunEvent::Unknown, Detail::Paused { pause }));
+        }
+    }
+
     fn report_progress(&mut self, overview: &Overview) {
+        self.report_changes(overview, None);
+    }
+
+    /// Reports who is up, and which changes remain. `next` is a change that waits for the user.
+    fn report_changes(&mut self, overview: &Overview, next: Option<&Change>) {
         let (Some(reconciler), cluster) = (&self.reconciler, &self.config.cluster) else { return };
-        let (finished, current) = (reconciler.finished(), reconciler.current());
+        let (finished, current) = (reconciler.finished(), reconciler.current().or(next));
         let remaining = change_report::remaining(cluster, &mut self.reviewed, finished, current);
         let voters = change_report::voters(cluster, &overview.assessment);
         self.emit_all(change_report::entries(remaining, voters));

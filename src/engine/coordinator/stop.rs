@@ -28,6 +28,9 @@ impl Coordinator {
             (self.stop, self.run.stopping) = (StopRequest::Honored, true);
         } else {
             self.stop = StopRequest::Pending;
+            if self.run.is_changing() {
+                self.run.let_all_run(&self.config);
+            }
         }
     }
 
@@ -45,8 +48,11 @@ impl Coordinator {
             let mut nodes = nodes.map(|(_, node)| node).filter(runs);
             nodes.any(|node| node.step == step && !node.ended.contains_key(&step))
         };
+        let is_in_shell = || self.run.is_changing_by_hand() && self.run.is_watched();
         match (&self.run.phase, &self.reconciler) {
             _ if !self.config.is_mutating() || !self.state.went => true,
+            // A student continues later, and would lose the exercise if quorate finished it.
+            _ if self.config.practice && (self.pause.is_some() || is_in_shell()) => true,
             // Until they have a quorum, new members would start again on an empty disk.
             (Phase::Steps, _) => !is_in(Step::Start),
             // A certificate must not stay without its key.

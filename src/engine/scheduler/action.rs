@@ -13,5 +13,7 @@ pub enum NextAction {
     PlanStep,
     /// Begin a step that the user does by hand.
     BeginManualStep(Step),
+    /// Build the tasks of the step that the user does, or watches.
+    PlanManualStep,
     EndStep(StepOutcome),
 }

@@ -8,6 +8,7 @@ use std::{
     time::Duration,
 };
 
+use super::pause::ChangeLimit;
 use crate::{
     cluster::MemberName,
     diagnose::evidence::Evidence,
@@ -18,23 +19,31 @@ use crate::{
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     findings::{Diagnosis, found},
     reconcile::{Approval, address::old_address, tasks},
-    record::Entry,
+    record::{
+        Entry,
+        guidance::{ManualMode, PausedChange},
+    },
     script::Task,
     steps::{
         Assignment, ExistingCluster, NodeContext, Role, SurveyedNode,
         install::peer_copy::{MissingItem, PeerCopy},
-        manual_tasks,
         verify::measurement::Measurements,
     },
 };
 
 /// The progress of every node, and the run-wide state.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct RunProgress {
     pub nodes: BTreeMap<MemberName, NodeProgress>,
     pub phase: Phase,
     /// The last step that each node may run.
     pub run_until: BTreeMap<MemberName, Step>,
+    pub change_limit: ChangeLimit,
+    /// The change that the run last paused before.
+    pub paused_change: Option<PausedChange>,
+    /// The run waits there.
+    pub is_before_change: bool,
     /// The existing cluster, once all nodes were surveyed.
     pub existing: Option<Arc<ExistingCluster>>,
     /// How long workers pause before a survey, while the run waits for members.
@@ -159,9 +168,14 @@ pub struct Locks {
 }
 
 /// A step that the user does on a node, or still watches after it has ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ManualStep {
     pub step: Step,
+    pub mode: ManualMode,
+    /// `None` until they are built from a new survey.
+    pub tasks: Option<Vec<Task>>,
+    /// The task that quorate runs next for the user.
+    pub automatic: Option<Task>,
     /// The next check is due.
     pub due: bool,
     /// An earlier check found the step incomplete.
@@ -230,6 +244,7 @@ impl RunProgress {
     pub fn let_all_run(&mut self, config: &RunConfig) {
         let last = config.steps().last().copied().unwrap_or(Step::Verify);
         self.run_until = self.nodes.keys().map(|name| (name.clone(), last)).collect();
+        (self.change_limit, self.is_before_change) = (ChangeLimit::All, false);
     }
 
     /// Whether all participating nodes have finished `step` without failing.
@@ -371,7 +386,7 @@ impl RunProgress {
             }
             JobResult::Locked | JobResult::Unlocked => Vec::new(),
             JobResult::LockConflict(finding) => self.record_lock_conflict(node, *finding),
-            JobResult::ManualStepChecked(all_done) => progress.record_check(node, all_done),
+            JobResult::ManualStepChecked(open) => progress.record_check(node, open.as_ref()),
             JobResult::Undone(outcome) => self.record_undo(config, node, &outcome),
             JobResult::CopyOffer { to, missing, copy } => {
                 self.offer_copy(&to, &missing, copy.map(|copy| *copy))
@@ -428,26 +443,34 @@ impl RunProgress {
         [finding].into_iter().chain(self.end_step(node, StepOutcome::Failed)).collect()
     }
 
-    /// Builds the tasks of a node's current step from its facts.
-    pub fn plan_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Entry> {
+    /// Builds tasks from a node's facts, and its part in the current round.
+    pub(super) fn build_tasks(
+        &mut self,
+        config: &RunConfig,
+        node: &MemberName,
+        build: impl FnOnce(&NodeContext<'_>) -> Vec<Task>,
+    ) -> Option<Vec<Task>> {
         let assignment = self.round().and_then(|round| round.nodes.get(node).cloned());
-        let member = config.cluster.member(node);
-        let (Some(progress), Some(member)) = (self.nodes.get_mut(node), member) else {
-            return Vec::new();
-        };
-        let (Some(surveyed), Some(files)) = (&mut progress.surveyed, config.vault.files_for(node))
-        else {
-            return Vec::new();
-        };
+        let (member, files) = (config.cluster.member(node)?, config.vault.files_for(node)?);
+        let surveyed = self.nodes.get_mut(node)?.surveyed.as_mut()?;
         surveyed.inputs.assignment = assignment;
+        Some(build(&NodeContext::new(&config.cluster, member, files, surveyed)))
+    }
+
+    /// Builds the tasks of a node's current step.
+    pub fn plan_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Entry> {
+        let Some(step) = self.nodes.get(node).map(|progress| progress.step) else {
+            return Vec::new();
+        };
+        let tasks = self.build_tasks(config, node, |context| tasks(step, context));
+        let Some((tasks, progress)) = tasks.zip(self.nodes.get_mut(node)) else {
+            return Vec::new();
+        };
         let first = !progress.tasks.announced;
-        let build_tasks = if progress.is_manual { manual_tasks } else { tasks };
-        let context = NodeContext::new(&config.cluster, member, files, surveyed);
-        let tasks = build_tasks(progress.step, &context);
         let plans = tasks.iter().map(Task::plan).collect();
         progress.tasks.todo = tasks.into();
         (progress.tasks.announced, progress.tasks.planned) = (true, true);
-        let (node, step) = (node.clone(), progress.step);
+        let node = node.clone();
         let planned = RunEvent::Planned { node: node.clone(), step, tasks: plans }.into();
         if first {
             vec![RunEvent::StepStarted { node, step }.into(), planned]
@@ -505,7 +528,9 @@ impl NodeProgress {
             TaskOutcome::Changed => self.tasks.changed = true,
             TaskOutcome::Unchanged | TaskOutcome::Differs { .. } => {}
         }
-        if self.tasks.todo.pop_front().is_some_and(|task| task.resurvey) {
+        if self.is_manual {
+            self.finish_automatic_task();
+        } else if self.tasks.todo.pop_front().is_some_and(|task| task.resurvey) {
             self.surveyed = None;
         }
         Vec::new()
@@ -553,6 +578,6 @@ impl NodeProgress {
         // After a manual step, the facts may be stale.
         self.surveyed =
             self.surveyed.take().filter(|_| !self.is_manual && self.manual_step.is_none());
-        (self.is_manual, self.manual_step) = (false, self.kept_manual_step());
+        (self.is_manual, self.manual_step) = (false, self.kept_manual_step().cloned());
     }
 }

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::progress::{Round, RunProgress};
+use super::{
+    pause::ChangeLimit,
+    progress::{Round, RunProgress},
+};
 use crate::{
     cluster::MemberName,
     engine::{config::RunConfig, scheduler::progress::Phase},
@@ -73,6 +76,9 @@ impl RunProgress {
     /// Begins a round. Its nodes repeat steps that they have done before.
     pub(crate) fn begin_round(&mut self, round: Round) {
         self.nodes.values_mut().for_each(|progress| progress.busy_ms = 0);
+        if self.change_limit != ChangeLimit::All {
+            self.run_until.clear();
+        }
         for node in round.nodes.keys() {
             let Some((progress, first)) = self.nodes.get_mut(node).zip(round.steps.first()) else {
                 continue;

@@ -55,6 +55,8 @@ pub enum Command {
     Focus,
     /// Type the command shown into the shell.
     TypeCommand,
+    /// Give the shell the whole page, or shrink it again.
+    Enlarge,
     Help,
     /// Toggle member 1 to 5 of the quorum demo.
     Member(u8),
@@ -138,7 +140,7 @@ pub const KEYS: &[KeyBinding] = &[
     letter('r', Command::Retry, "r", "again"),
     letter('p', Command::Pause, "p", "pause before the next step, or continue"),
     letter('u', Command::Undo, "u", "undo a step on a node"),
-    letter('h', Command::Hint, "h", "a hint, then the whole line, then it is done for you"),
+    letter('h', Command::Hint, "h", "a hint, then more help"),
     letter('v', Command::Checks, "v", "the checks, and what they returned"),
     letter('d', Command::Diffs, "d", "the changes to files"),
     letter('x', Command::Script, "x", "the commands"),
@@ -151,6 +153,7 @@ pub const KEYS: &[KeyBinding] = &[
     plain(KeyCode::Delete, Command::Remove, "Del", "remove one"),
     plain(KeyCode::F(2), Command::Focus, "F2", "switch between shell and checklist"),
     plain(KeyCode::F(3), Command::TypeCommand, "F3", "type the command for the next check"),
+    plain(KeyCode::F(4), Command::Enlarge, "F4", "enlarge the shell, or shrink it again"),
     letter('1', Command::Member(1), "1", "switch the first member on or off"),
     letter('2', Command::Member(2), "2", "switch the second member on or off"),
     letter('3', Command::Member(3), "3", "switch the third member on or off"),

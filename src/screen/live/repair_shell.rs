@@ -3,8 +3,9 @@
 use super::exercise::{self, ExerciseJob};
 use crate::{
     cluster::MemberName,
+    event::state::NodeState,
     screen::{Context, Effect, Job},
-    training::exercise::{Exercise, ExerciseStep},
+    training::exercise::{Exercise, ExerciseStep, Repair},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,6 +63,24 @@ pub(super) fn on_probed(
 #[must_use]
 pub fn task(cx: &Context) -> Option<&'static Exercise> {
     cx.live.shell.as_ref()?.exercise.filter(|exercise| !exercise.is_fault())
+}
+
+/// The guided repair for this shell's fault, once the user knows the cause.
+#[must_use]
+pub fn guided_repair(cx: &Context) -> Option<Repair> {
+    cx.live.shell.as_ref()?.exercise?.guided_repair()
+}
+
+/// The command that points etcdctl to a member that is up, if the shell's own does not answer.
+#[must_use]
+pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
+    let own = super::member(cx, cx.live.shell.as_ref()?.node.as_str())?;
+    let is_up = |node: &&NodeState| {
+        super::member(cx, node.plan.name.as_str()).is_some_and(super::MemberStatus::is_up)
+    };
+    let url = cx.run.nodes.iter().find(is_up)?.plan.address.client_url();
+    let is_needed = cx.practice() && task(cx).is_none() && own.response.is_err();
+    is_needed.then(|| format!("export ETCDCTL_ENDPOINTS={url}  # a member that is up"))
 }
 
 /// The steps of a task; or else those of a fault, and then the checks that every member has to pass.

@@ -17,13 +17,13 @@ use super::PageId;
 use crate::{
     cluster::MemberName,
     event::{
-        Finding, Hint, RunEvent, Step, TaskOutcome,
-        state::{NodeState, TaskState, WatchState},
+        By, Finding, Hint, RunEvent, Step, TaskOutcome,
+        state::{Link, NodeState, TaskState, WatchState},
         words::number,
     },
-    record::{Detail, Entry},
+    record::{Detail, Entry, guidance::Part},
     screen::{
-        Context, Destination, Dialog, Effect, Page, RunCommand,
+        Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
         live::{RepairShell, exercise::help, repair_shell},
         widgets::{
@@ -34,7 +34,8 @@ use crate::{
             theme::Theme,
         },
     },
-    training::checklist::shell_input,
+    training::{checklist::checklist_item, exercise::Repair},
+    view::guidance::Checklist,
 };
 
 /// Rows of the page body in an 80×24 terminal.
@@ -42,8 +43,12 @@ const BODY_ROWS: u16 = 19;
 /// Rows above the shell at 80×24: command, checklist, problems, and the shell's title line.
 const LESSON_ROWS: u16 = 9;
 
+/// Rows above an enlarged shell: the next task, and the shell's title line.
+const MIN_LESSON_ROWS: u16 = 2;
+
 /// The step being done by hand, and the shell for it.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct ByHand {
     /// `None` while the page is closed.
     pub node: Option<MemberName>,
@@ -62,6 +67,8 @@ pub struct ByHand {
     /// The ID of the task that `hint` applies to.
     pub hinted_task: Option<String>,
     pub is_replay: bool,
+    pub is_enlarged: bool,
+    has_prompted: bool,
     /// Set while the shell's screen goes into the log.
     pub recording: Option<recording::Recording>,
     pub shell: Emulator,
@@ -89,24 +96,24 @@ impl fmt::Debug for Emulator {
     }
 }
 
-/// Rows above the shell, in a terminal with `rows` rows.
-#[must_use]
-pub fn lesson_rows(rows: u16) -> u16 {
-    let body = rows.saturating_sub(5);
-    if body < BODY_ROWS { body / 2 } else { LESSON_ROWS + (body - BODY_ROWS) / 3 }
-}
-
-/// The shell's size in rows and columns, in a terminal of this size. At least 2×2, because
-/// emulators cannot handle less.
-#[must_use]
-pub fn shell_size(columns: u16, rows: u16) -> (u16, u16) {
-    let extras = Extras { sidebar: true, ..Extras::default() };
-    let body = Parts::new(Rect::new(0, 0, columns, rows), extras).body;
-    let shell = Panel::inner(split_top(body, lesson_rows(rows)).1);
-    (shell.height.max(2), shell.width.max(2))
-}
-
 impl ByHand {
+    /// Rows above the shell.
+    fn lesson_rows(&self, cx: &Context) -> u16 {
+        match cx.window.1.saturating_sub(5) {
+            body if self.is_enlarged => MIN_LESSON_ROWS.min(body / 2),
+            body @ ..BODY_ROWS => body / 2,
+            body => LESSON_ROWS + (body - BODY_ROWS) / 3,
+        }
+    }
+
+    /// The shell's size in rows and columns. At least 2×2, because emulators cannot handle less.
+    fn shell_size(&self, cx: &Context) -> (u16, u16) {
+        let extras = Extras { sidebar: true, ..Extras::default() };
+        let body = Parts::new(Rect::new(0, 0, cx.window.0, cx.window.1), extras).body;
+        let shell = Panel::inner(split_top(body, self.lesson_rows(cx)).1);
+        (shell.height.max(2), shell.width.max(2))
+    }
+
     /// Opens a shell on the node, and starts checking the step there.
     pub(crate) fn open(&mut self, cx: &mut Context, node: MemberName, step: Step) -> Vec<Effect> {
         self.open_shell(cx, node, Some(step))
@@ -130,10 +137,9 @@ impl ByHand {
         let from = std::mem::replace(&mut cx.page, PageId::ByHand);
         cx.overlay = None;
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
-        let (rows, columns) = shell_size(cx.window.0, cx.window.1);
-        let shell = Emulator(vt100::Parser::new(rows, columns, 0));
-        let node = Some(node);
-        *self = Self { node, step, return_to: from, in_shell: true, shell, ..Self::default() };
+        *self = Self { node: Some(node), step, return_to: from, in_shell: true, ..Self::default() };
+        let (rows, columns) = self.shell_size(cx);
+        self.shell = Emulator(vt100::Parser::new(rows, columns, 0));
         let node = self.node.clone();
         let shell = node.map(|node| Effect::OpenShell { node, rows, columns });
         shell.into_iter().chain(self.watch(cx)).collect()
@@ -141,7 +147,7 @@ impl ByHand {
 
     fn watch(&self, cx: &Context) -> Option<Effect> {
         let (node, step) = (self.node.clone()?, self.step?);
-        let can_watch = cx.accepts_commands() && step.has_hands();
+        let can_watch = cx.accepts_commands() && step != Step::Preflight;
         can_watch.then(|| Effect::Send(RunCommand::Watch { nodes: vec![node], step }))
     }
 
@@ -150,7 +156,7 @@ impl ByHand {
         if cx.page != PageId::ByHand {
             return Vec::new();
         }
-        let (rows, columns) = shell_size(cx.window.0, cx.window.1);
+        let (rows, columns) = self.shell_size(cx);
         self.shell.0.screen_mut().set_size(rows, columns);
         vec![Effect::ResizeShell { rows, columns }]
     }
@@ -161,13 +167,35 @@ impl ByHand {
         self.shell.0.process(bytes);
     }
 
-    /// Handles an event of the run. After an undo, the step is checked again.
+    /// Types the first command of a repair, once the shell has printed its first prompt.
+    pub(crate) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
+        let screen = self.shell.screen();
+        let (row, column) = screen.cursor_position();
+        if self.has_prompted
+            || !screen.contents_between(row, 0, row, column).trim_end().ends_with('#')
+        {
+            return Vec::new();
+        }
+        self.has_prompted = true;
+        let command = repair_shell::redirect_etcdctl(cx);
+        command
+            .map(|command| Effect::ShellInput((command + "\r").into_bytes()))
+            .into_iter()
+            .collect()
+    }
+
+    /// Handles an event of the run. After quorate has run or undone the step, it is checked again.
     pub(crate) fn on_event(&mut self, cx: &mut Context, event: &RunEvent) -> Vec<Effect> {
         let is_this_node = |node: &MemberName| self.node.as_ref() == Some(node);
         let recheck = match event {
             RunEvent::StepUndone { node, .. }
             | RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } => {
                 is_this_node(node)
+            }
+            // quorate has taken the step over, which ends the checks.
+            RunEvent::StepEnded { node, step, by: By::Quorate, .. } => {
+                let is_by_quorate = self.checklist(cx).is_some_and(|list| list.mode.is_none());
+                is_this_node(node) && self.step == Some(*step) && is_by_quorate
             }
             _ => false,
         };
@@ -201,9 +229,50 @@ impl ByHand {
     /// The step's tasks on this node, in order.
     #[must_use]
     pub fn tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
-        let step = self.step;
-        let tasks = self.node(cx).map(|n| n.tasks.as_slice()).unwrap_or_default();
-        tasks.iter().filter(|t| Some(t.plan.id.step) == step).collect()
+        let Some((node, step)) = self.node(cx).zip(self.step) else { return Vec::new() };
+        node.tasks.iter().filter(|task| cx.run.is_planned(&node.plan.name, step, task)).collect()
+    }
+
+    /// The tasks on the checklist: all but quorate's own bookkeeping.
+    #[must_use]
+    pub fn listed_tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
+        let is_listed = |task: &&TaskState| {
+            !self.is_automatic(cx, task) || checklist_item(&task.plan.id).is_some()
+        };
+        self.tasks(cx).into_iter().filter(is_listed).collect()
+    }
+
+    fn checklist<'a>(&self, cx: &'a Context) -> Option<&'a Checklist> {
+        cx.run.guidance.checklist(self.node.as_ref()?, self.step?)
+    }
+
+    fn is_automatic(&self, cx: &Context, task: &TaskState) -> bool {
+        self.checklist(cx).is_some_and(|checklist| checklist.is_automatic(&task.plan.id.name))
+    }
+
+    /// Whether the results of the checks describe the node as it is now.
+    fn is_current(&self, cx: &Context) -> bool {
+        let is_lost = self.node(cx).is_some_and(|node| matches!(node.link, Link::Lost(_)));
+        // Only a change that is done by hand checks its finished steps again.
+        let is_past =
+            !cx.run.changes.is_empty() && self.ended(cx) && self.watch_state(cx).is_none();
+        !is_lost && !is_past && self.checklist(cx).is_some_and(|checklist| checklist.is_checked)
+    }
+
+    /// The command for the first open task, if one line is enough.
+    #[must_use]
+    pub fn next_command<'a>(&self, cx: &'a Context) -> Option<&'a str> {
+        let task = self.open_task(cx).filter(|_| self.is_current(cx))?;
+        self.checklist(cx)?.command(&task.plan.id.name)
+    }
+
+    /// The script of the first open task, if it is the user's, and needs no file from this computer.
+    fn next_script(&self, cx: &Context) -> Option<String> {
+        let is_placeholder = |line: &str| line.starts_with('<') && line.ends_with("…>");
+        let task = self.open_task(cx).filter(|task| !self.is_automatic(cx, task))?;
+        let script = Some(&task.plan.change).filter(|_| self.is_current(cx))?;
+        // A subshell keeps `set -e` and `exit` from ending the user's shell.
+        (!script.lines().any(is_placeholder)).then(|| format!("(\n{script})"))
     }
 
     /// The first task still to do.
@@ -225,13 +294,16 @@ impl ByHand {
         let tasks = self.tasks(cx);
         // Verify changes nothing, so it is done as soon as every check passes.
         let finished = self.ended(cx) || self.step == Some(Step::Verify);
-        finished && !tasks.is_empty() && tasks.iter().all(|task| task.holds)
+        finished && self.is_current(cx) && !tasks.is_empty() && tasks.iter().all(|task| task.holds)
             || repair_shell::is_done(cx)
     }
 
     /// Whether the step has succeeded or failed on this node. From then on, it is only checked.
     fn ended(&self, cx: &Context) -> bool {
-        self.node(cx).zip(self.step).is_some_and(|(node, step)| node.outcome(step).is_some())
+        let Some((node, step)) = self.node(cx).zip(self.step) else { return false };
+        // The outcome may be from an earlier round.
+        let waits = |part: &Part| part.step == step && part.nodes.contains(&node.plan.name);
+        node.outcome(step).is_some() && !cx.run.guidance.part().is_some_and(waits)
     }
 
     /// The keys to press once the step is done.
@@ -268,6 +340,11 @@ impl ByHand {
         if self.start_wait_time(cx).is_none() {
             return Vec::new();
         }
+        if !cx.run.changes.is_empty() {
+            let part = cx.run.guidance.part().filter(|part| part.step == Step::Start);
+            let nodes = part.into_iter().flat_map(|part| &part.nodes);
+            return nodes.filter(|node| Some(*node) != self.node.as_ref()).cloned().collect();
+        }
         let idle = |n: &&NodeState| {
             Some(&n.plan.name) != self.node.as_ref()
                 && n.step != Some(Step::Start)
@@ -277,16 +354,18 @@ impl ByHand {
     }
 
     fn can_undo(&self, cx: &Context) -> bool {
-        cx.running() && !cx.run.was_running && self.step.is_some_and(Step::has_tasks)
+        cx.running()
+            && !cx.run.was_running
+            && cx.run.changes.is_empty()
+            && self.step.is_some_and(Step::has_tasks)
     }
 
-    /// Escalates from a hint to the full command to quorate doing the task. The last level is
+    /// Escalates from a hint to quorate doing the step. The last level is
     /// unavailable once the step has ended, until it is undone or retried.
     fn next_hint(&self, cx: &Context) -> Option<Hint> {
         match self.hint {
             None => Some(Hint::Hint),
-            Some(Hint::Hint) => Some(Hint::Line),
-            Some(Hint::Line) => (!self.ended(cx)).then_some(Hint::Done),
+            Some(Hint::Hint | Hint::Line) => (!self.ended(cx)).then_some(Hint::Done),
             Some(Hint::Done) => None,
         }
     }
@@ -313,31 +392,33 @@ impl ByHand {
 
     /// The commands for the first open task.
     fn command(&self, cx: &Context) -> Option<String> {
-        repair_shell::next_command(cx).or_else(|| shell_input(&self.open_task(cx)?.plan))
+        let line =
+            repair_shell::next_command(cx).or_else(|| self.next_command(cx).map(str::to_owned));
+        line.or_else(|| self.next_script(cx))
     }
 
     /// Types the commands, for the user to read and to run with Enter.
     fn type_command(&mut self, cx: &Context) -> Vec<Effect> {
         self.in_shell = true;
         let Some(command) = self.command(cx) else { return Vec::new() };
-        let bracketed = command.contains('\n') && self.shell.screen().bracketed_paste();
         let task = self.open_task(cx).map(|task| task.plan.id.clone());
         let typed = self
             .node
             .clone()
             .map(|node| Entry::new(RunEvent::Unknown, Detail::CommandTyped { node, task }));
         let record = typed.map(|entry| Effect::Send(RunCommand::Record(vec![entry])));
-        std::iter::once(Effect::ShellInput(encode_paste(&command, bracketed)))
-            .chain(record)
-            .collect()
+        // Readline garbles a paste that is taller than the terminal, so a script goes line by line.
+        std::iter::once(Effect::ShellInput(encode_paste(&command, false))).chain(record).collect()
     }
 
     fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
         let step = self.step;
         cx.live.shell = None;
         // Keep checking a start that waits for the others, so that it counts as done by the user.
-        let unwatch = cx.accepts_commands() && self.start_wait_time(cx).is_none();
-        let unwatch = unwatch.then_some(Effect::Send(RunCommand::Unwatch));
+        // A change would not continue while it is checked.
+        let keeps_checking = self.start_wait_time(cx).is_some() && cx.run.changes.is_empty();
+        let unwatch =
+            (cx.accepts_commands() && !keeps_checking).then_some(Effect::Send(RunCommand::Unwatch));
         let back = Effect::Open(Destination::BackTo { page: std::mem::take(self).return_to, step });
         [Effect::CloseShell, back].into_iter().chain(unwatch).collect()
     }
@@ -350,9 +431,11 @@ impl Page for ByHand {
             && !self.done(cx)
             && self.command(cx).is_some())
         .then(|| KeyHint::new(&[Command::TypeCommand], "type next command"));
+        let resize =
+            KeyHint::new(&[Command::Enlarge], if self.is_enlarged { "shrink" } else { "enlarge" });
         if self.in_shell {
             let leave = KeyHint::new(&[Command::Focus], "leave the shell");
-            return std::iter::once(leave).chain(type_command).collect();
+            return std::iter::once(leave).chain(type_command).chain([resize]).collect();
         }
         let unstarted = self.unstarted_peers(cx);
         let label = match unstarted.len() {
@@ -366,15 +449,14 @@ impl Page for ByHand {
             && self.open_task(cx).is_some()
             && let Some(hint) = self.next_hint(cx)
         {
-            let label = match hint {
-                Hint::Hint => "hint",
-                Hint::Line => "the whole line",
-                Hint::Done => "do it for you",
-            };
+            let label = if hint == Hint::Done { "do it for you" } else { "hint" };
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }
         let help = help::next_label(cx).filter(|_| cx.live.shell.is_some());
         key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
+        if repair_shell::guided_repair(cx).is_some() && !self.done(cx) {
+            key_hints.push(KeyHint::new(&[Command::Guided], "step by step"));
+        }
         key_hints.extend(type_command);
         if !self.tasks(cx).is_empty() {
             key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
@@ -391,6 +473,7 @@ impl Page for ByHand {
             key_hints.push(KeyHint::new(&[Command::RecordShell], label));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        key_hints.push(resize);
         key_hints.push(KeyHint::new(&[Command::Back], "back"));
         key_hints.push(KeyHint::new(&[Command::Quit], "stop"));
         key_hints
@@ -399,6 +482,17 @@ impl Page for ByHand {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
             Command::Focus => self.in_shell = !self.in_shell,
+            Command::Guided => {
+                let next = match repair_shell::guided_repair(cx) {
+                    Some(Repair::Restore) => Effect::Open(Destination::Page(PageId::Backups)),
+                    _ => Effect::Exit(Exit::Repair),
+                };
+                return self.leave(cx).into_iter().chain([next]).collect();
+            }
+            Command::Enlarge => {
+                self.is_enlarged = !self.is_enlarged;
+                return self.resize(cx);
+            }
             Command::RecordShell => return self.toggle_recording(),
             Command::TypeCommand => {
                 return self
@@ -440,7 +534,7 @@ impl Page for ByHand {
         if self.node(cx).is_some_and(|n| n.undoing.is_some()) {
             return format!("Undoing it on {name}. The log shows each change.");
         }
-        let tasks = self.tasks(cx);
+        let tasks = self.listed_tasks(cx);
         let done = tasks.iter().filter(|t| t.holds).count();
         if self.done(cx) {
             let by_user =
@@ -461,7 +555,7 @@ impl Page for ByHand {
                 _ => format!("Your own shell on {name}. quorate runs {title} there."),
             };
         };
-        match watch.looked_ms {
+        match watch.looked_ms.filter(|_| self.is_current(cx)) {
             None => format!("Checking {name}, now and every 2 s."),
             Some(_) => format!("{done} of {} done on {name}. Checked every 2 s.", tasks.len()),
         }

@@ -214,6 +214,9 @@ impl Page for Cluster {
                 Some(ClusterAction::Log) => {
                     (cx.overlay, cx.scroll_offset) = (Some(Overlay::Log), 0);
                 }
+                Some(ClusterAction::Drill) if !can_drill(cx) => {
+                    return vec![Effect::Exit(Exit::CheckForDrill)];
+                }
                 Some(ClusterAction::Drill) => {
                     return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
                 }

@@ -1,5 +1,6 @@
-//! Guided mode: explains each step, and waits for the user before it runs.
+//! Guided mode: explains each step of the plan, and waits for the user before it runs.
 
+mod change;
 pub(crate) mod view;
 
 use ratatui::buffer::Buffer;
@@ -7,7 +8,8 @@ use ratatui::buffer::Buffer;
 use super::PageId;
 use crate::{
     cluster::MemberName,
-    event::{Step, state::NodeState, words::number},
+    event::{Intent, RunEvent, Step, state::NodeState, words::number},
+    record::{Detail, Record, guidance::Pause},
     screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
         input::{key_hints::KeyHint, keymap::Command},
@@ -25,6 +27,8 @@ pub struct Guided {
     pub step: Option<Step>,
     /// Index into [`Guided::choices`].
     pub choice: usize,
+    /// The user has begun a change by hand, and the engine is looking for its first part.
+    awaits_part: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +37,10 @@ pub enum GuidedChoice {
     Run(Vec<MemberName>),
     /// Do the step by hand on this node.
     ByHand(MemberName),
+    /// Run this change to an existing cluster, or what is left of it.
+    RunChange(usize),
+    /// Do this change by hand, part by part.
+    BeginByHand(usize),
     /// Show the lesson of the next step.
     Next(Step),
     /// Run all remaining steps without waiting.
@@ -45,6 +53,9 @@ impl Guided {
     /// The step shown; Verify once all steps are done.
     #[must_use]
     pub fn step(&self, cx: &Context) -> Step {
+        if is_change(cx) {
+            return change::step(cx);
+        }
         let current = self.step.or_else(|| cx.step());
         current.unwrap_or(Step::Verify)
     }
@@ -52,13 +63,16 @@ impl Guided {
     /// The choices, the most likely one first.
     #[must_use]
     pub fn choices(&self, cx: &Context) -> Vec<GuidedChoice> {
+        if is_change(cx) {
+            return change::choices(cx);
+        }
         let step = self.step(cx);
         let pending: Vec<_> = cx.run.nodes.iter().filter(|n| !n.is_past(step)).collect();
         let names =
             |nodes: &[&NodeState]| nodes.iter().map(|n| n.plan.name.clone()).collect::<Vec<_>>();
         let Some(first) = pending.first() else {
-            return step
-                .next()
+            let next = steps(cx).iter().skip_while(|own| **own != step).nth(1).copied();
+            return next
                 .map(GuidedChoice::Next)
                 .into_iter()
                 .chain([GuidedChoice::RunRemaining])
@@ -95,6 +109,9 @@ impl Guided {
     /// Whether quorate is running the step shown, or undoing one. Work by hand does not count.
     #[must_use]
     pub fn is_running(&self, cx: &Context) -> bool {
+        if is_change(cx) {
+            return cx.run.guidance.pause().is_none();
+        }
         let step = self.step(cx);
         let busy = |n: &NodeState| {
             n.undoing.is_some()
@@ -108,7 +125,8 @@ impl Guided {
     /// The node that `u` undoes: the selected one, or else the first that has done the step.
     fn undo_node(&self, cx: &Context) -> Option<usize> {
         let step = self.step(cx);
-        let undoable = step.has_tasks() && step != Step::Reset && !cx.run.was_running;
+        let undoable =
+            step.has_tasks() && step != Step::Reset && !cx.run.was_running && !is_change(cx);
         let selected = cx.selected().is_some_and(|n| n.is_past(step)).then_some(cx.node);
         let first = || cx.run.nodes.iter().position(|n| n.is_past(step));
         selected.or_else(first).filter(|_| undoable && cx.running() && !self.is_running(cx))
@@ -125,21 +143,44 @@ impl Guided {
     }
 
     /// Opens the commands of the step shown, or of the first step with commands. The engine plans
-    /// a step that has not begun once it is watched.
+    /// a step that has not begun once it is probed.
     pub(crate) fn show_commands(&self, cx: &mut Context) -> Vec<Effect> {
         (cx.overlay, cx.scroll_offset) = (Some(Overlay::Script), 0);
-        let step = self.commands_step(cx);
+        let Some(step) = self.commands_step(cx).filter(|_| !is_change(cx)) else {
+            return Vec::new();
+        };
         let is_planned =
             |node: &&NodeState| node.tasks.iter().any(|task| task.plan.id.step == step);
-        let node = cx.selected().filter(|node| step.has_tasks() && !is_planned(node));
+        let node = cx.selected().filter(|node| !is_planned(node));
         let watch =
-            |node: &NodeState| RunCommand::Watch { nodes: vec![node.plan.name.clone()], step };
+            |node: &NodeState| RunCommand::Probe { nodes: vec![node.plan.name.clone()], step };
         node.filter(|_| !self.is_running(cx)).map(watch).map(Effect::Send).into_iter().collect()
     }
 
-    /// The step whose commands `x` shows.
-    pub(crate) fn commands_step(&self, cx: &Context) -> Step {
-        self.step(cx).max(Step::Certificates)
+    /// The step whose commands `x` shows; `None` for all that have run.
+    pub(crate) fn commands_step(&self, cx: &Context) -> Option<Step> {
+        if is_change(cx) {
+            return cx.run.guidance.part().map(|part| part.step);
+        }
+        Some(self.step(cx).max(Step::Certificates)).filter(|step| step.has_tasks())
+    }
+
+    /// Resets the menu at each pause, and opens the shell once the first part of a change is known.
+    pub(crate) fn on_record(&mut self, cx: &mut Context, record: &Record) -> Option<Effect> {
+        if cx.page != PageId::Guided {
+            return None;
+        }
+        let Some(Detail::Paused { pause: Some(pause) }) = record.detail.as_deref() else {
+            if matches!(record.event, RunEvent::TaskStarted { .. }) && cx.overlay.is_none() {
+                cx.select_busy_node();
+            }
+            return None;
+        };
+        let awaits_part = std::mem::take(self).awaits_part;
+        let part = Pause::change(pause)?.part.as_ref()?;
+        let node = part.nodes.first()?.clone();
+        cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
+        awaits_part.then_some(Effect::Open(Destination::ByHand { node, step: part.step }))
     }
 
     fn run_choice(&mut self, cx: &mut Context, choice: GuidedChoice) -> Vec<Effect> {
@@ -153,6 +194,10 @@ impl Guided {
                 vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
             }
             GuidedChoice::ByHand(node) => vec![Effect::Open(Destination::ByHand { node, step })],
+            GuidedChoice::RunChange(serial) | GuidedChoice::BeginByHand(serial) => {
+                self.awaits_part = matches!(choice, GuidedChoice::BeginByHand(_));
+                vec![Effect::Send(RunCommand::RunChange { serial, by_hand: self.awaits_part })]
+            }
             GuidedChoice::Preview(node) => {
                 cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(0);
                 self.show_commands(cx)
@@ -175,8 +220,8 @@ impl Page for Guided {
         let choices = self.choices(cx);
         if let Some(choice) = choices.get(self.choice) {
             let label = match choice {
-                GuidedChoice::Run(_) => "run",
-                GuidedChoice::ByHand(_) => "open a shell",
+                GuidedChoice::Run(_) | GuidedChoice::RunChange(_) => "run",
+                GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => "open a shell",
                 GuidedChoice::Next(_) => "next step",
                 GuidedChoice::RunRemaining => "run all",
                 GuidedChoice::Preview(_) => "show them",
@@ -195,8 +240,11 @@ impl Page for Guided {
         if self.step(cx) == Step::Configure && !cx.run.files.is_empty() {
             key_hints.push(KeyHint::new(&[Command::Diffs], "file"));
         }
-        key_hints.push(KeyHint::new(&[Command::Script], "commands"));
-        if cx.capabilities.shell {
+        // The commands of a change are built when it begins.
+        if cx.run.guidance.paused_change().is_none_or(|change| change.part.is_some()) {
+            key_hints.push(KeyHint::new(&[Command::Script], "commands"));
+        }
+        if cx.capabilities.shell && (!is_change(cx) || cx.run.guidance.part().is_some()) {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
         if !choices.is_empty() {
@@ -238,13 +286,19 @@ impl Page for Guided {
 
     fn status_line(&self, cx: &Context) -> String {
         let step = self.step(cx);
-        let position =
-            Step::BOOTSTRAP.iter().position(|s| *s == step).map_or(0, |position| position + 1);
-        let steps = Step::BOOTSTRAP.len();
+        let position = steps(cx).iter().position(|s| *s == step).map_or(0, |position| position + 1);
+        let steps = steps(cx).len();
         let done = cx.run.nodes.iter().filter(|n| n.is_past(step)).count();
         let total = cx.run.nodes.len();
+        if cx.run.is_finishing_first {
+            return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
+                .to_owned();
+        }
         if cx.run.stopping {
             return "Stopping after the current change. Ctrl-C stops now.".to_owned();
+        }
+        if is_change(cx) {
+            return change::status_line(cx);
         }
         let nodes = number(total);
         match done {
@@ -266,7 +320,11 @@ impl Page for Guided {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        view::draw(self, cx, theme, parts.body, buf);
+        if is_change(cx) {
+            change::draw(self, cx, theme, parts.body, buf);
+        } else {
+            view::draw(self, cx, theme, parts.body, buf);
+        }
     }
 
     fn fills_window(&self, _: &Context) -> bool {
@@ -282,10 +340,21 @@ impl Page for Guided {
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        // Preflight has already run, but its lesson has not been shown yet.
-        let step = if cx.run.went { cx.step() } else { Some(Step::Preflight) };
-        *self = Self { step, choice: 0 };
-        let effects = if cx.run.went { cx.pause_after_step() } else { Vec::new() };
+        *self = Self::default();
+        let effects = if cx.run.guidance.pause().is_some() {
+            Vec::new()
+        } else if cx.run.went {
+            self.step = cx.step();
+            cx.pause_after_step()
+        } else if is_setup_begun(cx) {
+            // The page follows the probes to the first step that is not done.
+            let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+            vec![Effect::Send(RunCommand::Probe { nodes, step: Step::Certificates })]
+        } else {
+            // Preflight has already run, but its lesson has not been shown yet.
+            self.step = Some(Step::Preflight);
+            Vec::new()
+        };
         // Guided mode waits after each step anyway, so there is no pause to end.
         cx.run_until = None;
         effects
@@ -293,12 +362,30 @@ impl Page for Guided {
 
     /// Marks the step shown, even if it is done: the next one begins when the user says so.
     fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+        if is_change(cx) {
+            return breadcrumbs::for_run(cx);
+        }
         breadcrumbs::for_steps(cx, Some(self.step(cx)))
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {
         Some(self.step(cx))
     }
+}
+
+/// Whether the plan consists of changes to an existing cluster.
+fn is_change(cx: &Context) -> bool {
+    !cx.run.changes.is_empty()
+}
+
+/// Whether an earlier run, or the user, has begun the setup.
+fn is_setup_begun(cx: &Context) -> bool {
+    let mut surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
+    cx.run.has_intent(Intent::Up) && !is_change(cx) && surveys.any(|seen| !seen.there.is_empty())
+}
+
+fn steps(cx: &Context) -> &[Step] {
+    cx.run.started.as_ref().map_or(&[], |started| &started.steps)
 }
 
 /// Finds a node that has finished `step`, preferring one done by hand. The flag is set if it was.

@@ -70,7 +70,7 @@ impl Review {
     #[must_use]
     pub fn actions(&self, cx: &Context) -> Vec<ReviewAction> {
         if cx.request.operation.snapshot().is_some() {
-            return vec![ReviewAction::Cancel, ReviewAction::RunAll];
+            return vec![ReviewAction::Cancel, ReviewAction::RunAll, ReviewAction::Guided];
         }
         if cx.run.has_nothing_to_do() {
             return vec![ReviewAction::Cancel, ReviewAction::Verify];
@@ -79,18 +79,19 @@ impl Review {
         let actions =
             [ReviewAction::Cancel, ReviewAction::Save, ReviewAction::RunAll, ReviewAction::Guided]
                 .into_iter();
-        // Guided mode would skip the confirmation.
-        let actions = actions.filter(|action| *action != ReviewAction::Guided || !changes_ca(cx));
         actions.filter(|action| *action != ReviewAction::Save || can_save).collect()
     }
 
-    /// Selects guided mode for a new practice cluster, and otherwise running: on real machines, that
+    /// Selects guided mode for a new practice cluster or a fault that it teaches, and otherwise running: on real machines, that
     /// asks once more. A reset is never preselected.
     fn select_default(&mut self, cx: &mut Context) {
         let actions = self.actions(cx);
         let is_reset = cx.run.has_intent(Intent::Reset);
-        let preferred = match (cx.practice(), cx.run.was_running) {
+        let is_lesson =
+            cx.live.fault().is_some_and(|fault| fault.exercise.guided_repair().is_some());
+        let preferred = match (cx.practice(), cx.run.was_running && cx.run.has_existing_cluster()) {
             _ if cx.run.has_nothing_to_do() => ReviewAction::Verify,
+            _ if is_lesson && actions.contains(&ReviewAction::Guided) => ReviewAction::Guided,
             (true, false) if !cx.run.is_restore() => ReviewAction::Guided,
             (false, _) if is_reset => ReviewAction::Cancel,
             _ => ReviewAction::RunAll,
@@ -167,11 +168,13 @@ impl Page for Review {
             Command::Enter => match self.selected(cx) {
                 ReviewAction::Cancel => return cancel(cx),
                 ReviewAction::Save => return save(cx),
-                ReviewAction::RunAll if cx.request.operation.snapshot().is_some() => {
+                ReviewAction::RunAll | ReviewAction::Guided
+                    if cx.request.operation.snapshot().is_some() =>
+                {
                     let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
                     cx.dialogs.extend(name.map(Dialog::restore));
                 }
-                ReviewAction::RunAll if changes_ca(cx) => {
+                ReviewAction::RunAll | ReviewAction::Guided if changes_ca(cx) => {
                     let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
                     cx.dialogs.extend(name.map(Dialog::change_ca));
                 }
@@ -231,6 +234,9 @@ impl Page for Review {
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
+        if choice == Choice::StartRun && self.selected(cx) == ReviewAction::Guided {
+            return vec![Effect::Open(Destination::Page(PageId::Guided))];
+        }
         if choice == Choice::StartRun {
             return start_run();
         }

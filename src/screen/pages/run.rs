@@ -39,6 +39,9 @@ impl Page for Run {
                 "{name} cannot be reached ({reason}). The machine itself keeps running."
             );
         }
+        if is_paused(cx) && !cx.run.changes.is_empty() {
+            return "Paused: the next step does not begin. p continues.".to_owned();
+        }
         if let Some(last_step) = cx.run_until {
             return format!("Paused: every node stops after {}. p continues.", last_step.title());
         }
@@ -87,7 +90,7 @@ impl Page for Run {
         ];
         if cx.run.went && cx.running() {
             key_hints.push(KeyHint::new(&[Command::Guided], "guided"));
-            let label = if cx.run_until.is_some() { "continue" } else { "pause" };
+            let label = if is_paused(cx) { "continue" } else { "pause" };
             key_hints.push(KeyHint::new(&[Command::Pause], label));
         }
         if cx.capabilities.shell {
@@ -148,8 +151,14 @@ fn shown_step(cx: &Context) -> Option<Step> {
     }
 }
 
+/// A guided change that was tried again also waits here.
+fn is_paused(cx: &Context) -> bool {
+    cx.run_until.is_some() || cx.run.went && cx.run.guidance.pause().is_some()
+}
+
 fn toggle_pause(cx: &mut Context) -> Vec<Effect> {
-    if cx.run_until.take().is_some() {
+    if is_paused(cx) {
+        cx.run_until = None;
         return vec![Effect::Send(RunCommand::Go)];
     }
     cx.pause_after_step()

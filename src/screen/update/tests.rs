@@ -305,10 +305,8 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     send_event(&mut model, 10, RunEvent::Watching { node: node.clone(), step, look: None });
     send_event(&mut model, 11, RunEvent::Watched { node, step, wrong: None });
     press(&mut model, KeyCode::F(2));
-    for _ in 0..2 {
-        let effects = press(&mut model, KeyCode::Char('h'));
-        assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
-    }
+    let effects = press(&mut model, KeyCode::Char('h'));
+    assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
     assert!(press(&mut model, KeyCode::Char('h')).is_empty(), "it is tried again, not done twice");
     let effects = press(&mut model, KeyCode::Enter);
     assert!(matches!(effects.as_slice(), [Effect::CloseShell, Effect::Send(RunCommand::Unwatch)]));

@@ -59,14 +59,24 @@ fn steps(cx: &Context) -> Vec<Row<'_>> {
     let verify = match (cx.run.changes.is_verifying(), cx.run.nodes.len()) {
         (false, _) => (StepStatus::Pending, "Verify", String::new()),
         (true, total) if verified == total => (StepStatus::Done, "Verify", String::new()),
+        (true, _) if cx.run.guidance.pause().is_some() => {
+            (StepStatus::Current, "Verify", "next".to_owned())
+        }
         (true, _) => (StepStatus::Current, "Verify", "checking every member".to_owned()),
     };
     changes.chain([verify]).collect()
 }
 
 fn change_row<'a>(cx: &Context, change: &'a ChangeRow) -> Row<'a> {
+    let paused = cx.run.guidance.paused_change();
+    let is_next = paused.is_some_and(|paused| paused.serial == change.change.serial);
     let (status, note) = match change.status {
+        ChangeStatus::Pending if is_next => (StepStatus::Current, "next".to_owned()),
         ChangeStatus::Pending => (StepStatus::Pending, change.change.details()),
+        ChangeStatus::Running { .. } if cx.run.guidance.pause().is_some() => {
+            let note = if cx.run.guidance.part().is_some() { "begun" } else { "next" };
+            (StepStatus::Current, note.to_owned())
+        }
         ChangeStatus::Running { since_ms } => {
             let seconds = cx.run_ms().saturating_sub(since_ms) / 1000;
             let time = if seconds > 0 { format!(" {seconds} s") } else { String::new() };

@@ -114,7 +114,9 @@ fn run_badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
         _ if model.page == PageId::ByHand => "BY HAND",
         (false, true) if model.run.ready => "READY",
         (false, true) => "CHECKING",
-        (true, true) if model.run_until.is_some() => "PAUSED",
+        (true, true) if model.run_until.is_some() || model.run.guidance.pause().is_some() => {
+            "PAUSED"
+        }
         (true, true) => "RUNNING",
     };
     (label, theme.busy)
@@ -138,7 +140,9 @@ fn activity(model: &Model) -> Option<String> {
         _ if model.succeeded() => return None,
         (false, _) => NO_CHANGES,
         (true, true) if model.cluster().health == ClusterHealth::NotStarted => return None,
-        (true, true) if model.run_until.is_some() => "paused",
+        (true, true) if model.run_until.is_some() || model.run.guidance.pause().is_some() => {
+            "paused"
+        }
         (true, true) => "running",
         (true, false) => "stopped safely",
     };

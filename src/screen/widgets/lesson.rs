@@ -5,13 +5,38 @@ use ratatui::text::{Line, Span};
 use super::{prose, row_writer::RowWriter, theme::Theme};
 use crate::{
     event::Step,
-    screen::{Context, Overlay},
-    training::lesson::{Block, Lesson, lesson_for},
+    screen::{Context, Overlay, live::repair_shell},
+    steps::OperationKind,
+    training::{
+        exercise::Repair,
+        lesson::{Block, Lesson, backups, behind_change, lesson_for},
+    },
 };
 
 /// The lesson for `step`, without the parts about a lab that the user does not follow.
 pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
-    let mut lesson = lesson_for(step, cx.run.installs_release);
+    for_user(cx, lesson_for(step, cx.run.installs_release))
+}
+
+/// The lesson for what the run is doing. A rejoin and a restore go through the steps of a setup, but
+/// for other reasons.
+pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
+    let pause = cx.run.guidance.last_pause.as_ref().filter(|_| cx.running());
+    let change = pause.and_then(|pause| behind_change(pause.change()?.kind));
+    let of_run = if is_rebuild(cx) { Some(backups()) } else { change };
+    let lesson = match repair_shell::guided_repair(cx) {
+        Some(Repair::Up) => Some(of(cx, Step::Members)),
+        Some(Repair::Restore) => Some(backups()),
+        None => of_run.filter(|_| step != Step::Verify),
+    };
+    lesson.map_or_else(|| of(cx, step), |own| for_user(cx, own))
+}
+
+pub(crate) fn is_rebuild(cx: &Context) -> bool {
+    matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover)
+}
+
+fn for_user(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
     if !cx.follows_lab() {
         (lesson.lab, lesson.rationale, lesson.question) = Default::default();
     }
@@ -29,7 +54,8 @@ pub(crate) fn draw(
     skip: usize,
 ) {
     let all = all || cx.overlay == Some(Overlay::Why);
-    sections(&of(cx, cx.lesson.or(step).unwrap_or(Step::Verify)), theme, writer, all, skip);
+    let current = || current(cx, step.unwrap_or(Step::Verify));
+    sections(&cx.lesson.map_or_else(current, |picked| of(cx, picked)), theme, writer, all, skip);
 }
 
 /// Draws a lesson's sections. Without `all`, only its background and exercises.

@@ -15,8 +15,7 @@ use super::{
 use crate::{
     event::Step,
     screen::Context,
-    steps::OperationKind,
-    training::lesson::{Block, Lesson, backups},
+    training::lesson::Block,
     view::cluster::{ClusterHealth, ClusterState},
 };
 
@@ -118,7 +117,7 @@ fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &
 }
 
 /// How many members are up during a change, and what that means for clients.
-fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
+pub(crate) fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
     let count = format!("{} of {} members up.", cluster.up(), cluster.voters().count());
     let meaning = quorum::meaning(cluster);
     match cluster.health {
@@ -167,14 +166,17 @@ fn draw_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Bu
         writer.blank();
         prose::write(&mut writer, theme, &lesson::of(cx, Step::Members).background, &mut 0);
     } else {
-        lesson::sections(&lesson_of(cx, step), theme, &mut writer, true, 0);
+        lesson::sections(&lesson::current(cx, step), theme, &mut writer, true, 0);
     }
     writer.overflow_hint(theme.more("w"));
 }
 
 fn draw_short_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
-    let purpose =
-        if is_rolling(cx, step) { ROLLING_CHANGE.into() } else { lesson_of(cx, step).purpose };
+    let purpose = if is_rolling(cx, step) {
+        ROLLING_CHANGE.into()
+    } else {
+        lesson::current(cx, step).purpose
+    };
     let rows = usize::from(area.height.saturating_sub(FRAME_ROWS));
     let mut writer = Panel::new("Why").summary(theme.key_hint("w: more")).draw(theme, area, buf);
     for line in lesson::first_sentences(&purpose, theme, writer.width(), rows) {
@@ -182,15 +184,8 @@ fn draw_short_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &
     }
 }
 
-fn is_rebuild(cx: &Context) -> bool {
-    matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover)
-}
-
-/// A restore goes through the steps of a setup, but for other reasons.
-fn lesson_of(cx: &Context, step: Step) -> Lesson<'static> {
-    if is_rebuild(cx) { backups() } else { lesson::of(cx, step) }
-}
-
 fn is_rolling(cx: &Context, step: Step) -> bool {
-    !cx.run.changes.is_empty() && !is_rebuild(cx) && !matches!(step, Step::Members | Step::Verify)
+    !cx.run.changes.is_empty()
+        && !lesson::is_rebuild(cx)
+        && !matches!(step, Step::Members | Step::Verify)
 }

@@ -29,10 +29,12 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     // Step by step, only the commands of the current step matter.
     let step = match model.page {
         PageId::ByHand => model.pages.by_hand.step,
-        PageId::Guided => Some(model.pages.guided.commands_step(model)).filter(|s| s.has_tasks()),
+        PageId::Guided => model.pages.guided.commands_step(model),
         _ => None,
     };
-    let is_shown = |task: &&TaskState| step.is_none_or(|step| step == task.plan.id.step);
+    let is_shown = |task: &&TaskState| {
+        step.is_none_or(|step| model.run.is_planned(&node.plan.name, step, task))
+    };
     for task in node.tasks.iter().filter(is_shown) {
         let title = format!("{}  {}", task.plan.id, task.plan.title);
         prose::line(&mut writer, Line::from(Span::styled(title, theme.strong)), &mut skip);

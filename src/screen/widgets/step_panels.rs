@@ -22,6 +22,7 @@ use crate::{
         state::{Link, NodeState, WatchState},
         words::count,
     },
+    record::guidance::ManualMode,
     screen::Context,
     units,
 };
@@ -226,6 +227,10 @@ fn unfinished_cell(
     }
     if matches!(node.link, Link::Lost(_)) {
         return cell(theme.error(), &["connection lost", "no SSH"], width);
+    }
+    let mode = cx.run.guidance.checklist(&node.plan.name, step).and_then(|list| list.mode);
+    if manual_watch(node, step).is_some() && mode == Some(ManualMode::Probe) {
+        return cell("·".into(), &["to do"], width);
     }
     if manual_watch(node, step).is_some() {
         return cell(theme.running(), &["by hand", "by you"], width);

@@ -1,5 +1,7 @@
 //! The tasks that replace a member's data with a snapshot.
 
+pub mod manual;
+
 use super::{shell, snapshot::Snapshot};
 use crate::{
     cluster::Cluster,
@@ -16,10 +18,16 @@ use crate::{
 /// Precedes the reason in the output of a failed script.
 pub(crate) const FAILURE: &str = "not restored: ";
 
+/// The name of the task that restores the snapshot beside the data in use.
+pub const STAGE_TASK: &str = "restore";
+
+fn staged_dir(cluster: &Cluster) -> String {
+    format!("{}/aside.restoring", cluster.data_dir.display())
+}
+
 /// Sets `$staged`, the folder of the restored data, and `$token`, which marks it as complete.
 fn staged_variables(node: &NodeContext<'_>, record: &RestoreRecord) -> ScriptBuilder {
-    let staged = format!("{}/aside.restoring", node.cluster.data_dir.display());
-    Script::builder().var("staged", staged).var("token", &record.token)
+    Script::builder().var("staged", staged_dir(node.cluster)).var("token", &record.token)
 }
 
 /// Defines the shell function `restore_into`.
@@ -53,7 +61,7 @@ pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot
         .with_upload(snapshot.file.clone(), upload)
         .with_timeout(shell::timeout(Some(snapshot.file.bytes as u64)));
     let title = "Restore the snapshot beside the current data";
-    Task::new(Step::Configure, "restore", title, probe.build(), change)
+    Task::new(Step::Configure, STAGE_TASK, title, probe.build(), change)
 }
 
 /// Stops etcd, moves its data aside, and puts the staged data in its place.

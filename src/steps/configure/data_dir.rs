@@ -64,7 +64,13 @@ pub fn move_aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<Memb
         Script::new(probe_no_foreign_data(cluster, cluster_id, removed)),
         change.build().with_timeout(Duration::from_mins(2)),
     )
+    .with_command(format!("systemctl stop etcd; {}", move_aside_command(cluster)))
     .with_resurvey()
+}
+
+/// The command that renames the data by hand.
+pub(crate) fn move_aside_command(cluster: &Cluster) -> String {
+    format!(r#"mv {0}/member {0}."$(date +%s)""#, quoted_data_dir(cluster))
 }
 
 /// Creates the data directory, accessible only to the `etcd` user.
@@ -75,7 +81,6 @@ pub fn create(cluster: &Cluster) -> Task {
     let change = prelude(cluster)
         .var("allowed", DATA_DIR_ENTRIES)
         .include(include_str!("data_dir/refuse_other_files.sh"))
-        // The checklist offers this line as the command to type, so it has no variable.
         .line(format!("install -d -o etcd -g etcd -m 0700 {dir}/"))
         .line(format!("[ ! -e {dir}/member ] || chown -R etcd:etcd {dir}/member"));
     Task::new(
@@ -85,6 +90,7 @@ pub fn create(cluster: &Cluster) -> Task {
         probe.build(),
         change.build(),
     )
+    .with_command(format!("install -d -o etcd -g etcd -m 0700 {dir}"))
 }
 
 /// Defines the shell functions `move_data` and `move_data_back`, for a restart with the data in `$data`.

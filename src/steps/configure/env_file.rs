@@ -18,6 +18,9 @@ use crate::{
 
 const INITIAL_CLUSTER: &str = "ETCD_INITIAL_CLUSTER";
 const INITIAL_CLUSTER_STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
+/// Precedes the settings of a member that has joined. Also used as a regular expression.
+const JOINED_COMMENT: &str =
+    "# Rewritten after the join, so that etcd refuses to start without its data.";
 
 /// Returns a member's base settings, in the order that the lessons use.
 #[must_use]
@@ -270,7 +273,7 @@ fn unmanaged_lines(facts: &Facts, inputs: &NodeInputs) -> ScriptBuilder {
 
 fn other_lines(managed: &str, key_list: &str) -> ScriptBuilder {
     let variables = Script::builder().var("managed", managed).var("key_list", key_list);
-    variables.include(include_str!("env_file/other_lines.sh"))
+    variables.var("joined_comment", JOINED_COMMENT).include(include_str!("env_file/other_lines.sh"))
 }
 
 /// Returns a script that writes the managed settings to `temp`, followed by the user's lines.
@@ -287,6 +290,7 @@ pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder
         .include(cat(&content(node), r#""$temp""#))
         .var("data", node.moves_data_from().unwrap_or(&node.cluster.data_dir).display())
         .var("own_entry", own_entry(node.member))
+        .var("joined_comment", JOINED_COMMENT)
         .include(include_str!("env_file/keep_joined.sh"))
 }
 
@@ -509,7 +513,7 @@ mod tests {
         node.run(&mark_joined(member));
         assert_eq!(node.run(&probe_joined(member)), (0, String::new()));
         assert_eq!(node.differs(), (0, String::new()));
-        assert_eq!(node.file().lines().count(), 17);
+        assert_eq!(node.file().lines().count(), 18);
         // Rewriting the file keeps the member marked as joined.
         node.write();
         assert_eq!(node.run(&probe_joined(member)), (0, String::new()));

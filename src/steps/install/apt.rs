@@ -71,6 +71,7 @@ pub(super) fn repair_dpkg() -> Task {
         Script::new(probe),
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
+    .with_command("dpkg --configure -a")
     .with_resurvey()
 }
 
@@ -87,6 +88,7 @@ pub(crate) fn update_lists() -> Task {
         Script::new(probe),
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
+    .with_command("apt-get update")
     .with_resurvey()
 }
 
@@ -104,6 +106,7 @@ pub(crate) fn mask_unit() -> Task {
         probe.build(),
         Script::new("systemctl mask etcd\n"),
     )
+    .with_command("systemctl mask --now etcd")
     .with_undo("systemctl unmask etcd\n")
 }
 
@@ -122,6 +125,7 @@ pub(super) fn install_packages(facts: &Facts) -> Task {
         Script::new(INSTALLED_PROBE),
         change.build().with_timeout(INSTALL_TIMEOUT),
     )
+    .with_command(format!("apt-get install -y {}", package_names(facts).join(" ")))
     .with_undo(remove_script())
     .passed_in_survey(is_installed(facts))
     .with_resurvey()
@@ -146,6 +150,7 @@ pub(crate) fn unmask_unit(step: Step) -> Task {
         Script::new(probe),
         Script::new("systemctl unmask etcd\n"),
     )
+    .with_command("systemctl unmask etcd")
 }
 
 /// Parses a line from apt's status fd into the overall percentage and a message. The format is

@@ -32,5 +32,5 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
         // Allows for waiting on apt's lock.
         change.build().with_timeout(Duration::from_mins(6)),
     );
-    cleaning_helps(node.facts).then(|| task.with_resurvey())
+    cleaning_helps(node.facts).then(|| task.with_command("apt-get clean").with_resurvey())
 }

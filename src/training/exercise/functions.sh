@@ -11,3 +11,6 @@ is_written() { revisions_of "$1" | grep -qvxFf $start; }
 
 # etcd_logged TEXT: etcd has logged this since the exercise began.
 etcd_logged() { journalctl -q -u etcd --since "@$(stat -c %Y $start)" | grep -qF "$1"; }
+
+# The member list, for a node whose own member is down.
+members_of_others() { etcdctl --endpoints "https://${other_addresses%% *}:2379" member list; }

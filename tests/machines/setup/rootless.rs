@@ -10,7 +10,10 @@ use crate::{
             lab::{Lab, program, wait_until},
             user::{User, output_of},
         },
-        tui::exercises::{self, Machines},
+        tui::{
+            exercises::{self, Machines},
+            guided,
+        },
     },
     support::session::Session,
 };
@@ -84,6 +87,26 @@ pub(crate) fn every_exercise_that_is_offered_works_without_root(lab: &Lab) {
     let offered: Vec<_> = exercise::all().iter().filter(|e| e.works_with(false, version)).collect();
     let machines = Machines { dir: &user.home.join(OWN_DIR), run: &run };
     exercises::do_all(&|| exercises::open_known(user.terminal("quorate")), &machines, &offered);
+    user.sh("quorate practice delete").assert_exit(0);
+}
+
+pub(crate) fn a_rejoin_and_a_restore_are_done_by_hand_without_root(lab: &Lab) {
+    let user = User::create(lab);
+    let mut session =
+        user.terminal(&format!("quorate practice --machines 3 --subnet {}", lab.subnet()));
+    set_up_cluster(&mut session);
+    quit(session);
+    let inspect = |node: &str, script: &str| {
+        user.sh(&format!("quorate shell {node} practice <<'END'\n{script}\nEND")).code == 0
+    };
+    assert!(inspect("icc-etcd-3", guided::LOSE_DATA));
+    guided::rejoin_by_hand(&mut user.terminal("quorate up practice"), &inspect);
+
+    on_first(&user, "etcdctl put note kept-value");
+    let snapshot = guided::backup_path(&user.sh("quorate backup practice --json"));
+    on_first(&user, "etcdctl put note lost-value");
+    let restore = format!("quorate restore {snapshot} practice");
+    guided::restore_by_hand(&mut user.terminal(&restore), &inspect);
     user.sh("quorate practice delete").assert_exit(0);
 }
 

@@ -7,18 +7,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::{
-    cluster::{Etcd, file},
-    engine::Vault,
-    event::Step,
-    reconcile::tasks,
-    spec::Spec,
-    steps::{NodeContext, NodeInputs},
-    survey::Facts,
-    training::checklist::checklist_item,
-};
 use tempfile::TempDir;
 
+use super::{checklist::follow_checklist, guided::inspector};
 use crate::{
     machines::support::{lab::Lab, run::read_run_log},
     support::session::{Session, TIMEOUT},
@@ -28,6 +19,7 @@ use crate::{
 pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
 pub(super) const F3: &str = "\x1bOR";
+const F4: &str = "\x1bOS";
 pub(super) const DOWN: &str = "\x1b[B";
 
 /// Starts `up` in guided mode, and continues to the Certificates step.
@@ -92,44 +84,7 @@ pub(super) fn leave_shell(session: &mut Session) {
     session.press("\r");
 }
 
-/// Joins the hint commands of the named tasks into one line.
-pub(super) fn hint_commands(lab: &Lab, step: Step, names: &[&str]) -> String {
-    let text = fs::read_to_string(lab.file()).expect("the cluster file");
-    let cluster = file::read(&text, lab.dir(), None).expect("a cluster").cluster;
-    let vault =
-        Vault::open(&Spec::new(cluster.clone(), Etcd::default())).expect("its certificates");
-    let member = cluster.members.first().expect("a member");
-    let files = vault.files_for(&member.name).expect("its own");
-    // As on a fresh disk: apt has no lists yet.
-    let facts = &Facts { has_apt_lists: false, ..Facts::assumed(lab.release()) };
-    let all = tasks(
-        step,
-        &NodeContext { cluster: &cluster, member, files, facts, inputs: &NodeInputs::default() },
-    );
-    let line = |name: &&str| {
-        let task = all.iter().find(|task| task.id.name == *name).expect("a task of that name");
-        checklist_item(&task.plan()).and_then(|tick| tick.command).expect("a line")
-    };
-    names.iter().map(line).collect::<Vec<_>>().join("; ")
-}
-
-/// Returns the planned content of `path`, as `x` shows it.
-fn file(lab: &Lab, path: &str) -> String {
-    let run = lab.quorate(&["plan", &lab.file(), "--as", "sh"]);
-    let text = run.assert_exit(0).stdout.clone();
-    let name = Path::new(path).file_name().expect("a name").to_string_lossy().into_owned();
-    let offset = text.find(&format!(".{name}.new")).expect("the file is written");
-    let doc =
-        text.get(offset..).and_then(|t| t.split_once("<<'EOF'\n")).expect("a here-document").1;
-    doc.split_once("\nEOF\n").expect("its end").0.to_owned()
-}
-
-/// Writes a file with a here-document, sent as a bracketed paste.
-fn paste(session: &mut Session, path: &str, content: &str) {
-    session.press(&format!("\x1b[200~cat >{path} <<'EOF'\n{content}\nEOF\x1b[201~\r"));
-}
-
-pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &Lab) {
+pub(crate) fn the_setup_of_one_node_is_done_by_typing_what_the_screen_shows(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = start_guided(lab, state.path(), (80, 24));
     open_shell(&mut session);
@@ -140,47 +95,37 @@ pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &L
     session.wait_for("goon");
     session.press("hunter2-is-typed\r");
     wait_for_prompt(&mut session);
-    let certificates = |names: &[&str]| hint_commands(lab, Step::Certificates, names) + "\r";
-    session.press(&certificates(&["directory", "ca", "certificate"]));
-    session.wait_longer("✓ kubernetes.pem copied", STEP_TIMEOUT_FACTOR);
-    session.press(&certificates(&["key"]));
-    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
-    leave_shell(&mut session);
+    assert_eq!(do_step(lab, &mut session).len(), 3, "the undo has left the directory");
     session.wait_for("✓ by you");
     assert!(session.text().contains("as you did on icc-etcd-1"), "{}", session.text());
     run_step(&mut session, "Install");
 
-    let install = |names: &[&str]| format!("clear; {}\r", hint_commands(lab, Step::Install, names));
     open_shell(&mut session);
-    session.wait_longer("✗ etcd is installed", STEP_TIMEOUT_FACTOR);
-    session.press(&install(&["lists", "hold-back"]));
-    session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
-    session.press(&install(&["packages"]));
-    session.wait_longer("✓ etcd is installed", STEP_TIMEOUT_FACTOR);
-    session.press(&install(&["release"]));
-    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
-    leave_shell(&mut session);
+    assert_eq!(do_step(lab, &mut session).len(), 4);
     run_step(&mut session, "Configure");
 
     open_shell(&mut session);
-    session.wait_longer("✗ settings as planned", STEP_TIMEOUT_FACTOR);
-    configure_by_hand(lab, &mut session);
-    leave_shell(&mut session);
+    edit_starter_file_in_enlarged_shell(&mut session);
+    assert!(do_step(lab, &mut session).contains(&"blanks filled in".to_owned()));
     run_step(&mut session, "Start");
 
     open_shell(&mut session);
-    session.wait_longer("· has a leader", STEP_TIMEOUT_FACTOR);
-    session.press(&(hint_commands(lab, Step::Start, &["loaded", "enabled", "ready"]) + "\r"));
-    session.wait_longer("Not stuck: waiting for the others", STEP_TIMEOUT_FACTOR);
+    assert!(
+        follow_checklist(&mut session, "icc-etcd-1", &inspector(lab))
+            .contains(&"running".to_owned())
+    );
     session.press(F2);
     session.wait_longer("Enter start the other four", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    follow_checklist(&mut session, "icc-etcd-1", &inspector(lab));
     session.wait_for("Enter continue");
     session.press("\r");
     session.wait_longer("▸ Next: Verify", STEP_TIMEOUT_FACTOR);
     assert!(session.text().contains("✓ by you"), "{}", session.text());
     session.press("\r");
+    open_shell(&mut session);
+    assert_eq!(do_step(lab, &mut session), ["your test value"]);
     finish_run(session);
     let log = read_run_log(state.path());
     let node = "icc-etcd-1";
@@ -193,7 +138,7 @@ pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &L
         };
         assert_eq!(log.lines().filter(by).count(), 1, "{step}");
     }
-    assert_eq!(log.matches(r#""is":"hinted""#).count(), 3);
+    assert_eq!(log.matches(r#""is":"hinted""#).count(), 2);
     assert_eq!(log.matches(r#""is":"step_undone""#).count(), 1);
     assert!(!log.contains("hunter2"), "what was typed is in the log");
     if let Ok(keep) = std::env::var("QUORATE_KEEP_LOG") {
@@ -257,12 +202,11 @@ pub(crate) fn f3_and_enter_complete_every_step_and_repair_every_fault(lab: &Lab)
     super::faults::every_fault_is_repaired_and_reported(lab, state.path());
 }
 
-/// Uses each of the three hint levels once, undoes the step, and inspects the checks.
+/// Uses both levels of help once, undoes the step, and inspects the checks.
 fn use_hints_and_undo(session: &mut Session) {
     session.press(F2);
     for (offered, expected) in [
         ("h hint", "Hint: mkdir creates a directory"),
-        ("h the whole line", "Line: mkdir -p /etc/etcd"),
         ("h do it for you", "✓ key copied, private"),
     ] {
         session.wait_for(offered);
@@ -293,16 +237,26 @@ fn use_hints_and_undo(session: &mut Session) {
     wait_for_prompt(session);
 }
 
-/// Does the Configure step by hand, pasting the two files as `x` shows them.
-pub(super) fn configure_by_hand(lab: &Lab, session: &mut Session) {
-    session
-        .press(&format!("clear; {}\r", hint_commands(lab, Step::Configure, &["key", "data-dir"])));
-    session.wait_longer("2 of 4 done", STEP_TIMEOUT_FACTOR);
-    for path in ["/etc/profile.d/etcdctl.sh", "/etc/default/etcd"] {
-        let content = file(lab, path);
-        paste(session, path, &content);
-    }
-    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+/// Follows the checklist on icc-etcd-1, and leaves the shell. Returns the goals that were reached.
+pub(super) fn do_step(lab: &Lab, session: &mut Session) -> Vec<String> {
+    let reached = follow_checklist(session, "icc-etcd-1", &inspector(lab));
+    leave_shell(session);
+    reached
+}
+
+/// nano gets most of the window, and shows the blanks.
+fn edit_starter_file_in_enlarged_shell(session: &mut Session) {
+    session.wait_longer("etcd.default has __IP__ __NAME__ __STATE__", STEP_TIMEOUT_FACTOR);
+    session.press(F4);
+    session.wait_for("F4 shrink");
+    session.press("nano etcd.default\r");
+    session.wait_for(r#"ETCD_NAME="__NAME__""#);
+    session.wait_for("ETCD_KEY_FILE=");
+    session.press("\x18");
+    session.wait_until_gone("GNU nano");
+    session.press(F4);
+    session.wait_for("F4 enlarge");
+    wait_for_prompt(session);
 }
 
 /// Returns the index of the first row that contains `text`.
@@ -314,12 +268,11 @@ fn row(session: &Session, text: &str) -> usize {
 
 pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
-    let line = "mkdir -p /etc/etcd; cp *.pem /etc/etcd/";
     let mut session = start_guided(lab, state.path(), (60, 16));
     open_shell(&mut session);
     session.wait_longer("✗ /etc/etcd exists", STEP_TIMEOUT_FACTOR);
-    assert!(row(&session, line) < row(&session, "root@icc-etcd-1:~#"));
-    session.press(&format!("{line}\r"));
+    assert!(row(&session, "Type:  mkdir -p /etc/etcd") < row(&session, "root@icc-etcd-1:~#"));
+    session.press("mkdir -p /etc/etcd; cp *.pem /etc/etcd/\r");
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
     session.wait_for("✓ by you");

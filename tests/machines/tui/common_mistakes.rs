@@ -10,8 +10,8 @@ use quorate::{
 use tempfile::TempDir;
 
 use super::by_hand::{
-    F2, STEP_TIMEOUT_FACTOR, configure_by_hand, finish_run, hint_commands, leave_shell, open_shell,
-    run_step, start_guided, wait_for_prompt,
+    F2, STEP_TIMEOUT_FACTOR, do_step, finish_run, open_shell, run_step, start_guided,
+    wait_for_prompt,
 };
 use crate::{
     machines::support::lab::{Lab, wait_until},
@@ -92,26 +92,18 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
     run_step(&mut session, "Install");
     open_shell(&mut session);
     session.wait_longer("✗ etcd is installed", STEP_TIMEOUT_FACTOR);
-    let install = |names: &[&str]| hint_commands(lab, Step::Install, names) + "\r";
-    session.press(&install(&["lists", "hold-back"]));
+    let (hold, release) = ("systemctl mask etcd", "systemctl unmask etcd");
+    session.press(&format!("apt-get update; {hold}\r"));
     session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
     session.wait_longer("✓ etcd kept from starting", STEP_TIMEOUT_FACTOR);
-    let (hold, release) = (install(&["hold-back"]), install(&["release"]));
     let no_package = Mistake {
         command: &lab_commands(Step::Install),
         exits: true,
-        undo: &[
-            (release.trim(), "✗ etcd kept from starting"),
-            (hold.trim(), "✓ etcd kept from starting"),
-        ],
+        undo: &[(release, "✗ etcd kept from starting"), (hold, "✓ etcd kept from starting")],
         explanation: "has no package etcd",
     };
     assert_diagnosed(lab, &mut session, &no_package);
-    session.press(&install(&["packages"]));
-    session.wait_longer("✓ etcd is installed", STEP_TIMEOUT_FACTOR);
-    session.press(&release);
-    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
-    leave_shell(&mut session);
+    do_step(lab, &mut session);
     run_step(&mut session, "Configure");
 
     open_shell(&mut session);
@@ -125,7 +117,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
     assert_diagnosed(lab, &mut session, &template);
     session.wait_for("has no colon before");
     let key = "/etc/etcd/kubernetes-key.pem";
-    let right = hint_commands(lab, Step::Configure, &["key"]);
+    let right = format!("chgrp etcd {key}; chmod 0640 {key}");
     let closed = Mistake {
         command: &format!("chown root:root {key}; chmod 0600 {key}"),
         exits: true,
@@ -134,8 +126,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
     };
     assert_diagnosed(lab, &mut session, &closed);
     // Configure the node correctly, so that only the start is wrong.
-    configure_by_hand(lab, &mut session);
-    leave_shell(&mut session);
+    do_step(lab, &mut session);
     run_step(&mut session, "Start");
 
     open_shell(&mut session);

@@ -96,7 +96,7 @@ fn reopen(session: &mut Session, open: &dyn Fn() -> Session) {
 }
 
 /// Waits for the shell's prompt, and returns its node.
-fn shell_node(session: &mut Session) -> String {
+pub(super) fn shell_node(session: &mut Session) -> String {
     session.wait_longer(":~#", STEP_TIMEOUT_FACTOR);
     let screen = session.text();
     let (_, rest) = screen.split_once("root@").expect("the shell's title");
@@ -207,12 +207,13 @@ pub(super) fn repair_by_quorate(session: &mut Session, fault: &Exercise) {
         session.wait_longer("The backup restores", STEP_TIMEOUT_FACTOR);
         session.press(&format!("{RIGHT}\r"));
         session.wait_longer("all members at once", STEP_TIMEOUT_FACTOR);
-        session.choose(RIGHT, "Enter run all");
+        session.choose(LEFT, "Enter run all");
         session.press("\r");
         session.wait_for("To confirm, type practice");
         session.press("practice\r");
     } else {
-        session.wait_longer("Enter run all", STEP_TIMEOUT_FACTOR);
+        session.wait_longer("Guided, step by step", STEP_TIMEOUT_FACTOR);
+        session.choose(LEFT, "Enter run all");
         session.press("\r");
     }
     session.wait_longer("Repaired by quorate after", STEP_TIMEOUT_FACTOR);

@@ -105,7 +105,7 @@ pub(crate) fn every_fault_is_detected_and_can_be_repaired(lab: &Lab) {
     }
 }
 
-fn break_with(session: &mut Session, fault: &Exercise) {
+pub(super) fn break_with(session: &mut Session, fault: &Exercise) {
     session.choose(RIGHT, "Enter break it");
     session.press("\r");
     session.wait_for("Surprise me");

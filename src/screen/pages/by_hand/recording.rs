@@ -57,7 +57,7 @@ impl ByHand {
 
     /// Shows recorded rows in a replay. If the window is smaller, the last ones stay.
     pub(crate) fn show_recorded(&mut self, cx: &Context, rows: &[String]) {
-        let (height, width) = super::shell_size(cx.window.0, cx.window.1);
+        let (height, width) = self.shell_size(cx);
         self.shell = Emulator(vt100::Parser::new(height, width, 0));
         self.on_output(rows.join("\r\n").as_bytes());
     }

@@ -14,7 +14,10 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
     let cells = writer.width();
     let headline = live::status(cx).map(|status| text::wrap(&status.headline(), cells, "", ""));
     let help = help::for_fault(cx).map(|help| text::wrap(&help, cells, "", "")).unwrap_or_default();
-    let command = repair_shell::next_command(cx).map(|command| text::wrap_code(&command, cells));
+    let command = repair_shell::next_command(cx).map(|command| text::wrap_command(&command, cells));
+    let guided = "Press F2, then g: guided mode shows each command, on the right node.";
+    let command =
+        command.or(repair_shell::guided_repair(cx).map(|_| text::wrap(guided, cells, "", "")));
     let advice = help.into_iter().map(|row| Line::styled(row, theme.warn));
     let advice: Vec<_> = advice
         .chain(command.into_iter().flatten().map(|row| Line::styled(row, theme.busy)))

@@ -2,6 +2,7 @@
 
 use ratatui::{
     buffer::Buffer,
+    layout::Rect,
     style::Style,
     text::{Line, Span},
     widgets::Widget,
@@ -16,11 +17,12 @@ use crate::{
     screen::{
         Context,
         live::repair_shell,
-        pages::by_hand::{self, ByHand},
+        pages::by_hand::ByHand,
         widgets::{
+            header::cells,
             layout::{Parts, split_top},
             lesson,
-            panel::Panel,
+            panel::{FRAME_ROWS, Panel},
             prose,
             row_writer::RowWriter,
             text,
@@ -34,19 +36,32 @@ use crate::{
 pub(super) const GOAL_WIDTH: usize = 24;
 /// Maximum height of a step's note, in lines.
 const NOTE_LINES: usize = 2;
-/// The long label for the suggested command, used if it fits.
-const COMMAND_LABEL: &str = "Type this, or do it your own way:  ";
+const COMMAND_LABEL: &str = "Type:  ";
+/// The least that stays visible of the shell while a long command or correction is shown, in rows.
+const MIN_SHELL_ROWS: u16 = 4;
 /// Shown in place of the shell in a replay.
 const NOT_RECORDED: &str = "This shell was not recorded.";
 
 pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-    let (above, below) = split_top(parts.body, by_hand::lesson_rows(cx.window.1) + 1);
+    let (usual, shell_rows) = (page.lesson_rows(cx) + 1, page.shell.screen().size().0);
+    // An editor needs all its rows.
+    let is_fixed = page.is_enlarged || page.shell.screen().alternate_screen();
+    let tallest = usual + if is_fixed { 0 } else { shell_rows.saturating_sub(MIN_SHELL_ROWS) };
+    let room = Panel::inner(split_top(parts.body, tallest).0);
+    let lines = page.step.map(|step| step_lines(page, cx, theme, step, room));
+    let wanted = lines.as_ref().map_or(0, |lines| cells(lines.len()) + FRAME_ROWS);
+    let (above, below) = split_top(parts.body, wanted.clamp(usual, tallest));
     if let Some(exercise) = repair_shell::task(cx) {
         super::task::draw(page, exercise, cx, theme, above, buf);
     } else {
         let title = page.step.map_or("Repair", Step::title);
         let panel = Panel::new(title).subtitle("by hand").active(!page.in_shell);
-        draw_checklist(page, cx, theme, &mut panel.draw(theme, above, buf));
+        let mut writer = panel.draw(theme, above, buf);
+        match lines {
+            Some(lines) => writer.lines(lines),
+            None => super::repair::draw(page, cx, theme, &mut writer),
+        }
+        writer.overflow_hint(theme.muted("  … F2, then v: more"));
     }
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
     let focus_hint = match (page.is_replay, page.in_shell) {
@@ -63,60 +78,98 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     let cursor =
         Cursor::default().style(theme.plain).visibility(page.in_shell && page.ended.is_none());
     let (area, buf) = writer.take(writer.rows_left());
-    PseudoTerminal::new(page.shell.screen()).cursor(cursor).render(area, buf);
-}
-
-/// Draws the suggested command and the checklist, followed by a hint, the problems, or a note.
-fn draw_checklist(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let Some(step) = page.step else { return super::repair::draw(page, cx, theme, writer) };
-    let lesson = lesson::of(cx, step);
-    let line = lesson.manual_command().unwrap_or_default();
-    let title = match line {
-        "" => lesson.title,
-        line if text::width(line) + COMMAND_LABEL.len() <= writer.width() => COMMAND_LABEL,
-        _ => "Type:  ",
-    };
-    writer.line(Line::from(vec![theme.muted(title), Span::styled(line, theme.accent)]));
-    let cells = writer.width().saturating_sub(2);
-    // In a small window, open tasks matter more than the note.
-    let note = if writer.rows_left() < 6 { 1 } else { NOTE_LINES };
-    let footer = footer_lines(page, cx, theme, &lesson.by_hand, cells, note);
-    let tasks = page.tasks(cx);
-    // If the tasks do not all fit, the finished ones share one line.
-    let reserved = footer.len().min(3);
-    let available = writer.rows_left().saturating_sub(reserved);
-    let collapse_done = tasks.len() > available;
-    let done = tasks.iter().filter(|t| t.holds).count();
-    if collapse_done && done > 0 {
-        let total = tasks.len();
-        writer.line(Line::from(vec![theme.ok(), format!(" {done} of {total} done").into()]));
-    }
-    for task in tasks.iter().filter(|t| !collapse_done || !t.holds) {
-        if writer.rows_left() > reserved {
-            writer.line(checklist_row(page, cx, task, theme));
+    let mut whole = Buffer::empty(Rect { y: 0, height: shell_rows, ..area });
+    PseudoTerminal::new(page.shell.screen()).cursor(cursor).render(whole.area, &mut whole);
+    // Resizing the shell for each command would garble it, so its top rows are cropped instead.
+    let cropped = (page.shell.screen().cursor_position().0 + 1).saturating_sub(area.height);
+    for position in area.positions() {
+        let source = whole.cell((position.x, position.y - area.y + cropped));
+        if let Some((cell, source)) = buf.cell_mut(position).zip(source) {
+            cell.clone_from(source);
         }
     }
-    if tasks.is_empty() && page.watch_state(cx).is_some() {
-        writer.line(theme.running());
+}
+
+/// The command to type and the checklist, followed by a hint, the problems, or a note. If they do
+/// not fit into `room`, the command and its own row matter most.
+fn step_lines(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    step: Step,
+    room: Rect,
+) -> Vec<Line<'static>> {
+    let (width, height) = (usize::from(room.width), usize::from(room.height));
+    let tasks = page.listed_tasks(cx);
+    let row = |task: &&TaskState| checklist_row(page, cx, task, theme);
+    let open: Vec<_> = tasks.iter().filter(|task| !task.holds).map(row).collect();
+    // A rejoin configures and starts a member as a setup does.
+    let is_restoring = lesson::is_rebuild(cx) && step == Step::Configure;
+    let lesson = if is_restoring { lesson::current(cx, step) } else { lesson::of(cx, step) };
+    let footer = footer_lines(page, cx, theme, &lesson.by_hand, width.saturating_sub(2));
+    if page.is_enlarged {
+        return open.into_iter().chain(footer).take(1).collect();
     }
-    if writer.rows_left() > footer.len() {
-        writer.blank();
+    let mut lines = command_lines(page, cx, theme, width);
+    let available = height.saturating_sub(lines.len() + footer.len()).max(1);
+    let done = tasks.len() - open.len();
+    if tasks.len() <= available {
+        lines.extend(tasks.iter().map(row));
+    } else {
+        let count = Line::from(vec![theme.ok(), format!(" {done} of {} done", tasks.len()).into()]);
+        let count = (done > 0 && page.is_current(cx) && (available > 1 || open.is_empty()))
+            .then_some(count);
+        lines.extend(count.into_iter().chain(open).take(available));
     }
-    writer.lines(footer);
-    writer.overflow_hint(theme.muted("  … F2, then w: more"));
+    if lines.len() + footer.len() + 1 < usize::from(page.lesson_rows(cx)) {
+        lines.push(Line::default());
+    }
+    lines.extend(footer);
+    lines
+}
+
+/// The complete command for the first open task, or what happens instead.
+fn command_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let code = |line: String| Span::styled(line, theme.accent);
+    let message = match (page.next_command(cx), page.open_task(cx)) {
+        (Some(command), _) if text::width(command) + COMMAND_LABEL.len() <= width => {
+            return vec![Line::from(vec![theme.muted(COMMAND_LABEL), code(command.to_owned())])];
+        }
+        (Some(command), _) => {
+            let lines = text::wrap_command(command, width).into_iter().map(code);
+            let label = theme.muted("Type these lines, or press F3:");
+            return std::iter::once(label).chain(lines).map(Line::from).collect();
+        }
+        _ if !page.is_current(cx) => "Checking the node.".to_owned(),
+        (None, Some(task)) if page.is_automatic(cx, task) => {
+            format!("quorate: {}", task.plan.title)
+        }
+        (None, Some(_))
+            if page.next_script(cx).is_some()
+                && page.checklist(cx).is_some_and(|list| list.mode.is_some()) =>
+        {
+            "The next task needs a script. F3 types it; F2, then x, shows it.".to_owned()
+        }
+        (None, Some(task)) => format!("Next: {}", task.plan.title),
+        (None, None) => "Nothing to type.".to_owned(),
+    };
+    vec![theme.muted(message).into()]
 }
 
 /// A row of the checklist: the goal, and what the last check found.
 fn checklist_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Line<'static> {
-    let item = checklist_item(&task.plan);
+    let item = checklist_item(&task.plan.id);
     let goal = item.as_ref().map_or(task.plan.title.as_str(), |t| t.goal);
     let message = task.says.first().cloned().unwrap_or_default();
     let wait_time = page.start_wait_time(cx).filter(|_| task.plan.id.step == Step::Start);
     let (symbol, text) = match (wait_time, task.plan.id.name.as_str()) {
-        (Some(since), "started") => {
+        _ if !page.is_current(cx) => ("·".into(), "not checked yet".to_owned()),
+        (Some(since), "started") if task.holds => {
             (theme.running(), format!("activating {since}. Not stuck: waiting for the others"))
         }
-        (_, "ready") if task.plan.id.step == Step::Start && !task.holds => {
+        (_, "ready")
+            if task.plan.id.step == Step::Start && !task.holds && cx.run.changes.is_empty() =>
+        {
             let nodes = &cx.run.nodes;
             let up = |n: &NodeState| {
                 n.up() || wait_time.is_some() && Some(&n.plan.name) == page.node.as_ref()
@@ -128,9 +181,10 @@ fn checklist_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -
         }
         _ if task.holds => (theme.ok(), item.map_or("", |t| t.check).to_owned()),
         _ if task.running => (theme.running(), "running".to_owned()),
+        _ if page.is_automatic(cx, task) => ("·".into(), "quorate does this".to_owned()),
         _ => (theme.error(), message),
     };
-    let style = if task.holds { theme.dim } else { theme.plain };
+    let style = if task.holds || !page.is_current(cx) { theme.dim } else { theme.plain };
     let goal = format!(" {} ", text::pad_to_width(goal, GOAL_WIDTH));
     Line::from(vec![symbol, goal.into(), Span::styled(text, style)])
 }
@@ -142,40 +196,35 @@ fn footer_lines(
     theme: &Theme,
     lesson: &[Block<'_>],
     cells: usize,
-    max_lines: usize,
 ) -> Vec<Line<'static>> {
-    let lines = |text: &str, style: Style, max_lines: usize| -> Vec<Line<'static>> {
-        let wrapped = text::wrap(text, cells, "", "").into_iter().take(max_lines);
+    let lines = |text: &str, style: Style| -> Vec<Line<'static>> {
+        let wrapped = text::wrap(text, cells, "", "").into_iter();
         wrapped.map(|line| Line::from(vec!["  ".into(), Span::styled(line, style)])).collect()
     };
     if page.done(cx) {
-        return lines(&format!("All done. {}", page.continue_hint()), theme.strong, 1);
+        return lines(&format!("All done. {}", page.continue_hint()), theme.strong);
     }
-    if let Some((task, hint)) = page.open_task(cx).zip(page.hint)
-        && let Some(item) = checklist_item(&task.plan)
-    {
-        let text = match (hint, item.command) {
-            (Hint::Hint, _) => format!("Hint: {}", item.hint),
-            (Hint::Line, Some(line)) => format!("Line: {line}"),
-            (Hint::Line, None) => {
-                "Line: it is a whole file. F3 types it, and x shows it.".to_owned()
-            }
-            (Hint::Done, _) => "quorate is doing it. Watch the checklist.".to_owned(),
-        };
-        return lines(&text, theme.warn, 2);
+    let open = page.open_task(cx).filter(|_| page.is_current(cx));
+    match (page.hint, open.and_then(|task| checklist_item(&task.plan.id))) {
+        (Some(Hint::Done), _) => {
+            return lines("quorate is doing it. Watch the checklist.", theme.warn);
+        }
+        (Some(_), Some(item)) => return lines(&format!("Hint: {}", item.hint), theme.warn),
+        _ => {}
     }
     let problems = page.problems(cx);
     if !problems.is_empty() {
         // Leave out this node's name: it is in the title line below.
         let node_suffix = page.node.as_ref().map(|n| format!(" on {n}")).unwrap_or_default();
-        let max_lines = if problems.len() == 1 { 2 } else { 1 };
-        let rendered = problems.iter().take(3).flat_map(|finding| {
-            let mut message = finding.says.replacen(&node_suffix, "", 1);
-            if max_lines > 1 {
-                message = format!("{message} {}", finding.remedy);
-            }
-            let mut rendered =
-                lines(&text::fit(&message, cells * max_lines), Style::new(), max_lines);
+        let rendered = problems.iter().take(3).enumerate().flat_map(|(index, finding)| {
+            let message = finding.says.replacen(&node_suffix, "", 1);
+            // The remedy of the first problem is complete. `v` shows the others.
+            let message = if index == 0 {
+                format!("{message} {}", finding.remedy)
+            } else {
+                text::fit(&message, cells)
+            };
+            let mut rendered = lines(&message, Style::new());
             if let Some(lead) = rendered.first_mut().and_then(|line| line.spans.first_mut()) {
                 *lead = Span::styled("! ", theme.warn);
             }
@@ -183,12 +232,21 @@ fn footer_lines(
         });
         return rendered.collect();
     }
+    // A probe that has more to say than its row shows, such as a wrong line and the right one.
+    let row_width = cells.saturating_sub(GOAL_WIDTH + 1);
+    let is_cut = |says: &&Vec<String>| {
+        says.len() == 2 || says.first().is_some_and(|line| text::width(line) > row_width)
+    };
+    if let Some(says) = open.map(|task| &task.says).filter(is_cut) {
+        let wrapped = says.iter().take(2).flat_map(|line| text::wrap_code(line, cells));
+        return wrapped.map(|line| Line::styled(format!("  {line}"), theme.warn)).collect();
+    }
     let note = lesson.iter().find_map(|block| match block {
         Block::Text(note) => Some(*note),
         Block::Code(_) => None,
     });
     let note = note.unwrap_or_default().replace('\n', " ");
-    lines(&text::fit(&note, cells * max_lines), Style::new(), max_lines)
+    lines(&text::fit(&note, cells * NOTE_LINES), Style::new())
 }
 
 /// The sidebar: the problems in full, and how to get help.
@@ -212,7 +270,7 @@ pub(super) fn draw_sidebar(
     }
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
     paragraph(
-        "Stuck? h gives you a hint, then the whole line, then does it for you. The report notes the \
+        "Stuck? h gives you a hint, then does the step for you. The report notes the \
          hints you used. That is fine.",
         Style::new(),
     );

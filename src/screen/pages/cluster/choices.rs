@@ -189,7 +189,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (can.edit && !unlisted_members(cx).is_empty(), Action::Remove),
         (should_offer_renewal(cx), Action::Renew),
         (can_connect && is_for_kubernetes(cx), Action::Kubernetes),
-        (is_practice && can_drill(cx), Action::Drill),
+        (is_practice && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
         (can_break, Action::Exercises),
         (can_break, Action::InjectFault),
         (can.rerun, Action::Change),
@@ -246,6 +246,12 @@ pub(super) fn should_offer_renewal(cx: &Context) -> bool {
 /// Whether Kubernetes is probably the next step. Practice clusters are for learning.
 fn is_for_kubernetes(cx: &Context) -> bool {
     !cx.practice() && cx.version().is_some_and(kubeadm::accepts)
+}
+
+/// Whether the members have come back since this run found them down.
+fn can_drill_after_check(cx: &Context) -> bool {
+    let can = cx.capabilities;
+    can.drill && can.rerun && !cx.succeeded() && live::recovered(cx) && cx.run.nodes.len() > 2
 }
 
 /// Whether a member can be stopped on purpose.

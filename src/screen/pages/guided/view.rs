@@ -14,7 +14,7 @@ use crate::{
     },
     screen::{
         Context,
-        pages::guided::{Guided, GuidedChoice, first_done},
+        pages::guided::{Guided, GuidedChoice, change, first_done},
         widgets::{
             activity, buttons, cluster_panel, diffs,
             header::cells,
@@ -203,6 +203,9 @@ fn describe_choice(page: &Guided, cx: &Context, option: &GuidedChoice) -> (Strin
         }
         GuidedChoice::ByHand(node) => {
             (format!("Do it by hand on {node}"), "with a checklist above the shell".to_owned())
+        }
+        GuidedChoice::RunChange(_) | GuidedChoice::BeginByHand(_) => {
+            change::describe_choice(cx, option)
         }
         GuidedChoice::Next(next) => {
             (format!("Next: {}", next.title()), "explained first; nothing runs yet".to_owned())

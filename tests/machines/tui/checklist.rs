@@ -1,0 +1,157 @@
+//! Types only what the checklist shows, and confirms each of its ticks without quorate.
+
+use super::by_hand::{F3, STEP_TIMEOUT_FACTOR};
+use crate::support::session::Session;
+
+/// Runs a script on a node without quorate's checks, and returns whether it succeeded.
+pub(crate) type Inspect<'a> = &'a dyn Fn(&str, &str) -> bool;
+
+/// The width of the goal in a row of the checklist, in cells.
+const GOAL_WIDTH: usize = 24;
+/// Defines `ctl`, which is etcdctl without quorate's profile, and `$own`, the node's address.
+pub(crate) const ETCDCTL: &str = r#"own=$(ip -4 -o address show scope global | sed 's/.* inet //; s,/.*,,')
+ctl() {
+  /usr/bin/etcdctl --endpoints "https://$own:2379" --cacert /etc/etcd/ca.pem \
+    --cert /etc/etcd/kubernetes.pem --key /etc/etcd/kubernetes-key.pem "$@"
+}
+"#;
+
+/// A script that succeeds if the goal is reached. Requests are about icc-etcd-3.
+fn confirmation(goal: &str) -> &'static str {
+    match goal {
+        "/etc/etcd exists" => "cd /etc/etcd",
+        "ca.pem copied" => "cmp /root/ca.pem /etc/etcd/ca.pem",
+        "kubernetes.pem copied" => "cmp /root/kubernetes.pem /etc/etcd/kubernetes.pem",
+        "key copied, private" => {
+            "k=kubernetes-key.pem; cmp /root/$k /etc/etcd/$k && ! runuser -u nobody -- cat /etc/etcd/$k"
+        }
+        "etcd kept from starting" | "etcd is stopped" => "! grep -qsx etcd /proc/[0-9]*/comm",
+        "apt has package lists" => "apt-cache show etcd-server",
+        "etcd is installed" => "/usr/bin/etcd --version && /usr/bin/etcdctl version",
+        "etcd allowed to start" => "! systemctl is-enabled etcd | grep masked",
+        "data directory" => "runuser -u etcd -- test -w /var/lib/etcd",
+        "etcd can read its key" => "runuser -u etcd -- cat /etc/etcd/kubernetes-key.pem",
+        "blanks filled in" => "grep -q \"NAME=.$(hostname)\" /root/etcd.default /etc/default/etcd",
+        "settings as planned" => {
+            r#". /etc/default/etcd; [ "$ETCD_NAME $ETCD_LISTEN_PEER_URLS" = "$(hostname) https://$own:2380" ]"#
+        }
+        "etcdctl is set up" => "bash -lc 'type etcdctl' | grep \"https://$own:2379\"",
+        "settings loaded" => "! systemctl status etcd 2>&1 | grep 'changed on disk'",
+        "starts at boot" => "ls /etc/systemd/system/multi-user.target.wants/etcd.service",
+        "running" => "grep -qsx etcd /proc/[0-9]*/comm",
+        "has a leader" => "ctl endpoint status -w json | grep '\"leader\":[1-9]'",
+        "marked as joined" => {
+            r#"grep -A1 '^# Rewritten after the join' /etc/default/etcd | grep "=.$(hostname)=https://$own:2380.$""#
+        }
+        "your test value" => "ctl get quorate/proof | grep by-hand",
+        "old entry removed" => "ctl member list >/run/list && ! grep icc-etcd-3 /run/list",
+        "in the member list" => "ctl member list | grep 'unstarted.*true$'",
+        "has a vote" => "ctl member list | grep 'icc-etcd-3.*false$'",
+        "snapshot on this node" => "ctl snapshot status /root/snapshot.db",
+        "snapshot restored" => "grep -q kept-value /var/lib/etcd/aside.restoring/member/snap/db",
+        "etcd owns the new data" => {
+            "runuser -u etcd -- test -w /var/lib/etcd/aside.restoring/member/snap/db"
+        }
+        "old data moved aside" => "! grep -rqs lost-value /var/lib/etcd/member",
+        "restored data in place" => "grep -q kept-value /var/lib/etcd/member/snap/db",
+        _ => panic!("nothing confirms {goal:?}"),
+    }
+}
+
+/// The text of each row inside the panels.
+fn rows(screen: &str) -> impl Iterator<Item = &str> {
+    screen.lines().filter_map(|line| Some(line.strip_prefix("│ ")?.trim_end_matches([' ', '│'])))
+}
+
+/// The lines that the screen tells the user to type.
+pub(crate) fn shown_command(screen: &str) -> Option<Vec<String>> {
+    let mut rows = rows(screen);
+    let first = rows.next()?;
+    if let Some(command) = first.strip_prefix("Type:  ") {
+        return Some(vec![command.to_owned()]);
+    }
+    let mut continues = first.starts_with("Type these lines");
+    let is_part = |row: &&str| std::mem::replace(&mut continues, row.ends_with('\\'));
+    Some(rows.take_while(is_part).map(str::to_owned).collect::<Vec<_>>())
+        .filter(|all| !all.is_empty())
+}
+
+/// The goals in the checklist that have this symbol.
+fn goals(screen: &str, symbol: &str) -> Vec<String> {
+    let goal = |row: &str| row.chars().take(GOAL_WIDTH).collect::<String>().trim().to_owned();
+    let goals = rows(screen).filter_map(|row| row.strip_prefix(symbol)).map(goal);
+    // The finished rows can share one line, which counts them.
+    goals.filter(|goal| !goal.starts_with(char::is_numeric)).collect()
+}
+
+fn is_at_prompt(screen: &str) -> bool {
+    let last = rows(screen).filter(|row| !row.is_empty()).last();
+    last.is_some_and(|row| {
+        row.starts_with("root@") && row.trim_end_matches([' ', '█']).ends_with('#')
+    })
+}
+
+/// etcd refuses a change of its members until they have been connected for a while.
+fn is_too_early(screen: &str) -> bool {
+    let mut rows: Vec<_> = rows(screen).filter(|row| !row.is_empty()).collect();
+    let last = rows.split_off(rows.len().saturating_sub(3)).concat();
+    is_at_prompt(screen) && (last.contains("unhealthy cluster") || last.contains("in sync with"))
+}
+
+/// Types each command that the open shell on `node` shows, until the checklist is done or etcd waits
+/// for members that have not started. Returns the goals that were reached.
+pub(crate) fn follow_checklist(
+    session: &mut Session,
+    node: &str,
+    inspect: Inspect<'_>,
+) -> Vec<String> {
+    let is_over = |screen: &str| {
+        let is_alone = screen.contains("✓ starts at boot") && screen.contains("Not stuck");
+        is_alone || screen.contains("All done.")
+    };
+    let confirm = |goal: &str, screen: &str| {
+        let script = format!("{ETCDCTL}{}\n", confirmation(goal));
+        assert!(inspect(node, &script), "{goal:?} is not true on {node}:\n{screen}");
+    };
+    let mut reached = Vec::new();
+    loop {
+        session.wait_until("a command to type", STEP_TIMEOUT_FACTOR, |screen| {
+            is_over(screen) || shown_command(screen).is_some() && is_at_prompt(screen)
+        });
+        let screen = session.text();
+        assert!(screen.contains(&format!("root@{node}")), "{screen}");
+        for goal in goals(&screen, "✓ ") {
+            confirm(&goal, &screen);
+        }
+        let Some(command) = shown_command(&screen).filter(|_| !is_over(&screen)) else {
+            return reached;
+        };
+        session.press(&(command.join("\r") + "\r"));
+        session.wait_until("the echo", 1, |now| now != screen);
+        let has_passed = |now: &str| is_over(now) || shown_command(now).as_ref() != Some(&command);
+        session
+            .wait_until("a tick", STEP_TIMEOUT_FACTOR, |now| has_passed(now) || is_too_early(now));
+        let now = session.text();
+        let goal = goals(&screen, "✗ ").into_iter().next();
+        if let Some(goal) =
+            goal.filter(|goal| has_passed(&now) && !goals(&now, "✗ ").contains(goal))
+        {
+            confirm(&goal, &now);
+            reached.push(goal);
+        }
+    }
+}
+
+/// Presses F3 and Enter at the next prompt, unless the checklist is done by then.
+pub(super) fn type_next_command(session: &mut Session) {
+    session.wait_until("a command to type", STEP_TIMEOUT_FACTOR, |screen| {
+        screen.contains("All done.") || shown_command(screen).is_some() && is_at_prompt(screen)
+    });
+    let screen = session.text();
+    let Some(command) = shown_command(&screen) else { return };
+    session.press(&format!("{F3}\r"));
+    session.wait_until("the echo", 1, |now| now != screen);
+    session.wait_until("a tick", STEP_TIMEOUT_FACTOR, |now| {
+        shown_command(now).as_ref() != Some(&command) || is_too_early(now)
+    });
+}

@@ -1,0 +1,87 @@
+//! Guided mode for the changes to an existing cluster.
+
+use crossterm::event::KeyCode;
+use quorate::{
+    event::{RunEvent, Step},
+    plan::ChangeKind,
+    record::{
+        Detail, Entry, Record,
+        guidance::{Part, Pause, PausedChange},
+    },
+    screen::{Effect, Model, Msg, PageId, RunCommand, update},
+};
+
+use super::{draw, key, progress::REPAIR, snapshot, ui_text};
+
+/// The serial number of the first change.
+fn first(model: &Model) -> usize {
+    model.run.changes.rows().first().expect("a change").change.serial
+}
+
+fn pause(model: &mut Model, part: Option<Part>) -> Vec<Effect> {
+    let change =
+        PausedChange { serial: first(model), kind: ChangeKind::Remove, can_be_manual: true, part };
+    let entry =
+        Entry::new(RunEvent::Unknown, Detail::Paused { pause: Some(Pause::Change(change)) });
+    update(model, Msg::Run(Box::new(Record::new(model.run.ms, entry))))
+}
+
+/// The first step of a rejoin, before anything has run.
+fn at_first_change() -> Model {
+    let mut model = Model::default();
+    update(&mut model, Msg::Resized(80, 24));
+    model.capabilities.shell = true;
+    let mut lines = REPAIR.lines();
+    while model.page != PageId::Review {
+        let record = serde_json::from_str(lines.next().expect("a review")).expect("an event");
+        update(&mut model, Msg::Run(Box::new(record)));
+    }
+    pause(&mut model, None);
+    (0..3).for_each(|_| key(&mut model, KeyCode::Right));
+    key(&mut model, KeyCode::Enter);
+    assert_eq!(model.page, PageId::Guided);
+    model
+}
+
+fn approvals(effects: Vec<Effect>) -> Vec<RunCommand> {
+    let sent = effects.into_iter().filter_map(|effect| match effect {
+        Effect::Send(command) => Some(command),
+        _ => None,
+    });
+    sent.filter(RunCommand::is_approval).collect()
+}
+
+#[test]
+fn a_repair_shows_its_own_step_and_enter_approves_only_that() {
+    let mut model = at_first_change();
+    let screen = ui_text(&model);
+    assert!(screen.contains("Step 1 of 6") && !screen.contains("ca.pem"), "{screen}");
+    for width in (0..=130).step_by(10) {
+        for height in 0..=45 {
+            draw(&model, width, height);
+        }
+    }
+    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
+    assert_eq!(
+        approvals(effects),
+        [RunCommand::RunChange { serial: first(&model), by_hand: false }]
+    );
+    snapshot("guided-change", model);
+}
+
+#[test]
+fn by_hand_opens_the_shell_on_the_node_that_the_engine_names() {
+    let mut model = at_first_change();
+    key(&mut model, KeyCode::Down);
+    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
+    assert_eq!(
+        approvals(effects),
+        [RunCommand::RunChange { serial: first(&model), by_hand: true }]
+    );
+    let host = model.run.nodes[1].plan.name.clone();
+    let part =
+        Part { step: Step::Members, nodes: vec![host.clone()], tasks: Vec::new(), is_begun: false };
+    let effects = pause(&mut model, Some(part));
+    assert!(matches!(&effects[0], Effect::OpenShell { node, .. } if *node == host));
+    assert_eq!(approvals(effects), []);
+}
