@@ -160,7 +160,7 @@ fn complete_with_f3(session: &mut Session) {
     loop {
         session.wait_until("the next check passes", STEP_TIMEOUT_FACTOR, |screen| {
             is_finished(screen)
-                || screen.contains("Checked every 2 s.")
+                || screen.contains("F3 type next command")
                     && first_failing_check(screen).is_some_and(|check| Some(check) != attempted)
                     && is_at_prompt(screen)
         });
