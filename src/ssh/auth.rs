@@ -4,6 +4,7 @@
 //! Every rejected key counts against `MaxAuthTries` (6), so the most likely key goes first.
 //! Decrypted keys are cached for the other hosts ([`super::keys`]).
 
+mod certificate_agent;
 mod responder;
 
 use std::{
@@ -17,10 +18,13 @@ use std::{
 use ssh2::{Agent, ErrorCode};
 use zeroize::Zeroizing;
 
-use self::responder::{AbortReason, PromptKind, Responder};
+use self::{
+    certificate_agent::CertificateAgent,
+    responder::{AbortReason, PromptKind, Responder},
+};
 use super::{
     connect::{AuthMethod, ConnectError},
-    keys::{KeyCache, KeyFile},
+    keys::{KeyCache, KeyFile, wire_format},
     prompt::{Prompt, Prompter, Reply},
     script_runner::REQUEST_TIMEOUT,
     session::{SshSession, WaitError, reason},
@@ -58,6 +62,12 @@ enum Offer {
     File(KeyFile),
     /// An agent key, with its path if it matches an identity file.
     Agent(Arc<ssh2::PublicKey>, Option<PathBuf>),
+    /// A certificate from disk, in wire format, for the agent's copy of the identity `file`.
+    Certificate {
+        certificate: Vec<u8>,
+        key: Arc<ssh2::PublicKey>,
+        file: PathBuf,
+    },
 }
 
 impl Offer {
@@ -69,6 +79,9 @@ impl Offer {
             Self::Agent(key, file) => {
                 let comment = sanitize::line(key.comment().as_bytes());
                 AuthMethod::Agent { file: file.clone(), comment }
+            }
+            Self::Certificate { key, file, .. } => {
+                Self::Agent(Arc::clone(key), Some(file.clone())).method()
             }
         }
     }
@@ -149,18 +162,31 @@ impl Authenticator<'_> {
     fn offers(&self, agent: Option<&Agent>) -> Result<Vec<Offer>, ConnectError> {
         let agent_keys = agent.and_then(|a| a.identities().ok()).unwrap_or_default();
         let mut agent_keys: Vec<_> = agent_keys.into_iter().map(Arc::new).collect();
+        // Certificates come before their key, as in ssh.
         let mut take = |file: &KeyFile| {
-            let blob = file.public.as_deref()?;
-            Some(agent_keys.swap_remove(agent_keys.iter().position(|key| key.blob() == blob)?))
+            let own = agent_keys.extract_if(.., |key| file.is_in(key.blob()));
+            let (keys, certified): (Vec<_>, Vec<_>) =
+                own.partition(|key| Some(key.blob()) == file.public.as_deref());
+            let on_disk = file.certificates(&self.settings.certificates).into_iter();
+            let on_disk = on_disk.filter_map(|line| {
+                let (key, file) = (Arc::clone(keys.first()?), file.path.clone());
+                let is_new = |blob: &Vec<u8>| certified.iter().all(|known| known.blob() != blob);
+                Some(Offer::Certificate {
+                    certificate: wire_format(&line).filter(is_new)?,
+                    key,
+                    file,
+                })
+            });
+            let offer = |key: &Arc<_>| Offer::Agent(Arc::clone(key), Some(file.path.clone()));
+            let offers = certified.iter().map(offer).chain(on_disk).chain(keys.iter().map(offer));
+            (offers.collect::<Vec<_>>(), !keys.is_empty())
         };
         let mut first = Vec::new();
         if let Some(path) = self.configured_key {
             let unusable = |reason| ConnectError::Key { file: path.to_owned(), reason };
             let file = KeyFile::read(path).map_err(|e| unusable(e.to_string()))?;
-            first.push(match take(&file) {
-                Some(key) => Offer::Agent(key, Some(file.path)),
-                None => Offer::File(file),
-            });
+            let (offers, is_in_agent) = take(&file);
+            first.extend(offers.into_iter().chain((!is_in_agent).then_some(Offer::File(file))));
         }
         let others = self
             .settings
@@ -169,12 +195,11 @@ impl Authenticator<'_> {
             .filter(|path| Some(path.as_path()) != self.configured_key);
         let (mut plain, mut locked) = (Vec::new(), Vec::new());
         for file in others.filter_map(|path| KeyFile::read(path).ok()) {
-            match take(&file) {
-                Some(key) => first.push(Offer::Agent(key, Some(file.path))),
-                // Try keys that need a passphrase last.
-                None if file.encrypted => locked.push(Offer::File(file)),
-                None => plain.push(Offer::File(file)),
-            }
+            let (offers, is_in_agent) = take(&file);
+            first.extend(offers);
+            // Try keys that need a passphrase last.
+            let later = if file.encrypted { &mut locked } else { &mut plain };
+            later.extend((!is_in_agent).then_some(Offer::File(file)));
         }
         if !self.settings.identities_only {
             first.extend(agent_keys.into_iter().map(|key| Offer::Agent(key, None)));
@@ -210,6 +235,22 @@ impl Authenticator<'_> {
             }
             None => Err(self.agent_stalled_error()),
         }
+    }
+
+    /// An agent that lists only `certificate`, and that entry.
+    fn certificate_agent(
+        &self,
+        certificate: &[u8],
+        key: &ssh2::PublicKey,
+    ) -> Option<(Agent, ssh2::PublicKey)> {
+        let socket = self.settings.agent.as_ref()?;
+        let relay =
+            CertificateAgent::start(socket, certificate.to_vec(), key.blob().to_vec()).ok()?;
+        let mut agent = self.session.inner.agent().ok()?;
+        agent.set_identity_path(&relay.socket()).ok()?;
+        agent.connect().and_then(|()| agent.list_identities()).ok()?;
+        let listed = agent.identities().ok()?.pop()?;
+        Some((agent, listed))
     }
 
     /// The error after abandoning an agent call. The thread that still waits for the agent blocks
@@ -253,8 +294,20 @@ impl Authenticator<'_> {
                 self.try_agent_key(agent, key)?,
             ),
             (Offer::Agent(..), None) => return Ok(AuthResult::Refused),
+            (Offer::Certificate { certificate, key, file }, _) => {
+                let name = format!("the certificate of the key {}", file.display());
+                let Some((agent, listed)) = self.certificate_agent(certificate, key) else {
+                    self.tried.push(format!("{name} (the agent cannot sign for it)"));
+                    return Ok(AuthResult::Refused);
+                };
+                (name, self.try_agent_key(&Arc::new(agent), &Arc::new(listed))?)
+            }
             (Offer::File(file), _) => {
                 let name = format!("the key {}", file.path.display());
+                if file.is_public_only {
+                    self.tried.push(format!("{name} (only its public half: load it with ssh-add)"));
+                    return Ok(AuthResult::Refused);
+                }
                 if file.is_security_key() {
                     self.tried.push(format!("{name} (a security key: load it with ssh-add)"));
                     return Ok(AuthResult::Refused);

@@ -29,25 +29,30 @@ impl fmt::Debug for KeyCache {
     }
 }
 
-/// The content of a private key file, possibly encrypted.
+/// An `IdentityFile`: a private key, possibly encrypted, or a public key that selects one in the agent.
 pub(super) struct KeyFile {
     pub(super) path: PathBuf,
     pub(super) encrypted: bool,
     /// The public key in SSH wire format, if it can be read without a passphrase.
     pub(super) public: Option<Vec<u8>>,
+    /// Only an agent can sign with this key.
+    pub(super) is_public_only: bool,
     text: Secret,
 }
 
 impl KeyFile {
     pub(super) fn read(path: &Path) -> io::Result<Self> {
-        let text = Secret::new(fs::read(path)?);
+        let mut beside = path.as_os_str().to_owned();
+        beside.push(".pub");
+        // Like ssh, make do with `KEY.pub` if `KEY` is missing.
+        let text = Secret::new(fs::read(path).or_else(|error| fs::read(&beside).or(Err(error)))?);
+        let parse_public =
+            |text: &[u8]| ssh_key::PublicKey::from_openssh(str::from_utf8(text).ok()?.trim()).ok();
+        let only_public = parse_public(text.reveal());
+        let is_public_only = only_public.is_some();
         let key = ssh_key::PrivateKey::from_openssh(text.reveal()).ok();
-        let read_pub_file = || {
-            let mut name = path.as_os_str().to_owned();
-            name.push(".pub");
-            ssh_key::PublicKey::read_openssh_file(Path::new(&name)).ok()
-        };
-        let public = key.as_ref().map(|k| k.public_key().clone()).or_else(read_pub_file);
+        let public = key.as_ref().map(|k| k.public_key().clone()).or(only_public);
+        let public = public.or_else(|| parse_public(&fs::read(&beside).ok()?));
         let public = public.and_then(|k| k.to_bytes().ok());
         // Legacy PEM marks encryption in its header (RFC 1421, RFC 5958).
         let contains = |marker: &[u8]| text.reveal().windows(marker.len()).any(|w| w == marker);
@@ -55,7 +60,7 @@ impl KeyFile {
             || contains(b"BEGIN ENCRYPTED PRIVATE KEY") || contains(b"Proc-Type: 4,ENCRYPTED"),
             ssh_key::PrivateKey::is_encrypted,
         );
-        Ok(Self { path: path.to_owned(), encrypted, public, text })
+        Ok(Self { path: path.to_owned(), encrypted, public, is_public_only, text })
     }
 
     /// The certificates to offer with this key: those of the `configured` files that are for it,
@@ -70,17 +75,15 @@ impl KeyFile {
         certificates
     }
 
-    /// Whether a certificate can be for this key. It repeats the fields that follow the key's type
-    /// (OpenSSH's `PROTOCOL.certkeys`).
     fn may_own(&self, certificate: &str) -> bool {
-        let Some(public) = &self.public else { return true };
-        let contains_key = || {
-            let (length, rest) = public.split_first_chunk()?;
-            let fields = rest.get(usize::try_from(u32::from_be_bytes(*length)).ok()?..)?;
-            let blob = decode_block(certificate.split_whitespace().nth(1)?).ok()?;
-            Some(blob.windows(fields.len().max(1)).any(|window| window == fields))
-        };
-        contains_key() == Some(true)
+        self.public.is_none() || wire_format(certificate).is_some_and(|blob| self.is_in(&blob))
+    }
+
+    /// Whether `blob` is this key, or a certificate for it. A certificate repeats the fields that
+    /// follow the key's type (OpenSSH's `PROTOCOL.certkeys`).
+    pub(super) fn is_in(&self, blob: &[u8]) -> bool {
+        let fields = self.public.as_deref().and_then(split_string).map(|(_, fields)| fields);
+        fields.is_some_and(|fields| blob.windows(fields.len().max(1)).any(|part| part == fields))
     }
 
     /// Whether the private key is on a FIDO token. Its wire format begins with a length and a type.
@@ -101,6 +104,17 @@ impl KeyFile {
         let key = PKey::private_key_from_pem_passphrase(text, passphrase.reveal()).ok()?;
         key.private_key_to_pem_pkcs8().ok().map(Secret::new)
     }
+}
+
+/// The key or certificate in a line of a `.pub` file.
+pub(super) fn wire_format(line: &str) -> Option<Vec<u8>> {
+    decode_block(line.split_whitespace().nth(1)?).ok()
+}
+
+/// Splits off a string that starts with its length (RFC 4251, 5).
+pub(super) fn split_string(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, rest) = bytes.split_first_chunk()?;
+    rest.split_at_checked(usize::try_from(u32::from_be_bytes(*length)).ok()?)
 }
 
 /// Decrypts a key into an OpenSSH key file (OpenSSH's `PROTOCOL.key`), without parsing it.

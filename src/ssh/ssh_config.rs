@@ -241,8 +241,8 @@ fn parse(original_host: &str, output: &str) -> Settings {
             _ => value.split_whitespace().map(|v| tokens.path(v)).collect(),
         };
         match keyword {
-            "identityfile" => settings.identities.push(path()),
-            "certificatefile" => settings.certificates.push(path()),
+            "identityfile" => settings.identities.push(tokens.key_path(value)),
+            "certificatefile" => settings.certificates.push(tokens.key_path(value)),
             "identitiesonly" => settings.identities_only = value == "yes",
             "identityagent" => {
                 settings.agent = match value {
@@ -329,6 +329,18 @@ impl<'a> Tokens<'a> {
 
     fn path(&self, text: &str) -> PathBuf {
         expand_tilde(&self.expand(text))
+    }
+
+    /// In the paths of keys and certificates, `ssh -G` leaves `${NAME}` for ssh to expand later.
+    fn key_path(&self, text: &str) -> PathBuf {
+        let mut parts = text.split("${");
+        let first = self.expand(parts.next().unwrap_or_default());
+        let rest = parts.map(|part| {
+            let variable = part.split_once('}');
+            let value = variable.and_then(|(name, tail)| Some((std::env::var(name).ok()?, tail)));
+            value.map_or_else(|| format!("${{{part}"), |(value, tail)| value + &self.expand(tail))
+        });
+        expand_tilde(&(first + &rest.collect::<String>()))
     }
 }
 

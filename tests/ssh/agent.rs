@@ -3,6 +3,7 @@
 use std::{
     fs,
     io::{BufRead, BufReader},
+    path::Path,
     process::{Child, Command, Stdio},
     time::Instant,
 };
@@ -25,21 +26,80 @@ impl Drop for Agent {
     }
 }
 
+impl Agent {
+    fn start(socket: &Path) -> Self {
+        let mut command = Command::new("ssh-agent");
+        let mut child =
+            command.args(["-D", "-a"]).arg(socket).stdout(Stdio::piped()).spawn().unwrap();
+        let stdout = child.stdout.take().unwrap();
+        let agent = Self(child);
+        // The agent prints its first line once it is listening.
+        BufReader::new(stdout).read_line(&mut String::new()).unwrap();
+        agent
+    }
+}
+
+/// Runs commands in the server's folder, with its agent.
+fn shell(server: &Server, commands: &str) {
+    let mut shell = Command::new("sh");
+    shell.args(["-ec", commands]).current_dir(server.folder.path());
+    let output = shell.env("SSH_AUTH_SOCK", server.file("agent")).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+fn assert_logs_in(server: &Server, lines: &str) {
+    let (agent, folder) = (server.file("agent"), server.folder.path().display().to_string());
+    let config = format!("IdentityAgent {}\nIdentitiesOnly yes\n{lines}\n", agent.display());
+    let config = config.replace("FOLDER", &folder);
+    subprocess::with_config("ssh::agent::subprocess_with_an_agent", server, &config);
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_certificate_on_disk_or_in_the_agent_is_offered_for_the_agents_key() {
+    let ca = tempfile::tempdir().unwrap();
+    let ca = ca.path().join("ca").display().to_string();
+    let server = Server::with_config(&format!("TrustedUserCAKeys {ca}.pub"));
+    let _agent = Agent::start(&server.file("agent"));
+    shell(&server, &format!("ssh-keygen -q -N '' -t ed25519 -f {ca}"));
+    for kind in ["ed25519", "ecdsa", "rsa"] {
+        shell(
+            &server,
+            &format!(
+                "ssh-add -qD; ssh-keygen -q -N '' -t {kind} -f {kind}; ssh-add -q {kind}
+             ssh-keygen -q -s {ca} -I bob -n bob {kind}.pub; mv {kind} {kind}.away"
+            ),
+        );
+        let identity = format!("IdentityFile FOLDER/{kind}");
+        assert_logs_in(&server, &identity);
+        shell(&server, &format!("mv {kind}-cert.pub {kind}.away-cert.pub"));
+        assert_logs_in(
+            &server,
+            &format!("{identity}\nCertificateFile FOLDER/{kind}.away-cert.pub"),
+        );
+        shell(&server, &format!("ssh-add -q {kind}.away"));
+        assert_logs_in(&server, &identity);
+    }
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn an_identity_file_can_be_a_public_key_and_have_a_variable_in_its_path() {
+    let server = Server::start();
+    let _agent = Agent::start(&server.file("agent"));
+    shell(&server, "ssh-keygen -q -N '' -t ed25519 -f own; cp own.pub authorized");
+    assert_logs_in(&server, "IdentityFile ${TEST_SSHD}/own");
+    shell(&server, "ssh-add -q own; rm own");
+    assert_logs_in(&server, "IdentityFile FOLDER/own.pub");
+    assert_logs_in(&server, "IdentityFile FOLDER/own");
+}
+
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_by() {
     let server = Server::start();
     let socket = server.file("agent");
-    let mut child = Command::new("ssh-agent")
-        .args(["-D", "-a"])
-        .arg(&socket)
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let stdout = child.stdout.take().unwrap();
-    let agent = Agent(child);
-    // The agent prints its first line once it is listening.
-    BufReader::new(stdout).read_line(&mut String::new()).unwrap();
+    let agent = Agent::start(&socket);
     // Give the agent a decrypted copy of the encrypted key.
     let plain = server.file("plain");
     fs::copy(server.file("locked"), &plain).unwrap();
