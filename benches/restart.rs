@@ -9,8 +9,6 @@ mod lab;
 #[path = "terminal/table.rs"]
 mod table;
 
-use std::{thread, time::Duration};
-
 use self::{
     lab::{Lab, Result, median, rounds, run, timed},
     table::Row,
@@ -29,8 +27,6 @@ fn measure(lab: &Lab<'_>) -> Result<Vec<Row>> {
     let mut ratios = Vec::new();
     for _ in 0..rounds()? {
         let by_hand = timed(|| lab.addresses.iter().try_for_each(restart_by_hand))?;
-        // `restart` leaves out a member that has started within the current second.
-        thread::sleep(Duration::from_secs(1));
         let restart = timed(|| lab.quorate(&["restart", "--yes"]).map(drop))?;
         println!("The loop takes {by_hand:.2} s, quorate {restart:.2} s.");
         ratios.push(restart / by_hand);

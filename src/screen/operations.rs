@@ -11,7 +11,7 @@ pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact)
 /// The operations under *Make changes*, in menu order.
 #[must_use]
 pub fn menu(cx: &Context) -> Vec<Operation> {
-    let restart = Operation::Restart { before_unix: cx.timestamp().as_second() };
+    let restart = Operation::Restart { before_ms: cx.timestamp().as_millisecond() };
     let replace = cx.selected().map(|node| Operation::Replace(node.plan.name.clone()));
     let defragment = Operation::Defragment(Defragment::KeepHistory);
     [Operation::Apply, restart].into_iter().chain(replace).chain([defragment, COMPACT]).collect()

@@ -23,9 +23,9 @@ pub enum Operation {
     /// Make the cluster match its file.
     #[default]
     Apply,
-    /// Restart the members that were started before this Unix time.
+    /// Restart the members that were started before this Unix time, in milliseconds.
     Restart {
-        before_unix: i64,
+        before_ms: i64,
     },
     /// Move a member to a new machine, which may have another host key. If its address is new, too,
     /// the old entry leaves the cluster.
@@ -145,7 +145,7 @@ impl Operation {
 
     #[must_use]
     pub fn restart_before(&self) -> Option<i64> {
-        if let Self::Restart { before_unix } = self { Some(*before_unix) } else { None }
+        if let Self::Restart { before_ms } = self { Some(*before_ms) } else { None }
     }
 
     #[must_use]

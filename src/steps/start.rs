@@ -119,7 +119,7 @@ pub(crate) fn probe_started(node: &NodeContext<'_>) -> ScriptBuilder {
         .include(include_str!("start/start_probe.sh"));
     match node.inputs.request.operation.restart_before() {
         Some(since) => probe
-            .var("restart_since_ms", since * 1000 + node.facts.ahead_ms)
+            .var("restart_since_ms", since + node.facts.ahead_ms)
             .include(include_str!("start/probe_restarted.sh")),
         None => probe,
     }

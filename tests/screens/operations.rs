@@ -102,7 +102,7 @@ fn a_finished_restore_names_its_revision_and_warns_no_longer() {
 #[test]
 fn a_stopped_operation_is_continued_by_its_own_command() {
     for (kind, operation, command) in [
-        (OperationKind::Restart, Operation::Restart { before_unix: 0 }, "restart icc-etcd"),
+        (OperationKind::Restart, Operation::Restart { before_ms: 0 }, "restart icc-etcd"),
         (OperationKind::Recover, Operation::Recover, "recover icc-etcd"),
         (
             OperationKind::Replace,

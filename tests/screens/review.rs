@@ -252,7 +252,7 @@ fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let saves = |model: &Model| draw(model, 80, 24).backend().to_string().contains("Save the plan");
     assert!(saves(&model));
-    model.request = Arc::new(Operation::Restart { before_unix: 0 }.into());
+    model.request = Arc::new(Operation::Restart { before_ms: 0 }.into());
     assert!(!saves(&model));
 }
 

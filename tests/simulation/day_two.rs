@@ -126,7 +126,7 @@ fn choose_operation(world: &mut World, operator: &Operator) -> Operation {
     match world.random.below(7) {
         // `restart` has no flag to remove a member.
         0 if !world.machines.iter().any(leaves) => {
-            Operation::Restart { before_unix: world.now_unix }
+            Operation::Restart { before_ms: world.now_unix * 1000 }
         }
         1 => Operation::Defragment(Defragment::KeepHistory),
         2 => {

@@ -150,7 +150,7 @@ pub(super) fn launch(
 }
 
 pub(crate) fn restart(global: &GlobalArgs, target: Target) -> Result<Exit> {
-    let request = Operation::Restart { before_unix: jiff::Timestamp::now().as_second() }.into();
+    let request = Operation::Restart { before_ms: jiff::Timestamp::now().as_millisecond() }.into();
     up(global, &UpArgs { target, ..UpArgs::default() }, request)
 }
 
