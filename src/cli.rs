@@ -18,8 +18,8 @@ pub use self::error::exit_code_for;
 use self::{
     args::{GlobalArgs, Target},
     commands::{
-        backup, certs, check, completions, explain, export, import, kubernetes, man, members, plan,
-        practice, replay, reset, restore, shell, status, up,
+        backup, certs, check, completions, enable_tls, explain, export, import, kubernetes, man,
+        members, plan, practice, replay, reset, restore, shell, status, up,
     },
 };
 use crate::{
@@ -67,6 +67,8 @@ enum Command {
     Plan(plan::PlanArgs),
     /// Write the cluster file of a cluster that is already running; changes no machine
     Import(import::ImportArgs),
+    /// Move the data of an imported cluster without TLS to a cluster with TLS; all members stop
+    EnableTls(enable_tls::EnableTlsArgs),
     /// Check every step on every machine; changes nothing
     Check(check::CheckArgs),
     /// Show whether clients can write, and how many members can still fail; needs no login
@@ -123,6 +125,7 @@ pub fn run(cli: Cli) -> Result<Exit> {
     match command {
         Command::Up(args) => up::up(&global, &args, Request::default()),
         Command::Import(args) => import::import(&global, &args),
+        Command::EnableTls(args) => enable_tls::enable_tls(&global, &args),
         Command::Check(args) => check::check(&global, &args),
         Command::Status(args) => ignore_broken_pipe(status::status(&global, &args)),
         Command::Members(target) => members::members(&global, &target),

@@ -4,6 +4,7 @@
 mod describe;
 mod discover;
 mod error;
+mod members;
 mod save;
 #[cfg(test)]
 mod tests;
@@ -29,10 +30,12 @@ pub struct Discovery {
     /// The certificates' paths are relative to the cluster file.
     pub cluster: Cluster,
     pub etcd: Etcd,
-    /// The consistent read that listed the members.
+    /// The member list. Without a quorum, it comes from the members' settings and data.
     pub running: RunningEtcd,
     /// Why quorate cannot take the cluster over, as a clause.
     pub obstacle: Option<String>,
+    /// Clients or peers connect without TLS.
+    pub lacks_tls: bool,
     /// Whether another unit or configuration than quorate's starts the members.
     pub needs_takeover: bool,
     /// What the file leaves out or could not confirm, one sentence each.
@@ -50,8 +53,8 @@ pub struct RemoteKey {
     pub member: Member,
     /// As etcd's settings name it.
     pub path: String,
-    /// The process that uses the key, and whose view of the file system counts.
-    pid: u32,
+    /// Where the node finds it, which differs in a container.
+    source: String,
     /// The local file names of the certificate and the key.
     files: [String; 2],
 }
@@ -68,6 +71,8 @@ struct NodeSurvey {
     facts: Facts,
     /// PEM, by the setting that names its file.
     certificates: BTreeMap<&'static str, Vec<u8>>,
+    /// Why the member answers no consistent read, as a clause.
+    problem: Option<String>,
 }
 
 /// The settings that name a certificate and its key.

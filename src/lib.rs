@@ -17,6 +17,7 @@ pub mod backup;
 pub mod cli;
 pub mod cluster;
 pub mod diagnose;
+pub mod enable_tls;
 #[expect(clippy::disallowed_methods, reason = "spawns threads and times their work")]
 pub mod engine;
 pub mod event;

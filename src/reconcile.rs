@@ -18,6 +18,7 @@ mod restore;
 mod round;
 mod takeover;
 mod tasks;
+pub mod tls_switch;
 mod unfinished;
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -30,7 +31,7 @@ pub use self::{
     file_version::TASK_NAME as FILE_VERSION_TASK,
     findings::{LocalNames, findings, reason},
     observe::addresses_to_query,
-    preflight::{findings as preflight, ignored_settings},
+    preflight::{backup_login, findings as preflight, ignored_settings, unmanageable},
     round::assignments,
     takeover::obstacle_in as takeover_obstacle,
     tasks::{assigned_tasks, probes, tasks},

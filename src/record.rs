@@ -95,7 +95,7 @@ pub enum Detail {
         node: MemberName,
         rows: Vec<String>,
     },
-    /// With [`RunEvent::StopAsked`], if stopping right away would leave the cluster worse off.
+    /// With [`RunEvent::StopAsked`], if stopping right away would harm the cluster.
     FinishingFirst,
     /// With the verdict of a run that did not finish: the command that continues it.
     Unfinished {

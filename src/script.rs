@@ -15,6 +15,9 @@ use std::{borrow::Cow, fmt::Display, path::PathBuf, time::Duration};
 pub use self::{builder::ScriptBuilder, task::Task};
 use crate::cluster::Digest;
 
+/// Defines the shell function `logged_in`.
+pub const LOGGED_IN: &str = include_str!("script/logged_in.sh");
+
 /// A shell script with its input files and timeout.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Script {

@@ -7,6 +7,7 @@ pub mod cancel;
 mod channel_io;
 pub mod connect;
 mod download;
+pub mod etcd_login;
 pub mod frame;
 pub mod host_keys;
 pub mod https;
@@ -33,6 +34,7 @@ use std::{
     time::Duration,
 };
 
+use self::etcd_login::{Denial, LoginError};
 pub use self::{cancel::Cancel, upload::Upload};
 
 /// A script to run on a node.
@@ -105,6 +107,9 @@ pub enum HostError {
     /// Root access was denied.
     #[error("{0}")]
     NoRoot(String),
+    /// etcd cannot be queried without a user and password.
+    #[error(transparent)]
+    EtcdLogin(#[from] LoginError),
 }
 
 /// A bidirectional byte stream from a node to another address.
@@ -127,6 +132,19 @@ pub trait Host: Send {
         calls: &[Call<'_>],
         sink: &mut dyn FnMut(usize, Stream, &str),
     ) -> Result<Vec<ScriptOutput>, HostError>;
+
+    /// Whether scripts get a user and password for etcd.
+    fn has_etcd_login(&self) -> bool {
+        false
+    }
+
+    /// Reports that etcd's authentication has denied a request. On success, it is worth repeating.
+    ///
+    /// # Errors
+    /// If there is no other login to try.
+    fn next_etcd_login(&mut self, _: Denial) -> Result<(), LoginError> {
+        Err(LoginError::Missing)
+    }
 
     /// Called every few seconds while nothing runs, so that the server does not hang up.
     ///

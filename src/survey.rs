@@ -1,6 +1,7 @@
 //! The read-only script that collects a node's current state.
 
 mod data_dir;
+pub mod endpoint;
 pub mod facts;
 pub mod inspect;
 pub mod journal;
@@ -48,14 +49,12 @@ pub fn script_alone() -> Script {
     build("", &[], DATA_DIR)
 }
 
-/// Prints the PEM blocks whose label ends in `label`. The path is resolved as the process `pid` sees
-/// it, which differs in a container.
+/// Prints the PEM blocks whose label ends in `label`.
 #[must_use]
-pub fn read_pem(pid: u32, path: &str, label: &str) -> Script {
-    let base = if path.starts_with('/') { "root" } else { "cwd/" };
+pub fn read_pem(path: &str, label: &str) -> Script {
+    let path = quote(path);
     Script::new(format!(
-        "head -c 200000 {} | sed -n '/^-----BEGIN .*{label}-/,/^-----END /p'\n",
-        quote(&format!("/proc/{pid}/{base}{path}"))
+        "head -c 200000 {path} | sed -n '/^-----BEGIN .*{label}-/,/^-----END /p'\n"
     ))
 }
 
@@ -71,10 +70,12 @@ fn build(own: &str, peers: &[String], data_dir: &str) -> Script {
         .var("backup_script", layout::BACKUP_SCRIPT)
         .var("backup_ledger", layout::BACKUP_LEDGER)
         .var("key_list", settings::KEY_LIST_PREFIX)
+        .var("kept_list", settings::KEPT_LIST_PREFIX)
         .var("unit_header", layout::UNIT_HEADER)
         .include(AWAIT_CRASH)
         .include(route::FUNCTION)
         .include(settings::READ_SETTINGS)
+        .include(process::FUNCTIONS)
         .include(wal::HAS_NO_DATA)
         .include(layout::profile_is_managed())
         .include(include_str!("survey/survey.sh"))

@@ -36,6 +36,12 @@ mod machines {
         pub(crate) mod status;
     }
 
+    pub(crate) mod import {
+        pub(crate) mod installers;
+        pub(crate) mod opening;
+        pub(crate) mod tls;
+    }
+
     pub(crate) mod reconcile {
         pub(crate) mod campaign;
         pub(crate) mod changes;
@@ -87,6 +93,7 @@ mod machines {
         pub(crate) mod client;
         pub(crate) mod firewall;
         pub(crate) mod fixture;
+        pub(crate) mod foreign;
         pub(crate) mod image;
         pub(crate) mod import;
         pub(crate) mod lab;

@@ -18,7 +18,10 @@ use quorate::{
     diagnose::{common_mistakes, compare_nodes, evidence},
     event::Step,
     plan::{Change, ChangeKind},
-    reconcile,
+    reconcile::{
+        self,
+        tls_switch::{self, NodeStep},
+    },
     render::{plan_text::Basis, puppet, shell_script},
     script::{LocalFile, Script, Task},
     steps::{
@@ -157,9 +160,7 @@ fn machines(etcd: &Arc<Etcd>, operation: &Operation) -> [SurveyedNode; 3] {
         pid: 7,
         executable: "/usr/bin/etcd".to_owned(),
         unit: Some("etcd.service".to_owned()),
-        settings: BTreeMap::new(),
-        ignores_env_file: false,
-        unreadable: BTreeSet::new(),
+        ..Process::default()
     });
     member.set_by_file.insert("ETCD_LOG_LEVEL".to_owned());
     member.interrupted = true;
@@ -216,7 +217,17 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
     let etcd = &inputs.etcd;
     scripts.add("inspect", [inspect::script(cluster, facts, etcd, Duration::from_secs(9), true)]);
     scripts.add("query", [local_etcd::query_remote(facts, etcd, &[member.address])]);
-    scripts.add("query", facts.process.iter().map(|p| local_etcd::query_local(facts, p)));
+    scripts.add("query", [local_etcd::query_local(facts), survey::process::script()]);
+    scripts.add("tls", [tls_switch::script(NodeStep::Stage(&snapshot()), node)]);
+    let mut foreign = facts.clone();
+    foreign.process = foreign.process.map(|process| Process {
+        executable: "/usr/local/bin/etcd".to_owned(),
+        settings: [("ETCD_LOG_OUTPUTS".to_owned(), "/var/log/etcd.log".to_owned())].into(),
+        tools: ["etcdctl", "etcdutl"].map(str::to_owned).into(),
+        ..process
+    });
+    foreign.running.iter_mut().for_each(|etcd| etcd.version = Some(RELEASE));
+    scripts.add_tasks(tls_switch::preparation(&NodeContext { facts: &foreign, ..*node }));
     scripts.add("trial", tarball::trial_download(cluster, member, facts, inputs));
     scripts.add(
         "backup",
@@ -290,7 +301,7 @@ fn render_all() -> Scripts {
     let mut scripts = Scripts::default();
     add_independent_scripts(&mut scripts, cluster);
     let operations = [
-        Operation::Restart { before_unix: 1 },
+        Operation::Restart { before_ms: 1 },
         Operation::Restore(snapshot()),
         Operation::Reset { remove_packages: true },
     ];

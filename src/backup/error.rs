@@ -5,7 +5,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::cluster::{EtcdVersion, MemberName};
+use crate::{
+    cluster::{EtcdVersion, MemberName},
+    ssh::etcd_login::LoginError,
+};
 
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
@@ -19,10 +22,12 @@ pub enum BackupError {
     #[error("on {node}: {reason}")]
     Node { node: MemberName, reason: String },
     #[error(
-        "etcd's authentication denies the snapshot on {0}; create a user with the common name of that \
-         node's certificate, and grant it the role root"
+        "etcd's authentication denies the snapshot on {0}; set ETCDCTL_USER and ETCDCTL_PASSWORD \
+         to a user with the role root, or grant that role to the common name of the node's certificate"
     )]
     Denied(MemberName),
+    #[error(transparent)]
+    Login(LoginError),
     #[error("no reachable node has readable data of this cluster; `quorate check` shows why")]
     NoData,
     #[error("no reachable node has an etcd that can read a snapshot from etcd {}.{}", .0.major, .0.minor)]

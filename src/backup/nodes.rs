@@ -11,9 +11,6 @@ use crate::{
     survey::{Facts, response::is_denial},
 };
 
-/// etcd words a denied stream differently from a denied request: `auth: user not found`.
-const STREAM_DENIAL: &str = "desc = auth: ";
-
 #[derive(Clone)]
 pub struct Nodes {
     pub cluster: Arc<Cluster>,
@@ -53,12 +50,7 @@ impl Nodes {
 
     /// Surveys the nodes that can be reached. Fails only if there is none.
     pub(super) fn survey(&self) -> Result<Vec<(Node<'_>, Facts)>, BackupError> {
-        let mut results = self.each(|mut node| {
-            let facts = observe::survey(node.host.as_mut(), &self.cluster, node.member, &self.etcd);
-            let facts = facts.map_err(|error| node.error(&error))?;
-            let facts = facts.map_err(|error| node.error(&format!("the survey {error}")))?;
-            Ok((node, facts))
-        });
+        let mut results = self.each(|mut node| node.survey(self).map(|facts| (node, facts)));
         if results.iter().any(Result::is_ok) {
             results.retain(Result::is_ok);
         }
@@ -69,6 +61,14 @@ impl Nodes {
 impl Node<'_> {
     pub(super) fn error(&self, reason: &dyn ToString) -> BackupError {
         BackupError::node(&self.member.name, reason)
+    }
+
+    pub(super) fn survey(&mut self, nodes: &Nodes) -> Result<Facts, BackupError> {
+        match observe::survey(self.host.as_mut(), &nodes.cluster, self.member, &nodes.etcd) {
+            Ok(facts) => facts.map_err(|error| self.error(&format!("the survey {error}"))),
+            Err(HostError::EtcdLogin(error)) => Err(BackupError::Login(error)),
+            Err(error) => Err(self.error(&error)),
+        }
     }
 
     /// Returns the standard output of a script that succeeds.
@@ -84,9 +84,7 @@ impl Node<'_> {
         let output = output.map_err(|error| self.error(&error))?;
         match output.stderr.lines().last() {
             _ if output.status == 0 => Ok(output.stdout),
-            Some(line) if is_denial(line) || line.contains(STREAM_DENIAL) => {
-                Err(BackupError::Denied(self.member.name.clone()))
-            }
+            Some(line) if is_denial(line) => Err(BackupError::Denied(self.member.name.clone())),
             Some(line) => Err(self.error(&line)),
             None => Err(self.error(&format!("the script failed with status {}", output.status))),
         }

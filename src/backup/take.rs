@@ -19,6 +19,7 @@ use crate::{
     cluster::{ClusterId, Member},
     engine::exec::root_call,
     script::Script,
+    ssh::etcd_login::Denial,
     steps::{
         ExistingCluster,
         backup::{
@@ -76,7 +77,15 @@ pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup,
         let Some(expected) = running.map(|etcd| etcd.db_bytes).or(facts.db_bytes) else { continue };
         let taken_unix = jiff::Timestamp::now().as_second();
         let script = save::stream(&nodes.cluster, &nodes.etcd, &facts);
-        match download(&mut node, &script, dir, expected, progress) {
+        let mut result = download(&mut node, &script, dir, expected, progress);
+        // The survey tries a new login, and asks again if etcd rejects the password.
+        while matches!(result, Err(BackupError::Denied(_)))
+            && node.host.next_etcd_login(Denial::Blocking).is_ok()
+        {
+            node.survey(nodes)?;
+            result = download(&mut node, &script, dir, expected, progress);
+        }
+        match result {
             Ok(file) => return keep(file, nodes, node.member, taken_unix, Some(&facts)),
             // Another member may have the disk space or the rights.
             Err(error) => drop(first_error.get_or_insert(error)),

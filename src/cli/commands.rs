@@ -4,6 +4,7 @@ pub(super) mod backup;
 pub(super) mod certs;
 pub(super) mod check;
 pub(super) mod completions;
+pub(super) mod enable_tls;
 pub(super) mod explain;
 pub(super) mod export;
 pub(super) mod import;

@@ -69,7 +69,7 @@ pub enum RunCommand {
     Drill(DrillStep),
     /// Stop as soon as that is safe, and end the run.
     Leave,
-    /// Stop at the first point where the cluster is no worse off than before.
+    /// Stop at the first point where that does not harm the cluster.
     Stop {
         /// Interrupt the current change instead of waiting for it.
         at_once: bool,

@@ -15,13 +15,14 @@ use self::context::ClientContext;
 use super::{config::RunConfig, connector::Connector, message::Message};
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
+    engine::etcd::identity::TlsIdentity,
     event::drill::Drilled,
-    ssh::{Cancel, Host, HostError, https::TlsClient},
+    ssh::{Cancel, Host, HostError},
     training::drill,
 };
 
 /// A client's main loop. Returns when the connection is lost or the drill ends.
-type ClientLoop = fn(&ClientContext, &Member, &mut dyn Host, &TlsClient) -> Result<(), HostError>;
+type ClientLoop = fn(&ClientContext, &Member, &mut dyn Host, &TlsIdentity) -> Result<(), HostError>;
 
 /// The threads of a drill.
 pub(super) struct Clients {

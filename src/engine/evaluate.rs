@@ -2,7 +2,11 @@
 
 mod certificates;
 
-use std::{collections::BTreeMap, fmt::Display, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+    sync::Arc,
+};
 
 use crate::{
     cluster::{Digest, Identity, MemberName},
@@ -12,7 +16,7 @@ use crate::{
         scheduler::progress::{RunProgress, WriteCheck},
     },
     event::{Ended, Intent, MemberPlan, Observation, RunEvent, Severity, StepOutcome},
-    findings::{self, Diagnosis, Tag},
+    findings::{self, Diagnosis, Fix, Tag},
     plan::{ChangeKind, Plan, Reason, Rules, Scope},
     reconcile::{self, Assessment, Inputs, KnownCluster},
     render::plan_text::{Basis, PlanText, review::differences},
@@ -127,6 +131,12 @@ pub fn before_run(
         Intent::Reset => {
             found.extend(overview.explain_blocker(config, &found));
             found.retain(|f| matches!(f.id(), "foreign-etcd" | "unknown-cluster"));
+            found.extend(
+                sole_findings(config, overview)
+                    .into_iter()
+                    .flatten()
+                    .filter(|_| config.vault.lacks_certificates()),
+            );
             return (expiry, found);
         }
         // The other findings would advise moving one half's data aside.
@@ -136,6 +146,9 @@ pub fn before_run(
         Intent::Up | Intent::Check => {}
     }
     let nodes = || NodeContext::all(&config.cluster, config.vault.node_files(), surveys);
+    if let Some(only) = sole_findings(config, overview) {
+        return (expiry, only);
+    }
     // What keeps the file from being applied does not matter to a defragmentation.
     if assessment.request.scope != Scope::Database {
         let (cluster, files) = (&config.cluster, config.vault.node_files());
@@ -150,7 +163,67 @@ pub fn before_run(
     let missed: Vec<_> = missed.map(|f| f.node.clone()).collect();
     let symptoms = ["foreign-data", "foreign-etcd", "not-a-member"];
     found.retain(|f| !(missed.contains(&f.node) && symptoms.contains(&f.id())));
+    // Whatever else is unusual on such a node belongs to the other cluster.
+    let taken = found.iter().filter(|f| f.id() == "foreign-etcd");
+    let taken: Vec<_> = taken.map(|f| f.node.clone()).collect();
+    found.retain(|f| f.id() == "foreign-etcd" || !taken.contains(&f.node));
+    complete_consents(&mut found);
     (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
+}
+
+/// What keeps a cluster from moving to TLS. Certificates that do not exist yet are not checked.
+#[must_use]
+pub fn before_tls_switch(config: &RunConfig, overview: &Overview) -> Vec<Diagnosis> {
+    if let Some(reason @ Reason::ConfirmCluster(_)) = overview.plan.blocker {
+        return vec![overview.explain(config, reason)];
+    }
+    let (cluster, files, surveys) = (&config.cluster, config.vault.node_files(), &overview.surveys);
+    let nodes = || NodeContext::all(cluster, files, surveys);
+    let mut found = Vec::from_iter(nodes().find_map(|node| reconcile::tls_switch::obstacle(&node)));
+    if found.is_empty() {
+        found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
+        found.extend(nodes().find_map(|node| reconcile::backup_login(&node)));
+        found.extend(certificates::check(config, &certificates::bundles(config), surveys));
+        found.extend(steps::install::tarball::findings(cluster, files, surveys));
+    }
+    found.retain(|finding| finding.severity == Severity::Stop);
+    found
+}
+
+/// The findings that make all others pointless, if there are any.
+fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
+    let name: [(&str, &dyn Display); 1] = [("name", &config.cluster.name)];
+    if overview.surveys.values().any(|node| node.facts.in_tls_switch) {
+        return Some(vec![findings::found("tls-switch-unfinished", None, &name)]);
+    }
+    let is_unconfirmed = |reason: &Reason| matches!(reason, Reason::ConfirmCluster(_));
+    if let Some(reason) =
+        overview.plan.blocker.filter(is_unconfirmed).filter(|_| config.is_mutating())
+    {
+        return Some(vec![overview.explain(config, reason)]);
+    }
+    let nodes = NodeContext::all(&config.cluster, config.vault.node_files(), &overview.surveys);
+    let mut found = reconcile::unmanageable(nodes);
+    // Started with quorate's settings, the members of a stopped cluster would not find each other.
+    let is_stopped = overview.surveys.values().all(|node| node.facts.process.is_none());
+    let mut peers = config.vault.listed_members().iter().flat_map(|member| &member.peer_urls);
+    if is_stopped && peers.any(|url| url.starts_with("http:")) {
+        found.push(findings::found("no-tls", None, &name));
+    } else if found.is_empty() && config.vault.lacks_certificates() {
+        found.push(findings::found("no-certificates", None, &name));
+    }
+    let found = found.into_iter().map(|f| if config.is_mutating() { f } else { f.look() });
+    Some(found.collect()).filter(|found: &Vec<_>| !found.is_empty())
+}
+
+/// A run is refused as long as any node has files in the way, so each remedy names all of them.
+fn complete_consents(found: &mut [Diagnosis]) {
+    let is_about_files = |f: &Diagnosis| matches!(f.id(), "file-in-the-way" | "other-unit");
+    let nodes = found.iter().filter(|f| is_about_files(f)).filter_map(|f| f.node.clone());
+    let nodes = Vec::from_iter(nodes.collect::<BTreeSet<_>>());
+    for finding in found.iter_mut().filter(|f| is_about_files(f)) {
+        *finding = finding.clone().with_fix(Fix::MoveAside { nodes: nodes.clone() });
+    }
 }
 
 /// Describes the existing cluster, if its members or IDs differ from those the file predicts.

@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, sync::Arc, thread};
 use self::examine::Examination;
 use super::{
     connector::{Connection, Connector},
-    diagnose::failures::survey_failed,
+    diagnose::failures::{etcd_login, survey_failed},
     etcd::discover,
     exec::{output_lines, root_call, run_one, unix_ms},
     vault::Vault,
@@ -146,7 +146,10 @@ pub fn survey_all(
         Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
             .run(host, &mut surveyed, &mut None)
             .and_then(|()| check_release_download(host, cluster, member, &mut surveyed))
-            .map_err(|error| Box::new(survey_failed(&member.name, &error.to_string())))?;
+            .map_err(|error| match error {
+                HostError::EtcdLogin(error) => etcd_login(&member.name, error),
+                error => survey_failed(&member.name, &error.to_string()),
+            })?;
         Ok(surveyed)
     };
     let (mut surveys, mut findings) = (BTreeMap::new(), Vec::new());

@@ -34,6 +34,7 @@ use crate::{
     ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, network::Network},
     status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
     survey::{
+        endpoint::{Endpoint, Port},
         journal::{self, JournalTail},
         records::RestoreRecord,
     },
@@ -268,6 +269,11 @@ impl StatusReader {
 
     /// Logs in only if the member answers, but its JSON gateway cannot be used.
     fn query_directly(&self, member: &Member) -> Result<Answer, RequestError> {
+        let endpoint = Endpoint::listed(member, Port::Client, self.vault.listed_members());
+        // On this computer, a loopback address would lead to some other etcd.
+        if endpoint.address.ip() != member.address.ip() {
+            return self.query_over_ssh(self.take_host(member)?, member);
+        }
         match self.query_one(&mut DirectHost(&self.network), member) {
             Err(error @ RequestError::Node(HostError::NoRoot(_))) => {
                 self.query_over_ssh(self.take_host(member).map_err(|_| error)?, member)

@@ -14,7 +14,8 @@ use openssl::error::ErrorStack;
 
 use self::{archives::ArchiveError, old_ca::OldCa};
 use crate::{
-    cluster::{Cluster, Digest, Etcd, MemberName, Secret, etcd::Source},
+    cluster::{Cluster, Digest, Etcd, Member, MemberName, Secret, etcd::Source},
+    event::observation::KnownMember,
     pki::{client::Client, files, pem::normalize},
     script::{LocalFile, Script},
     spec::Spec,
@@ -32,6 +33,15 @@ pub struct Vault {
     /// Keyed by the SHA-256 of the CA bundle, the certificate and the key.
     tls_clients: Mutex<BTreeMap<[String; 3], TlsClient>>,
     pub(super) old_ca: OldCa,
+    listing: Listing,
+}
+
+/// What `cluster.lock` says about the way to the members. The default is quorate's own setup.
+#[derive(Clone, Debug, Default)]
+pub struct Listing {
+    pub members: Vec<KnownMember>,
+    /// The files in `[tls]` do not exist yet, and the cluster works without them.
+    pub lacks_certificates: bool,
 }
 
 pub(crate) type ReadFile<'a> = dyn Fn(&Path) -> io::Result<Vec<u8>> + 'a;
@@ -63,13 +73,16 @@ impl Vault {
     /// # Errors
     /// If a file is unreadable or invalid.
     pub fn open(spec: &Spec) -> Result<Self, VaultError> {
-        Self::open_with(spec, &files::read_pem)
+        Self::open_with(spec, Listing::default(), &files::read_pem)
     }
 
     /// Like [`Self::open`], with the content of each certificate and key from `read`.
-    pub(crate) fn open_with(spec: &Spec, read: &ReadFile<'_>) -> Result<Self, VaultError> {
+    pub(crate) fn open_with(
+        spec: &Spec,
+        listing: Listing,
+        read: &ReadFile<'_>,
+    ) -> Result<Self, VaultError> {
         let (cluster, etcd) = (&spec.cluster, &spec.etcd);
-        let ca = read_pem_string(read, "tls.ca", &cluster.tls.ca)?;
         let mut vault = Self {
             spec: spec.clone(),
             node_files: BTreeMap::new(),
@@ -77,12 +90,23 @@ impl Vault {
             peer_files: Mutex::default(),
             tls_clients: Mutex::default(),
             old_ca: OldCa::default(),
+            listing,
         };
         let archives = match (&etcd.source, etcd.version) {
             (Source::Folder(folder), Some(version)) => archives::read(folder, version)?,
             _ => BTreeMap::new(),
         };
         let archives = Arc::new(archives);
+        if vault.lacks_certificates() {
+            for Member { name, .. } in &cluster.members {
+                let files = NodeFiles::placeholder(cluster.tls.key_of(name), Arc::clone(etcd));
+                vault
+                    .node_files
+                    .insert(name.clone(), NodeFiles { archives: Arc::clone(&archives), ..files });
+            }
+            return Ok(vault);
+        }
+        let ca = read_pem_string(read, "tls.ca", &cluster.tls.ca)?;
         let client = vault.read_client_files(read, cluster, etcd)?;
         for member in &cluster.members {
             let cert = read_pem_string(read, "tls.cert", &cluster.tls.cert_of(&member.name))?;
@@ -99,6 +123,18 @@ impl Vault {
             vault.node_files.insert(member.name.clone(), node_files);
         }
         Ok(vault)
+    }
+
+    /// Whether the nodes' files are only placeholders, which must never be installed.
+    #[must_use]
+    pub fn lacks_certificates(&self) -> bool {
+        self.listing.lacks_certificates
+    }
+
+    /// The member list in `cluster.lock`.
+    #[must_use]
+    pub fn listed_members(&self) -> &[KnownMember] {
+        &self.listing.members
     }
 
     /// The whole cluster file.

@@ -86,12 +86,8 @@ impl Verifier {
     /// # Errors
     /// If the certificate or key is missing or invalid.
     pub fn new(config: &RunConfig, member: &Member) -> Result<Self, Box<Diagnosis>> {
-        let unusable =
-            |reason: &str| Box::new(failures::unusable_certificate(&member.name, reason));
-        let Some(identity) = TlsIdentity::for_member(&config.vault, &member.name) else {
-            return Err(unusable("it is missing"));
-        };
-        let identity = identity.map_err(|error| unusable(&error.to_string()))?;
+        let identity = TlsIdentity::for_member(&config.vault, &member.name)
+            .map_err(|reason| Box::new(failures::unusable_certificate(&member.name, &reason)))?;
         // Start with the next member, so that each client port is checked by exactly one node.
         let members = &config.cluster.members;
         let own_index = members.iter().position(|m| m.name == member.name).unwrap_or_default();

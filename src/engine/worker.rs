@@ -196,6 +196,10 @@ impl Worker {
                 self.emit(finding);
                 JobResult::Refused
             }
+            HostError::EtcdLogin(error) => {
+                self.emit(failures::etcd_login(&self.member.name, error));
+                JobResult::Refused
+            }
             other => connection_lost(other.to_string()),
         })
     }

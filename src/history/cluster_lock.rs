@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     atomic_file,
-    cluster::{ClusterId, MemberId},
+    cluster::{Address, ClusterId, MemberId},
     event::observation::KnownMember,
     sanitize,
 };
@@ -34,6 +34,9 @@ pub struct ClusterLock {
     /// digest at that time.
     pub serial: Option<u64>,
     pub digest: Option<String>,
+    /// The cluster was imported without certificates, because it has none from a CA.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_certificates: bool,
     pub members: Vec<LockedMember>,
 }
 
@@ -41,7 +44,15 @@ impl ClusterLock {
     #[must_use]
     pub fn new(cluster: ClusterId, mut members: Vec<LockedMember>) -> Self {
         members.sort();
-        Self { version: VERSION, cluster, index: None, serial: None, digest: None, members }
+        Self {
+            version: VERSION,
+            cluster,
+            index: None,
+            serial: None,
+            digest: None,
+            lacks_certificates: false,
+            members,
+        }
     }
 }
 
@@ -51,13 +62,26 @@ pub struct LockedMember {
     pub name: String,
     pub id: MemberId,
     pub peer_urls: Vec<String>,
+    /// Only if the member has other URLs than quorate would give it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub client_urls: Vec<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub learner: bool,
 }
 
 impl From<KnownMember> for LockedMember {
-    fn from(KnownMember { name, id, peer_urls, learner, .. }: KnownMember) -> Self {
-        Self { name, id, peer_urls, learner }
+    fn from(KnownMember { name, id, peer_urls, mut client_urls, learner }: KnownMember) -> Self {
+        let address = peer_urls.iter().find_map(|url| Address::in_url(url));
+        if address.is_some_and(|a| peer_urls == [a.peer_url()] && client_urls == [a.client_url()]) {
+            client_urls.clear();
+        }
+        Self { name, id, peer_urls, client_urls, learner }
+    }
+}
+
+impl From<LockedMember> for KnownMember {
+    fn from(LockedMember { name, id, peer_urls, client_urls, learner }: LockedMember) -> Self {
+        Self { id, name, peer_urls, client_urls, learner }
     }
 }
 
@@ -110,6 +134,7 @@ mod tests {
             id: MemberId(0x8e9e_05c5_2164_694d),
             name: "n1".to_owned(),
             peer_urls: vec!["https://10.0.0.1:2380".to_owned()],
+            client_urls: Vec::new(),
             learner: false,
         };
         let lock = ClusterLock::new(ClusterId(0xcdf8_1819_4e3a_8c32), vec![member]);

@@ -69,9 +69,10 @@ pub(super) fn describe(
         cluster,
         etcd: Etcd { version: newest.filter(|_| !all_facts().all(is_packaged)), ..Etcd::default() },
         obstacle: surveyed.iter().find_map(|(node, survey)| {
-            let why = reconcile::takeover_obstacle(&survey.facts)?;
+            let why = reconcile::takeover_obstacle(&node.member, &survey.facts)?;
             Some(format!("{}: {why}", node.member.name))
         }),
+        lacks_tls: all_facts().any(Facts::lacks_tls),
         needs_takeover: all_facts().any(Facts::is_foreign),
         notes: member_notes(&running, &nodes),
         running,
@@ -97,12 +98,8 @@ fn tls_paths(cert: &str, key: &str) -> TlsPaths {
 }
 
 fn data_dir(facts: &Facts) -> PathBuf {
-    let named = || setting(facts, "ETCD_DATA_DIR").unwrap_or(file::DATA_DIR).into();
-    facts
-        .previous_data_dir
-        .as_ref()
-        .or(facts.elsewhere.as_ref())
-        .map_or_else(named, |other| other.dir.clone())
+    let dir = facts.process.as_ref().and_then(|process| process.data_dir.as_deref());
+    dir.unwrap_or(file::DATA_DIR).trim_end_matches('/').into()
 }
 
 fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
@@ -118,7 +115,12 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
                 listed.name
             ));
         }
-        notes.extend(survey.as_ref().err().map(|why| format!("{name} was not checked: {why}.")));
+        notes.extend(match survey {
+            Ok(survey) => {
+                survey.problem.as_ref().map(|why| format!("{name} does not serve: {why}."))
+            }
+            Err(why) => Some(format!("{name} was not checked: {why}.")),
+        });
     }
     notes
 }
@@ -152,7 +154,9 @@ impl Discovery {
     /// Adds the settings that all members share. A path names a file that a new member would lack.
     fn add_settings(&mut self, all_facts: &[&Facts]) {
         let processes = all_facts.iter().filter_map(|facts| facts.process.as_ref());
-        let mut left_out = BTreeSet::new();
+        let rejected = all_facts.iter().flat_map(|facts| facts.inspection.rejected.keys());
+        let rejected: BTreeSet<_> = rejected.cloned().collect();
+        let (mut left_out, mut ignored) = (BTreeSet::new(), BTreeSet::new());
         for (variable, value) in processes.flat_map(|process| &process.settings) {
             let flag = flag_name(variable);
             if settings::is_managed(variable)
@@ -162,18 +166,25 @@ impl Discovery {
             {
                 continue;
             }
+            if rejected.contains(&flag) {
+                ignored.insert(flag);
+                continue;
+            }
             let is_shared = all_facts.iter().all(|facts| setting(facts, variable) == Some(value));
             let is_word = flag.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
             self.etcd.settings.insert(flag.clone(), value.clone());
-            if !is_shared || !is_word || value.starts_with('/') || self.validate().is_err() {
+            let has_path = value.split([',', '=']).any(|part| part.starts_with('/'));
+            if !is_shared || !is_word || has_path || self.validate().is_err() {
                 self.etcd.settings.remove(&flag);
                 left_out.insert(flag);
             }
         }
-        if !left_out.is_empty() {
-            let flags = Vec::from_iter(left_out).join(", ");
-            self.notes
-                .push(format!("These settings stay on the nodes, outside the file: {flags}."));
+        for (flags, note) in [
+            (left_out, "These settings stay on the nodes, outside the file"),
+            (ignored, "This etcd does not know these settings, so they are not in the file"),
+        ] {
+            let flags = Vec::from_iter(flags).join(", ");
+            self.notes.extend((!flags.is_empty()).then(|| format!("{note}: {flags}.")));
         }
     }
 
@@ -230,12 +241,13 @@ impl Discovery {
         let missing = |reason| ImportError::NoCertificate { member: member.name.clone(), reason };
         let survey = survey.as_ref().map_err(|reason| missing(reason.clone()))?;
         let process = survey.facts.process.as_ref();
-        let key = process.and_then(|process| Some((process.pid, process.setting(key)?)));
-        let (pem, (pid, path)) = (survey.certificates.get(cert).zip(key))
+        let key =
+            process.and_then(|process| process.setting(key).map(|key| (process.path(key), key)));
+        let (pem, (source, path)) = (survey.certificates.get(cert).zip(key))
             .ok_or_else(|| missing(format!("it does not set {}", flag_name(cert))))?;
         let files = files.map(|file| file.display().to_string());
         self.certificates.insert(files[0].clone(), pem.clone());
-        self.keys.push(RemoteKey { member: member.clone(), path: path.to_owned(), pid, files });
+        self.keys.push(RemoteKey { member: member.clone(), path: path.to_owned(), source, files });
         Ok(())
     }
 }

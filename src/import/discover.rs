@@ -2,19 +2,26 @@
 
 use std::collections::BTreeMap;
 
+use openssl::asn1::Asn1Time;
+
 use super::{
     CLIENT_CA, CLIENT_PAIR, Discovery, ImportError, Node, NodeSurvey, PEER_CA, PEER_PAIR,
     SERVER_PAIR,
     describe::{describe, label, member_name},
+    members,
 };
 use crate::{
-    cluster::{Address, ClusterName, Login, Member, member::check_host},
-    engine::{Connector, etcd::discover::running_etcd, exec::root_call, observe},
+    cluster::{Address, ClusterName, Login, Member, file::flag_name, member::check_host},
+    engine::{Connector, etcd::discover::query_on_node, exec::root_call, observe},
     event::observation::KnownMember,
     pki::pem,
     script::{Script, quote},
     ssh::{Cancel, Host, ssh_config::Settings},
-    survey::{self, Facts, local_etcd},
+    survey::{
+        self, Facts,
+        inspect::{self, Inspection},
+        local_etcd, settings,
+    },
 };
 
 /// A hostile member list must not start thousands of logins.
@@ -71,21 +78,23 @@ pub fn discover(
     let mut connection =
         connector.connect(&first, &Cancel::default()).map_err(|failure| failed(failure.reason))?;
     let host = connection.host.as_mut();
-    let survey = survey_node(host, &first).map_err(failed)?;
-    let running = match survey.facts.running.clone() {
-        Some(running) if running.quorum => running,
-        _ if survey.facts.process.is_none() => {
-            return Err(ImportError::NotRunning(entry.host.clone()));
-        }
-        _ if run(host, &local_etcd::find_etcdctl(&survey.facts)).map_err(failed)?.is_empty() => {
-            return Err(ImportError::NoEtcdctl(entry.host.clone()));
-        }
-        _ => return Err(ImportError::NoQuorum(entry.host.clone())),
-    };
+    let survey = survey_node(host).map_err(failed)?;
+    if survey.facts.process.is_none() {
+        return Err(ImportError::NotRunning(entry.host.clone()));
+    }
+    let reason = survey.problem.clone().unwrap_or_default();
+    let find_etcdctl =
+        local_etcd::process_ctl(&survey.facts).line(r#"command -v "$etcdctl""#).build();
+    if survey.problem.is_some() && run(host, &find_etcdctl).map_err(failed)?.is_empty() {
+        return Err(ImportError::NoEtcdctl(entry.host.clone()));
+    }
+    let unlisted =
+        || ImportError::NoMemberList { host: entry.host.clone(), reason: reason.clone() };
+    let mut running = members::first_list(&survey.facts).ok_or_else(unlisted)?;
     if running.members.len() > MAX_MEMBERS {
         return Err(ImportError::TooManyMembers(running.members.len()));
     }
-    let mut members = Vec::new();
+    let mut logins = Vec::new();
     for listed in running.members.iter().filter(|listed| !listed.name.is_empty()) {
         let own_facts = (listed.id == running.id).then_some(&survey.facts);
         let (name, address) = (member_name(listed)?, address(host, listed, own_facts)?);
@@ -97,25 +106,24 @@ pub fn discover(
         let needs_user = ssh_host.is_none() && entry.login.user.is_none();
         let login =
             needs_user.then(|| Login::of(&connection.user).ok()).flatten().unwrap_or_default();
-        members.push((listed, Member { name, address, login, ssh_host }));
+        logins.push((listed, Member { name, address, login, ssh_host }));
     }
     let mut own_survey = Some(survey);
-    let members = members
+    let logins = logins
         .into_iter()
         .map(|(listed, member)| (listed, member, own_survey.take_if(|_| listed.id == running.id)));
-    let nodes = observe::in_parallel(members, |(listed, member, known)| {
+    let nodes = observe::in_parallel(logins, |(listed, member, known)| {
         let survey = known.map_or_else(|| log_in_and_survey(connector, entry, &member), Ok);
-        let survey = survey.and_then(|survey| match survey.facts.owner() {
-            _ if survey.facts.process.is_none() => Err("its etcd is not running".to_owned()),
-            Some(ids) if ids != (listed.id, running.cluster) => {
-                Err("its machine runs another member".to_owned())
-            }
-            _ => Ok(survey),
+        let survey = survey.and_then(|survey| match &survey.facts.process {
+            None => Err("its etcd is not running".to_owned()),
+            Some(_) if members::matches(listed, running.cluster, &survey.facts) => Ok(survey),
+            Some(_) => Err("its machine runs another member".to_owned()),
         });
         Node { listed: listed.clone(), member, survey }
     });
     let nodes: Option<Vec<_>> = nodes.into_iter().collect();
-    let nodes = nodes.ok_or_else(|| failed("internal error; please report it".to_owned()))?;
+    let mut nodes = nodes.ok_or_else(|| failed("internal error; report it".to_owned()))?;
+    members::identify(&mut running, &mut nodes).ok_or_else(unlisted)?;
     describe(name, entry.login.clone(), running, nodes)
 }
 
@@ -126,22 +134,39 @@ fn log_in_and_survey(
 ) -> Result<NodeSurvey, String> {
     let member = Member { login: member.login.or(&entry.login), ..member.clone() };
     let connection = connector.connect(&member, &Cancel::default());
-    survey_node(connection.map_err(|failure| failure.reason)?.host.as_mut(), &member)
+    survey_node(connection.map_err(|failure| failure.reason)?.host.as_mut())
 }
 
-fn survey_node(host: &mut dyn Host, member: &Member) -> Result<NodeSurvey, String> {
+fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
     let mut facts = observe::survey_alone(host)?;
-    facts.running = running_etcd(host, member, &facts, None).map_err(|error| error.to_string())?;
-    let mut certificates = BTreeMap::new();
-    let Some(process) = &facts.process else { return Ok(NodeSurvey { facts, certificates }) };
+    let (mut certificates, mut expired) = (BTreeMap::new(), None);
+    let Some(process) = facts.process.clone() else {
+        return Ok(NodeSurvey { facts, certificates, problem: None });
+    };
+    let now = Asn1Time::days_from_now(0).map_err(|error| error.to_string())?;
     for setting in [PEER_CA, CLIENT_CA, PEER_PAIR[0], SERVER_PAIR[0], CLIENT_PAIR[0]] {
         let Some(path) = process.setting(setting) else { continue };
-        let text = run(host, &survey::read_pem(process.pid, path, "CERTIFICATE"))?;
+        let text = run(host, &survey::read_pem(&process.path(path), "CERTIFICATE"))?;
         let pem = pem::normalize(text.as_bytes());
-        pem::certificates(&pem).map_err(|error| format!("{path} {error}"))?;
+        let chain = pem::certificates(&pem).map_err(|error| format!("{path} {error}"))?;
+        if let Some(first) = chain.first().filter(|first| first.not_after() < now) {
+            expired
+                .get_or_insert(format!("its certificate {path} expired on {}", first.not_after()));
+        }
         certificates.insert(setting, pem);
     }
-    Ok(NodeSurvey { facts, certificates })
+    let answer = query_on_node(host, &facts, &process).map_err(|error| error.to_string())?;
+    let problem = match &answer {
+        Ok(running) if running.quorum => None,
+        _ if expired.is_some() => expired,
+        Ok(_) => Some("it has no quorum".to_owned()),
+        Err(error) => Some(format!("etcdctl fails with {error:?}")),
+    };
+    facts.running = answer.ok();
+    let own = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));
+    let own = own.map(|(key, value)| (flag_name(key), value.clone())).collect();
+    facts.inspection = Inspection::parse(&run(host, &inspect::check_flags(&process, &own))?);
+    Ok(NodeSurvey { facts, certificates, problem })
 }
 
 /// Names are resolved on the node, because this computer may have other name servers.

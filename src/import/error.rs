@@ -15,8 +15,10 @@ pub enum ImportError {
     NotRunning(String),
     #[error("{0} has no etcdctl to ask its etcd with; install etcdctl there")]
     NoEtcdctl(String),
-    #[error("the etcd on {0} does not answer a consistent read; name a member that has a quorum")]
-    NoQuorum(String),
+    #[error(
+        "the etcd on {host} does not list its members, because {reason}; name a member that serves"
+    )]
+    NoMemberList { host: String, reason: String },
     #[error("the cluster lists {0} members, which is more than etcd supports in practice")]
     TooManyMembers(usize),
     #[error("the member {0:?} has no peer URL that leads to an IP address")]

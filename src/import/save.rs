@@ -60,7 +60,8 @@ pub fn save(
     if lock.is_none() {
         let members = found.running.members.iter().cloned().map(LockedMember::from).collect();
         let mut lock = ClusterLock::new(found.running.cluster, members);
-        lock.index = Some(found.running.index);
+        lock.index = found.running.quorum.then_some(found.running.index);
+        lock.lacks_certificates = found.certificates.is_empty();
         // The file describes the nodes as they are, so it has seen every earlier run.
         (lock.serial, lock.digest) =
             found.applied.as_ref().map(|file| (file.serial, file.digest.to_string())).unzip();
@@ -71,7 +72,7 @@ pub fn save(
 
 fn copy_key(
     found: &Discovery,
-    RemoteKey { member, path, pid, files }: &RemoteKey,
+    RemoteKey { member, path, source, files }: &RemoteKey,
     connector: &dyn Connector,
 ) -> Result<Secret, ImportError> {
     let failed = |reason: String| ImportError::Host { host: member.name.to_string(), reason };
@@ -80,7 +81,7 @@ fn copy_key(
     let mut host = connection.map_err(|failure| failed(failure.reason))?.host;
     // Allocate once: growing the buffer would leave part of the key in freed memory.
     let mut bytes = Zeroizing::new(Vec::with_capacity(MAX_KEY_BYTES));
-    host.download(root_call(&survey::read_pem(*pid, path, "PRIVATE KEY")), &mut |part| {
+    host.download(root_call(&survey::read_pem(source, "PRIVATE KEY")), &mut |part| {
         let fits = bytes.len() + part.len() <= MAX_KEY_BYTES;
         bytes.extend(part.iter().filter(|_| fits));
         fits

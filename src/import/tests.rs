@@ -34,7 +34,8 @@ fn running(nodes: &[Node]) -> RunningEtcd {
 fn node(n: u64) -> Node {
     let url = format!("https://10.0.0.{n}:2380");
     let settings = [
-        ("ETCD_DATA_DIR", "/srv/kv"),
+        ("ETCD_LISTEN_CLIENT_URLS", "https://0.0.0.0:2379"),
+        (SERVER_PAIR[0], "/tls/server.crt"),
         ("ETCD_LISTEN_PEER_URLS", &url),
         ("ETCD_SNAPSHOT_COUNT", "5000"),
         (PEER_PAIR[0], "/tls/peer.crt"),
@@ -47,7 +48,8 @@ fn node(n: u64) -> Node {
         unit: Some("kv.service".to_owned()),
         settings: settings.iter().map(|&(key, value)| (key.into(), value.into())).collect(),
         ignores_env_file: true,
-        unreadable: [].into(),
+        data_dir: Some("/srv/kv".to_owned()),
+        ..Process::default()
     };
     let facts = Facts { process: Some(process), running: Some(running(&[])), ..Facts::default() };
     let certificates = PEM.into_iter().zip(["ca", "ca", "peer", "server"].map(Vec::from)).collect();
@@ -67,7 +69,7 @@ fn node(n: u64) -> Node {
             client_urls: vec![],
             learner: false,
         },
-        survey: Ok(NodeSurvey { facts, certificates }),
+        survey: Ok(NodeSurvey { facts, certificates, problem: None }),
     }
 }
 
@@ -243,4 +245,19 @@ fn saving_writes_no_key_unasked_and_replaces_no_file() {
         assert!(message.contains(&format!("{name} already exists")), "{message}");
         assert_eq!(fs::read(path).unwrap(), b"mine");
     }
+}
+
+#[test]
+fn settings_for_discovery_and_those_that_etcd_rejects_are_left_out() {
+    let found = import(|_, node| {
+        set(node, "ETCD_DISCOVERY_ENDPOINTS", "https://10.0.0.9:2379");
+        set(node, "ETCD_PROXY", "off");
+        let rejected = &mut node.survey.as_mut().unwrap().facts.inspection.rejected;
+        rejected.insert("proxy".to_owned(), "flag provided but not defined".to_owned());
+    });
+    let found = found.unwrap();
+    assert_eq!(Vec::from_iter(found.etcd.settings.keys()), ["snapshot-count"]);
+    assert!(found.notes.concat().ends_with("not in the file: proxy."), "{:?}", found.notes);
+    // A takeover keeps no managed setting.
+    assert!(crate::survey::settings::is_managed("ETCD_DISCOVERY_ENDPOINTS"));
 }

@@ -49,6 +49,14 @@ impl Prompter for TerminalPrompter {
                 *is_retry,
                 &format!("sudo password for {user} (tried on {host} first): "),
             ),
+            Prompt::EtcdLogin { user: None, is_retry } => {
+                let text = "etcd's authentication is on. User (Enter for root): ";
+                line(&format!("{}{text}", retry_prefix(*is_retry)))
+                    .map(|user| Reply::Secret(user.into()))
+            }
+            Prompt::EtcdLogin { user: Some(user), is_retry } => {
+                read_secret(*is_retry, &format!("Password for {user} in etcd: "))
+            }
             Prompt::Interactive { host, prompt, echo: true, is_retry, .. } => {
                 let text = format!("{}{host} asks: {prompt} ", retry_prefix(*is_retry));
                 line(&text).map(|text| Reply::Secret(text.into()))

@@ -150,7 +150,7 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
 
 fn format_stop(state: &RunView) -> String {
     let answer = if state.is_finishing_first {
-        "Finishing first, because stopping here would leave the cluster worse off"
+        "Finishing first, because stopping here would harm the cluster"
     } else {
         "Stopping after the current changes"
     };

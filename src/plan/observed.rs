@@ -59,6 +59,8 @@ pub enum Access {
     /// Authentication is off.
     Open,
     Granted,
+    /// Only the user and password that this run was given have access.
+    Password,
     Denied,
 }
 

@@ -140,7 +140,7 @@ impl Reconciler {
         &self.finished
     }
 
-    /// Whether a stop now would leave the cluster no worse off than before the run.
+    /// Whether a stop now would not harm the cluster.
     #[must_use]
     pub fn can_stop(&self, is_in_round: bool) -> bool {
         let committed = self.current.iter().filter(|(change, begun)| change.is_committed(*begun));

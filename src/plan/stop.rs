@@ -1,4 +1,4 @@
-//! Where a run may stop: only where the cluster is no worse off than before it.
+//! Where a run may stop: only where that does not harm the cluster.
 
 use super::{
     change::{Action, Change, ChangeKind},
@@ -31,7 +31,7 @@ impl Change {
         self.kind == ChangeKind::MoveData || actions.any(|action| action.must_be_followed_up())
     }
 
-    /// Whether the cluster is worse off until that later change is finished, too. Any join counts as
+    /// Whether the cluster is degraded until that later change is finished, too. Any join counts as
     /// [`ChangeKind::FinishJoin`].
     pub(super) fn requires(&self, later: ChangeKind, node: Option<NodeIndex>) -> bool {
         let is_same_node = node.is_some_and(|node| self.nodes.contains(&node));

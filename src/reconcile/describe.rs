@@ -8,15 +8,15 @@ use super::{
     restore, round, takeover,
 };
 use crate::{
-    cluster::{Cluster, MemberName},
+    cluster::{Cluster, Member, MemberName},
     event::observation::KnownMember,
     findings::{Diagnosis, found},
     plan::{
-        Action, CaStage, CertificateState, Change, ChangeKind, NodeIndex, Plan, Scope, Trust,
+        Action, CaStage, Change, ChangeKind, NodeIndex, Plan, Scope, Trust,
         formatter::PlanFormatter,
     },
     record::change::{Cost, Difference, PlannedChange, Subject},
-    steps::{SurveyedNode, backup::v2::V2Api},
+    steps::{SurveyedNode, backup::v2::V2Api, configure::kept},
     survey::Facts,
 };
 
@@ -41,7 +41,7 @@ pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<Planne
             let mut removed: Vec<_> = open
                 .extract_if(.., |difference| removes(change, &node.facts, difference))
                 .collect();
-            removed.extend(reasons(node, change, plan, removed.is_empty()));
+            removed.extend(reasons(member, node, change, plan, removed.is_empty()));
             for difference in removed {
                 merge(
                     &mut differences,
@@ -92,8 +92,7 @@ fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
             action => action == wanted,
         })
     };
-    let is_usable =
-        facts.tls.as_ref().is_some_and(|tls| tls.certificate != CertificateState::Unusable);
+    let is_usable = facts.has_usable_certificate();
     match (&difference.subject, action_for(&difference.subject)) {
         (Subject::EtcdVersion, _) => change.version.is_some(),
         (Subject::DataDir, _) => change.kind == ChangeKind::MoveData || change.kind.joins(),
@@ -132,6 +131,7 @@ fn membership(cluster: &Cluster, surveys: &Surveys, change: &Change) -> Vec<Diff
 /// What a change does besides removing differences from the file. `needs_reason` is set if nothing
 /// explains the change yet.
 fn reasons(
+    member: &Member,
     SurveyedNode { facts, inputs }: &SurveyedNode,
     change: &Change,
     plan: &Plan,
@@ -142,8 +142,12 @@ fn reasons(
     let has_package = facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign();
     match change.kind {
         ChangeKind::TakeOver => {
-            let flags: Vec<_> =
-                takeover::kept_settings(facts, inputs).map(|(key, _)| flag(key)).collect();
+            let own = takeover::kept_settings(facts, inputs).map(|(key, _)| key.as_str());
+            let flags: Vec<_> = kept::of_member(member, facts, inputs)
+                .into_keys()
+                .map(flag)
+                .chain(own.map(flag))
+                .collect();
             if flags.is_empty() { Vec::new() } else { only(Subject::KeptSettings { flags }) }
         }
         ChangeKind::Restart if has_old_ca && change.ca_stage == CaStage::OnlyNew => {
@@ -158,7 +162,7 @@ fn reasons(
         {
             only(Subject::Package)
         }
-        ChangeKind::Restart | ChangeKind::Repair if needs_reason => {
+        ChangeKind::Restart | ChangeKind::Repair if needs_reason && !facts.is_foreign() => {
             let failed = facts.drift.iter().flatten();
             let failed = failed.filter(|(task, _)| corrective_action(task).is_none());
             failed.map(|(task, lines)| failed_probe(task, lines)).collect()

@@ -11,9 +11,14 @@ use crate::{
         ExistingCluster, NodeInputs, Role, SurveyedNode,
         backup::schedule,
         configure::{data_dir, env_file},
+        install::drop_in,
     },
     survey::{Facts, facts::Replacement, records::InstalledSchedule, settings},
 };
+
+/// The tasks that a takeover leaves to the repair after it.
+const AFTER_TAKEOVER: [&str; 5] =
+    ["package-away", "pin", drop_in::TASK_NAME, "etcdctl", schedule::TASK_NAME];
 
 /// The values in which the member list and the members differ from the file.
 pub(super) fn of_cluster(
@@ -75,9 +80,9 @@ pub(super) fn values(
     inputs.follow_renames(facts, version);
     let mut all = backups(&member.name, facts, &inputs);
     let runs = facts.running.as_ref().and_then(|etcd| etcd.version).or(facts.installed);
-    if let Some(new) =
-        inputs.etcd.version.filter(|new| (runs, facts.upstream) != (Some(*new), Some(*new)))
-    {
+    // A takeover gives a release that already runs only another path.
+    let has = |new| runs == Some(new) && (facts.upstream == Some(new) || facts.is_foreign());
+    if let Some(new) = inputs.etcd.version.filter(|new| !has(*new)) {
         let old = runs.map(|old| old.to_string());
         all.push(Difference::new(Subject::EtcdVersion, old, Some(new.to_string())));
     }
@@ -120,8 +125,11 @@ fn changed_settings(
     };
     let wanted = env_file::planned_settings(cluster, member, facts, inputs);
     let wanted = wanted.iter().map(|(key, value)| (key.as_ref(), Some(value.as_str())));
+    // A running process has no empty settings.
+    let is_running = facts.process.is_some();
+    let wanted = wanted.map(|(key, new)| (key, new.filter(|new| !is_running || !new.is_empty())));
     let dropped = env_file::removed_keys(facts, inputs).map(|key| (key.as_str(), None));
-    // A takeover implies quorate's paths, and one URL stands for all four of a new address.
+    // A takeover implies quorate's paths, and one URL is shown for all four of a new address.
     let has_moved = super::address::old_address(member, facts).is_some();
     let is_implied = |key: &str| {
         settings::is_bootstrap_setting(key)
@@ -212,11 +220,7 @@ pub(super) fn action_for(subject: &Subject) -> Option<Action> {
 pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
     let is_explained = |task: &TaskId| {
         let Some(action) = corrective_action(task) else { return true };
-        let is_written = matches!(
-            action,
-            Action::WriteCaFiles | Action::WriteCertificates | Action::WriteMemberSettings
-        );
-        facts.is_foreign() && is_written
+        facts.is_foreign() && !AFTER_TAKEOVER.contains(&task.name.as_str())
             || !task.name.starts_with("client-")
                 && values.iter().any(|value| action_for(&value.subject) == Some(action))
     };

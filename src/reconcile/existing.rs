@@ -12,7 +12,7 @@ use crate::{
     cluster::{Cluster, ClusterId, Identity, Member, MemberId, MemberName, quorum},
     event::{observation::KnownMember, table::predicted},
     plan::{ChangeKind, Plan},
-    steps::{ExistingCluster, Role, SurveyedNode},
+    steps::{ExistingCluster, Role, SurveyedNode, configure::kept},
     survey::{
         Facts,
         facts::{Data, RunningEtcd},
@@ -62,7 +62,11 @@ impl ExistingCluster {
             (m.name.clone(), role(m, own.map(|(member, _)| member), members.as_deref(), surveys))
         };
         let roles = cluster.members.iter().map(role).collect();
-        Some(Self { id, members, roles })
+        let kept = cluster.members.iter().filter_map(|member| {
+            let facts = &surveys.get(&member.name)?.facts;
+            facts.owner().filter(|(_, of)| *of == id).map(|_| kept::for_new_members(member, facts))
+        });
+        Some(Self { id, members, roles, kept: kept.flatten().collect() })
     }
 
     /// The member list after all changes. New members have no ID yet: it is [`MemberId::NONE`].

@@ -309,7 +309,7 @@ fn other_data_dir(
     facts: &Facts,
     existing: &ExistingCluster,
 ) -> Option<Diagnosis> {
-    let own = existing.other_data_dir(facts)?;
+    let own = existing.other_data_dir(facts).filter(|_| !facts.data_dir_is_private())?;
     let values: [(&str, &dyn Display); 2] =
         [("own", &own.display()), ("dir", &cluster.data_dir.display())];
     Some(found("other-data-dir", Some(&member.name), &values))

@@ -6,6 +6,7 @@ use super::{address::old_address, observe::fits_quota, takeover};
 use crate::{
     cluster::etcd::variable,
     findings::{Diagnosis, found},
+    plan::Access,
     script::layout::MIN_FREE_KIB,
     steps::{NodeContext, NodeInputs, SurveyedNode, configure::env_file},
     survey::Facts,
@@ -15,10 +16,7 @@ use crate::{
 #[must_use]
 pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
     let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
-    let mut findings: Vec<_> = members.iter().filter_map(takeover::obstacle).collect();
-    if findings.is_empty() {
-        findings.extend(takeover::confirmation(&members));
-    }
+    let mut findings = Vec::from_iter(takeover::confirmation(&members));
     let nodes = || members.iter().map(|node| (node.facts, node.inputs));
     let is_in_use = |key: &str, value: &str| {
         nodes().any(|(facts, _)| env_file::value(facts, key) == Some(value))
@@ -27,7 +25,34 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnos
     findings.extend(members.iter().find_map(quota));
     findings.extend(members.iter().filter_map(data_move));
     findings.extend(lost_names(&members));
+    findings.extend(members.iter().find_map(backup_login));
     findings
+}
+
+/// Why quorate can make no change at all to a cluster that someone else runs. Other findings would
+/// advise changes to that cluster which serve no purpose, or harm it.
+#[must_use]
+pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
+    let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
+    let Some(plain) = members.iter().find(|node| node.facts.lacks_tls()) else {
+        return members.iter().filter_map(takeover::obstacle).collect();
+    };
+    vec![found("no-tls", None, &[("name", &plain.cluster.name)])]
+}
+
+/// The timer has only the node's certificate. One that is already installed gets a warning.
+#[must_use]
+pub fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    node.inputs.etcd.backup.as_ref()?;
+    let process = node.facts.process.as_ref()?;
+    node.facts.running.as_ref().filter(|etcd| etcd.access > Access::Granted)?;
+    let key = if process.is_on("ETCD_CLIENT_CERT_AUTH") {
+        "backup-login/certificate"
+    } else {
+        "backup-login"
+    };
+    let finding = found(key, None, &[]);
+    Some(if node.facts.backup_timer.is_some() { finding.look() } else { finding })
 }
 
 /// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.

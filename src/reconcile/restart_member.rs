@@ -25,6 +25,9 @@ use crate::{
 /// The script has its own timeouts, which grow with the database.
 const TIMEOUT: Duration = Duration::from_hours(1);
 
+/// Defines the shell functions `stop` and `start`.
+pub(super) const UNIT_FUNCTIONS: &str = include_str!("restart_member/unit.sh");
+
 /// The paths that a switch replaces, each with the script that stages it below `$new`.
 pub(super) fn staged_files(
     assignment: &Assignment,
@@ -70,11 +73,14 @@ pub(super) fn staged_files(
         files.push(staged(KEY, &|new| {
             cat(&key, new).line(format!("chgrp etcd {new}")).line(format!("chmod 0640 {new}"))
         }));
-        let removed = [
-            Some(format!("{LOCAL_UNIT_PATH}.d")),
-            release.is_none().then(|| LOCAL_UNIT_PATH.to_owned()),
-        ];
-        files.extend(removed.into_iter().flatten().map(|path| (path, Script::builder())));
+        let drop_ins = format!("{LOCAL_UNIT_PATH}.d");
+        files.push(staged(&drop_ins, &|new| takeover::drop_ins(node.facts, new)));
+        files.extend(release.is_none().then(|| (LOCAL_UNIT_PATH.to_owned(), Script::builder())));
+        if let Some(profile) = takeover::replacement_profile(node) {
+            let copy =
+                |new: &str| Script::builder().line(format!("cp -a {} {new}", layout::PROFILE));
+            files.extend([staged(takeover::OWN_PROFILE, &copy), public(layout::PROFILE, &profile)]);
+        }
     }
     files
 }
@@ -101,9 +107,9 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
         command_line.collect::<String>()
     );
     let ownership = if assignment.kind == ChangeKind::TakeOver {
-        include_str!("takeover.sh")
+        takeover::ownership_functions(facts)
     } else {
-        "adopt() { :; }; disown_member() { :; }\n"
+        Script::builder().line("adopt() { :; }; disown_member() { :; }")
     };
     let change = Script::builder()
         .var("data", node.cluster.data_dir.display())
@@ -121,6 +127,7 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
         .include(restart_guard::await_exit(facts))
         .include(ownership)
         .include(data_dir::move_functions(node.moves_data_from()))
+        .include(UNIT_FUNCTIONS)
         .include(include_str!("restart_member.sh"));
     let probe = ca_files(assignment, node)
         .map(|(path, ca)| probe_content(path, &Digest::of(ca.as_bytes())))

@@ -65,7 +65,7 @@ pub fn assignments(
     round.nodes.iter().map(part).collect()
 }
 
-/// The member that an entry stands for, if it has ever run, and on a machine that is not in the file.
+/// The member of an entry, if it has ever run, and on a machine that is not in the file.
 pub(super) fn former_member(cluster: &Cluster, entry: &KnownMember) -> Option<Member> {
     let address = entry.peer_urls.iter().find_map(|url| Address::in_url(url))?;
     let name = entry.name.parse().ok()?;

@@ -1,11 +1,16 @@
 //! Takes over members that were set up without quorate, preserving their settings.
 
 use crate::{
-    cluster::{Address, PEER_PORT},
+    cluster::{Member, PEER_PORT},
+    event::Step,
     findings::{Diagnosis, Fix, found},
-    script::{ScriptBuilder, here_doc},
-    steps::{NodeContext, NodeInputs, configure::env_file},
-    survey::{Facts, settings},
+    script::{Script, ScriptBuilder, Task, here_doc, layout::PROFILE},
+    steps::{
+        NodeContext, NodeInputs,
+        configure::{env_file, etcdctl_profile, kept},
+        files::cat,
+    },
+    survey::{Facts, endpoint::Url, process::Process, settings},
 };
 
 /// Settings that move the WAL or the HTTP API away from where quorate expects them.
@@ -39,15 +44,100 @@ pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> ScriptBuilder {
     env_file::write_managed(node, new).line(format!("cat >>{new} {}", here_doc(&kept)))
 }
 
+/// Whether someone else's member runs on the node.
+pub(super) fn is_pending(node: &NodeContext<'_>) -> bool {
+    let facts = node.facts;
+    node.is_member() && facts.process.is_some() && (facts.is_foreign() || facts.lacks_tls())
+}
+
+/// Replaces a step's tasks on such a node. Their probes would list each of quorate's files as missing.
+pub(super) fn placeholder(step: Step) -> Task {
+    let script = Script::new("echo 'not managed by quorate yet'; exit 1\n");
+    Task::new(step, "unmanaged", "Leave it to its owner", script.clone(), script)
+}
+
+pub(super) fn log_files(process: &Process) -> impl Iterator<Item = &str> {
+    let is_file =
+        |output: &&str| !["default", "stdout", "stderr", "systemd/journal"].contains(output);
+    process.urls("ETCD_LOG_OUTPUTS").filter(is_file)
+}
+
+fn is_plain_path(path: &str) -> bool {
+    path.starts_with('/') && path.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c))
+}
+
+/// Stages the unit's folder of drop-ins at `new`. It has one only if etcd logs to a file.
+pub(super) fn drop_ins(facts: &Facts, new: &str) -> ScriptBuilder {
+    let files: Vec<_> = facts.process.iter().flat_map(log_files).collect();
+    if files.is_empty() {
+        return Script::builder();
+    }
+    let list = files.join(" ");
+    let content = format!(
+        "# From the takeover: lets etcd keep its log file, even if logrotate has replaced it.\n\
+         [Service]\nExecStartPre=+/bin/sh -c 'touch {list} && chown -h etcd {list}'\nReadWritePaths=-{}\n",
+        files.join(" -")
+    );
+    Script::builder()
+        .args(&files)
+        .include(include_str!("takeover_logs.sh"))
+        .line(format!("install -d -m 0755 {new}"))
+        .include(cat(&content, &format!("{new}/20-log-file.conf")))
+        .line(format!("chmod 0644 {new}/20-log-file.conf"))
+}
+
+/// Where the user's own profile for etcdctl goes, so that login shells still read it.
+pub(super) const OWN_PROFILE: &str = "/etc/profile.d/etcdctl-own.sh";
+
+/// quorate's profile, if the node has someone else's at that path.
+pub(super) fn replacement_profile(node: &NodeContext<'_>) -> Option<String> {
+    let is_own = node.facts.has_file(PROFILE) && !node.facts.managed_files.contains(PROFILE);
+    is_own.then(|| etcdctl_profile::profile(node))
+}
+
+/// Defines the shell functions `adopt` and `disown_member`.
+pub(super) fn ownership_functions(facts: &Facts) -> ScriptBuilder {
+    let logs: Vec<_> = facts.process.iter().flat_map(log_files).collect();
+    Script::builder().var("log_files", logs.join(" ")).include(include_str!("takeover.sh"))
+}
+
 /// Refuses a member that quorate cannot manage at all.
 pub(super) fn obstacle(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let why = obstacle_in(node.facts)?;
+    let has_own_dir =
+        node.facts.is_foreign() && node.facts.data_dir(node.cluster) != node.cluster.data_dir;
+    // One `data_dir` cannot be right for all members then.
+    let is_named = node.facts.data_dir(node.cluster).extension().is_some_and(|end| end == "etcd");
+    let named_dir = || {
+        (has_own_dir && is_named).then(|| "each member's data directory has its name".to_owned())
+    };
+    let why = obstacle_in(node.member, node.facts).or_else(named_dir)?;
     Some(found("cannot-take-over", Some(&node.member.name), &[("why", &why)]))
 }
 
 /// Why quorate cannot manage a member, as a clause.
 #[must_use]
-pub fn obstacle_in(facts: &Facts) -> Option<String> {
+pub fn obstacle_in(member: &Member, facts: &Facts) -> Option<String> {
+    unit_obstacle(facts).or_else(|| {
+        let process = facts.process.as_ref().filter(|_| facts.is_foreign())?;
+        let is_usual =
+            |url| Url::parse(url).is_some_and(|url| url.has_tls && url.port == PEER_PORT);
+        let why = if !process.urls("ETCD_LISTEN_PEER_URLS").all(is_usual) {
+            "its peers do not connect with TLS on port 2380, and would lose it"
+        } else if process.setting("ETCD_PEER_CERT_FILE").is_none() {
+            "it has no peer certificate from a CA"
+        } else if process.setting("ETCD_CERT_FILE").is_none() {
+            "it has no server certificate from a CA"
+        } else if facts.tls.as_ref().is_some_and(|tls| !tls.other_cas.is_empty()) {
+            "it trusts a CA that is not in the cluster file, whose clients would be locked out"
+        } else {
+            return kept::obstacle(member.address, process);
+        };
+        Some(why.to_owned())
+    })
+}
+
+/// Why quorate's unit cannot run a member as it runs now, as a clause.
+pub(super) fn unit_obstacle(facts: &Facts) -> Option<String> {
     let running = |key| facts.process.as_ref()?.setting(key);
     let is_set = |key: &&'static str| {
         running(*key).or(env_file::value(facts, key)).is_some_and(|v| !v.is_empty())
@@ -55,18 +145,16 @@ pub fn obstacle_in(facts: &Facts) -> Option<String> {
     let unsupported = UNSUPPORTED.into_iter().find(is_set).map(|key| format!("it uses {key}"));
     unsupported.or_else(|| {
         let process = facts.process.as_ref().filter(|_| facts.is_foreign())?;
-        let is_usual =
-            |url: &str| url.starts_with("https:") && url.ends_with(&format!(":{PEER_PORT}"));
         let why = if process.unit.is_none() {
             "no systemd service starts it, so it may be a container or a static pod"
+        } else if process.has_private_network || facts.data_dir_is_private() {
+            "it runs in a container"
         } else if let Some(part) = process.unreadable.first() {
             return Some(format!("{part} in its configuration would be lost"));
-        } else if !running("ETCD_LISTEN_PEER_URLS").is_some_and(is_usual) {
-            "its peers do not connect with TLS on port 2380, and would lose it"
-        } else if running("ETCD_PEER_CERT_FILE").is_none() {
-            "it has no peer certificate from a CA"
-        } else if facts.tls.as_ref().is_some_and(|tls| !tls.other_cas.is_empty()) {
-            "it trusts a CA that is not in the cluster file, whose clients would be locked out"
+        } else if process.is_on("ETCD_ENABLE_LOG_ROTATION") {
+            "it rotates its own log file, which quorate's unit would not let it do"
+        } else if log_files(process).any(|path| !is_plain_path(path)) {
+            "the path of its log file is relative, or has a character that a unit cannot have"
         } else {
             return None;
         };
@@ -82,32 +170,17 @@ pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
     let nodes = foreign.iter().map(|node| node.member.name.clone()).collect();
     let finding = found("takeover", None, &[("nodes", &names.join(", ")), ("name", name)])
         .with_fix(Fix::TakeOver { nodes });
-    Some(Diagnosis { evidence: foreign.into_iter().flat_map(losses).collect(), ..finding })
+    Some(Diagnosis { evidence: foreign.into_iter().filter_map(loss).collect(), ..finding })
 }
 
-fn losses(node: &NodeContext<'_>) -> Vec<String> {
+fn loss(node: &NodeContext<'_>) -> Option<String> {
     let name = &node.member.name;
-    let Some(process) = &node.facts.process else {
-        return vec![format!(
-            "{name} is stopped, so its settings would be lost; start it to keep them"
-        )];
-    };
-    let wanted = env_file::settings(node.cluster, node.member);
-    let mut losses = Vec::new();
-    for (key, ours) in wanted.iter().filter(|(key, _)| key.ends_with("CLIENT_URLS")) {
-        let urls = process.setting(key).into_iter().flat_map(|urls| urls.split(','));
-        let lost = urls.filter(|url| !ours.contains(&url.replace("127.0.0.1", "localhost")));
-        let verb = if key.contains("LISTEN") { "listen on" } else { "advertise" };
-        losses.extend(lost.map(|url| format!("{name} would no longer {verb} {url}")));
-    }
-    if process.setting("ETCD_TRUSTED_CA_FILE").is_none() {
-        losses.push(format!("{name} would refuse clients without a certificate"));
-    }
-    losses
+    let text =
+        || format!("{name} is stopped, so its settings would be lost; start it to keep them");
+    node.facts.process.is_none().then(text)
 }
 
 /// The host name in a URL; `None` if it has an address.
 pub(super) fn host_name(url: &str) -> Option<&str> {
-    let (host, _) = url.split_once("://")?.1.rsplit_once(':')?;
-    (Address::in_url(url).is_none() && host != "localhost").then_some(host)
+    Url::parse(url).filter(|url| url.ip().is_none()).map(|url| url.host)
 }

@@ -4,7 +4,7 @@ use super::{address, rehearsal, restart_member, takeover};
 use crate::{
     cluster::Member,
     event::Step,
-    plan::{Action, CaStage, CertificateState, Change, ChangeKind},
+    plan::{Action, CaStage, Change, ChangeKind},
     script::{
         Task,
         layout::{CA, CERT, CLIENT_CA, KEY},
@@ -31,6 +31,7 @@ pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
             let cluster = &node.facts.before_data_move(node.cluster);
             crate::steps::setup_tasks(step, &NodeContext { cluster, ..*node })
         }
+        None if step.has_tasks() && takeover::is_pending(node) => vec![takeover::placeholder(step)],
         None => crate::steps::setup_tasks(step, node),
     }
 }
@@ -64,10 +65,11 @@ pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_
 /// The tasks whose probes tell how a member differs from the file.
 #[must_use]
 pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
-    let assignment = Assignment::new(
-        &Change::for_nodes(ChangeKind::Repair, Vec::new()),
-        ChangeKind::Repair.actions().collect(),
-    );
+    let repair = Change::for_nodes(ChangeKind::Repair, Vec::new());
+    // After its takeover, a member has the file's release.
+    let version = node.inputs.etcd.version.filter(|_| node.facts.is_foreign());
+    let assignment =
+        Assignment { version, ..Assignment::new(&repair, repair.kind.actions().collect()) };
     let repairs =
         Step::BOOTSTRAP.into_iter().flat_map(|step| assigned_tasks(step, &assignment, node));
     let inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
@@ -163,8 +165,7 @@ fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Op
         }
         _ => return Some(Action::WriteCertificates),
     };
-    let is_usable =
-        facts.tls.as_ref().is_some_and(|tls| tls.certificate != CertificateState::Unusable);
+    let is_usable = facts.has_usable_certificate();
     match path {
         _ if assignment.kind == ChangeKind::TakeOver && takeover::uses_file(facts, path) => None,
         // Without a CA file, the node could not even ask the other members.

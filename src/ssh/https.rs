@@ -1,4 +1,5 @@
 //! Sends HTTPS requests to etcd over any [`ByteStream`], using mutual TLS with the cluster's CA only.
+//! A cluster that has no TLS gets plain HTTP.
 //!
 //! This minimal HTTP/1.1 client covers etcd's JSON gateway, `/version`, `/health` and `/metrics`.
 //! In TLS 1.3, the handshake completes before the server checks the client certificate, so only a
@@ -90,7 +91,7 @@ impl TlsFault {
             10 => Self::Expired,
             // Missing issuer, self-signed, or signed by a different CA with the same name.
             2 | 7 | 18..=21 => Self::UnknownCa,
-            64 => Self::OtherAddress,
+            62 | 64 => Self::OtherAddress,
             _ => Self::Other,
         }
     }
@@ -167,11 +168,11 @@ impl TlsClient {
     /// # Errors
     /// If the TLS handshake fails.
     pub fn open<W: ByteStream>(&self, wire: W, ip: IpAddr) -> Result<Connection<W>, HttpsError> {
-        self.start_handshake(wire, ip)?.finish()
+        self.start_handshake(wire, ip, None)?.finish()
     }
 
     /// Starts the TLS handshake without waiting for the server, so that several handshakes can
-    /// overlap.
+    /// overlap. If the server has a `name`, its certificate must have that instead of `ip`.
     ///
     /// # Errors
     /// If the first handshake message cannot be sent.
@@ -179,6 +180,7 @@ impl TlsClient {
         &self,
         wire: W,
         ip: IpAddr,
+        name: Option<&str>,
     ) -> Result<PendingHandshake<W>, HttpsError> {
         let tls = |e: &ErrorStack| HttpsError::Tls {
             reason: root_cause(e),
@@ -186,12 +188,17 @@ impl TlsClient {
             fault: TlsFault::Other,
         };
         let mut ssl = Ssl::new(&self.0).map_err(|e| tls(&e))?;
-        ssl.param_mut().set_ip(ip).map_err(|e| tls(&e))?;
+        let expected = ssl.param_mut();
+        match name {
+            Some(name) => expected.set_host(name),
+            None => expected.set_ip(ip),
+        }
+        .map_err(|e| tls(&e))?;
         let wire = GatedWire { wire, reads_enabled: false };
         let mut stream = SslStream::new(ssl, wire).map_err(|e| tls(&e))?;
         match stream.connect() {
             Err(error) if error.code() != ErrorCode::WANT_READ => Err(map_ssl_error(&error)),
-            _ => Ok(PendingHandshake { stream, host: ip }),
+            _ => Ok(PendingHandshake { stream: Transport::Tls(stream), host: ip }),
         }
     }
 
@@ -231,19 +238,47 @@ impl<W: Write> Write for GatedWire<W> {
     }
 }
 
+enum Transport<W> {
+    Tls(SslStream<GatedWire<W>>),
+    Plain(W),
+}
+
+impl<W: ByteStream> Transport<W> {
+    fn bytes(&mut self) -> &mut dyn ByteStream {
+        match self {
+            Self::Tls(stream) => stream,
+            Self::Plain(wire) => wire,
+        }
+    }
+}
+
+impl<W: ByteStream> Read for Transport<W> {
+    fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
+        self.bytes().read(buf)
+    }
+}
+
 /// A connection whose TLS handshake has started but not finished.
 pub struct PendingHandshake<W: ByteStream> {
-    stream: SslStream<GatedWire<W>>,
+    stream: Transport<W>,
     host: IpAddr,
 }
 
 impl<W: ByteStream> PendingHandshake<W> {
+    /// A connection without TLS, which has no handshake to wait for.
+    pub fn plain(wire: W, host: IpAddr) -> Self {
+        Self { stream: Transport::Plain(wire), host }
+    }
+
     /// Completes the handshake.
     ///
     /// # Errors
     /// If the TLS handshake fails.
     pub fn finish(self) -> Result<Connection<W>, HttpsError> {
-        let Self { mut stream, host } = self;
+        let Self { stream: mut transport, host } = self;
+        let Transport::Tls(stream) = &mut transport else {
+            return Ok(Connection { stream: BufReader::new(transport), host });
+        };
         stream.get_mut().reads_enabled = true;
         if let Err(error) = stream.connect() {
             let verdict = stream.ssl().verify_result();
@@ -254,13 +289,13 @@ impl<W: ByteStream> PendingHandshake<W> {
             }
             return Err(map_ssl_error(&error));
         }
-        Ok(Connection { stream: BufReader::new(stream), host })
+        Ok(Connection { stream: BufReader::new(transport), host })
     }
 }
 
 /// An open connection that can be reused for several requests.
 pub struct Connection<W: ByteStream> {
-    stream: BufReader<SslStream<GatedWire<W>>>,
+    stream: BufReader<Transport<W>>,
     host: IpAddr,
 }
 
@@ -293,7 +328,7 @@ impl<W: ByteStream> Connection<W> {
         };
         let Request { method, path, .. } = request;
         let text = format!("{method} {path} HTTP/1.1\r\nHost: {host}\r\n{length}\r\n{body}");
-        let stream = self.stream.get_mut();
+        let stream = self.stream.get_mut().bytes();
         stream
             .write_all(text.as_bytes())
             .and_then(|()| stream.flush())

@@ -57,6 +57,12 @@ pub enum Prompt {
         /// The last answer was wrong.
         is_retry: bool,
     },
+    /// etcd's authentication: first the user, then that user's password.
+    EtcdLogin {
+        user: Option<String>,
+        /// etcd has rejected the last login.
+        is_retry: bool,
+    },
 }
 
 /// The user's answer.

@@ -4,7 +4,7 @@ pub mod record;
 pub mod restore;
 pub mod save;
 pub mod schedule;
-pub(super) mod shell;
+pub(crate) mod shell;
 pub mod snapshot;
 pub mod status;
 pub mod v2;

@@ -3,6 +3,7 @@
 pub mod data_dir;
 pub mod env_file;
 pub mod etcdctl_profile;
+pub mod kept;
 
 use super::{NodeContext, NodeInputs, backup::schedule, files::write_atomically};
 use crate::{

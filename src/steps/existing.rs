@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::configure::kept::KeptSettings;
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
     event::observation::KnownMember,
@@ -15,6 +16,8 @@ pub struct ExistingCluster {
     pub members: Option<Vec<KnownMember>>,
     /// The role of each node in the cluster file.
     pub roles: BTreeMap<MemberName, Role>,
+    /// The settings that a takeover has kept, as far as they apply to a new member.
+    pub kept: KeptSettings,
 }
 
 /// The role of a node in an existing cluster.

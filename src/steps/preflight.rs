@@ -16,7 +16,10 @@ use crate::{
     findings::{Diagnosis, found},
     script::layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
     steps::preflight::layout::MIN_FREE_KIB,
-    survey::facts::{Data, PortState},
+    survey::{
+        facts::{Data, PortState},
+        process::Process,
+    },
 };
 
 /// Less free space gets a warning, because etcd's default quota is 2 GB.
@@ -112,7 +115,9 @@ fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Diagnosis> {
     let main_pid = node.facts.unit.get("MainPID");
     let member = node.facts.process.as_ref().filter(|_| node.is_member());
     let others = node.facts.listeners.iter().filter(move |(pid, _)| {
-        main_pid != Some(&pid.to_string()) && member.is_none_or(|process| process.pid != *pid)
+        // A container's ports are published by a proxy.
+        let is_other = |process: &Process| process.pid != *pid && !process.has_private_network;
+        main_pid != Some(&pid.to_string()) && member.is_none_or(is_other)
     });
     others.map(|(pid, name)| node_finding(node, "port-taken", &[("program", name), ("pid", pid)]))
 }
@@ -290,7 +295,8 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     let release = node.files.etcd.version;
     let mut present = Vec::new();
     present.extend(node.facts.installed.map(|version| format!("etcd {version} installed")));
-    present.extend(node.facts.etcd_runs().then(|| NodeSeen::RUNS.to_owned()));
+    let runs = node.facts.etcd_runs() || node.facts.process.is_some();
+    present.extend(runs.then(|| NodeSeen::RUNS.to_owned()));
     present.extend(node.facts.data.map(|data| match (node.foreign_data(), data) {
         (None, _) => "this cluster's data".to_owned(),
         _ if node.facts.restored.as_ref().is_some_and(|record| record.is_applied(node.facts)) => {

@@ -32,6 +32,12 @@ impl Facts {
         self.previous_data_dir.as_ref().or(elsewhere).map_or(&cluster.data_dir, |other| &other.dir)
     }
 
+    /// Whether etcd has its data at a path that only its container has.
+    #[must_use]
+    pub fn data_dir_is_private(&self) -> bool {
+        self.elsewhere.as_ref().is_some_and(|other| other.dir.starts_with("/proc"))
+    }
+
     /// The cluster file as it applies to this node until its data has moved.
     #[must_use]
     pub fn before_data_move<'a>(&self, cluster: &'a Cluster) -> Cow<'a, Cluster> {

@@ -93,6 +93,8 @@ pub struct Facts {
     pub settings_lines: Vec<String>,
     /// The variables that came from `[etcd.settings]`, such as `ETCD_QUOTA_BACKEND_BYTES`.
     pub set_by_file: BTreeSet<String>,
+    /// The managed variables whose values a takeover has kept.
+    pub kept_keys: BTreeSet<String>,
     pub obstacles: Obstacles,
     /// The owner of the data directory; `None` if there is no data.
     pub data: Option<Data>,
@@ -106,6 +108,8 @@ pub struct Facts {
     pub has_state_dir: bool,
     /// Whether a configuration switch began, but was neither verified nor rolled back.
     pub interrupted: bool,
+    /// `enable-tls` has stopped the member, and has neither finished nor rolled back.
+    pub in_tls_switch: bool,
     /// The cluster file with which this node was last changed.
     pub applied: Option<FileVersion>,
     /// The values that runs have replaced, up to the one that wrote [`Self::applied`].
@@ -360,6 +364,9 @@ impl Facts {
             }
             ("alike", _) => drop(self.shared_config.insert(rest.to_owned())),
             ("setting", _) => self.settings_lines.push(rest.to_owned()),
+            ("#", _) if format!("# {rest}").starts_with(settings::KEPT_LIST_PREFIX) => {
+                self.kept_keys = settings::parse_key_list(rest);
+            }
             ("#", _) => self.set_by_file = settings::parse_key_list(rest),
             ("upstream", [version]) => self.upstream = version.parse().ok(),
             ("ours", [path]) => drop(self.managed_files.insert((*path).to_owned())),
@@ -367,6 +374,7 @@ impl Facts {
             ("db", [bytes]) => self.db_bytes = bytes.parse().ok(),
             ("unmounted", _) => self.unmounted = Some(rest.to_owned()),
             ("hidden", _) => self.hidden_by = Some(rest.to_owned()),
+            ("tls-switch", _) => self.in_tls_switch = true,
             ("state", ["there"]) => self.has_state_dir = true,
             ("state", _) => self.interrupted = true,
             ("applied", _) => self.applied = FileVersion::parse(rest),
@@ -421,8 +429,56 @@ impl Facts {
     /// Whether etcd is started by someone else's unit, flags or configuration file.
     #[must_use]
     pub fn is_foreign(&self) -> bool {
+        // The package's unit is quorate's too. The unused etcd that it starts has no peers.
+        let has_other_tls = |process: &Process| {
+            let is_standard = ["ETCD_CERT_FILE", "ETCD_PEER_CERT_FILE"].iter();
+            let is_standard =
+                is_standard.map(|key| process.setting(key)).all(|p| p == Some(layout::CERT))
+                    && process.is_on("ETCD_CLIENT_CERT_AUTH");
+            !is_standard && process.setting("ETCD_INITIAL_ADVERTISE_PEER_URLS").is_some()
+        };
         self.obstacles.unit == Some(LocalUnit::Foreign)
-            || self.process.as_ref().is_some_and(Process::is_foreign)
+            || self.process.as_ref().is_some_and(|process| {
+                process.is_foreign() || !self.was_set_up() && has_other_tls(process)
+            })
+    }
+
+    /// Whether the node's certificate is known to be valid, and to match its key.
+    #[must_use]
+    pub fn has_usable_certificate(&self) -> bool {
+        self.tls.as_ref().is_some_and(|tls| tls.certificate != CertificateState::Unusable)
+    }
+
+    /// Whether quorate has configured the node.
+    fn was_set_up(&self) -> bool {
+        self.applied.is_some()
+            || !self.kept_keys.is_empty()
+            || self.managed_files.contains(layout::PROFILE)
+    }
+
+    /// Whether someone else's etcd has no TLS for its clients, or none for its peers.
+    #[must_use]
+    pub fn lacks_tls(&self) -> bool {
+        let is_plain = |process: &Process, variable| {
+            !process.urls(variable).any(|url| url.starts_with("https:"))
+        };
+        self.process.as_ref().filter(|_| self.is_foreign() || !self.was_set_up()).is_some_and(
+            |process| {
+                process.unreadable.is_empty()
+                    && (is_plain(process, "ETCD_LISTEN_CLIENT_URLS")
+                        || is_plain(process, "ETCD_LISTEN_PEER_URLS"))
+            },
+        )
+    }
+
+    /// The version of someone else's etcd, if its programs are a complete release. From 3.6 on, only
+    /// `etcdutl` restores a snapshot.
+    #[must_use]
+    pub fn own_release(&self) -> Option<EtcdVersion> {
+        let tools = &self.process.as_ref().filter(|_| self.is_foreign())?.tools;
+        let version = self.running.as_ref()?.version?;
+        (tools.contains("etcdctl") && (version.minor < 6 || tools.contains("etcdutl")))
+            .then_some(version)
     }
 
     /// Whether etcd may be ready. Only quorate's unit reports readiness, so any other etcd is

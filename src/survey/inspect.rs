@@ -11,7 +11,7 @@ use crate::{
         layout::{self, CA, CERT},
         quote,
     },
-    survey::Facts,
+    survey::{Facts, process::Process},
 };
 
 /// Defines the shell functions `start_log`, `fatal` and `why_ended`.
@@ -74,8 +74,8 @@ pub fn script(
     let files =
         [PEER_CA, PEER_CERT, CLIENTS_CA, SERVER_CERT].into_iter().filter(|_| reads_certificates);
     let pem = |(setting, default_path): (&str, &str)| {
-        let path = foreign.and_then(|process| process.setting(setting)).unwrap_or(default_path);
-        format!("pem {setting} {}", quote(path))
+        let path = foreign.and_then(|process| Some(process.path(process.setting(setting)?)));
+        format!("pem {setting} {}", quote(path.as_deref().unwrap_or(default_path)))
     };
     let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 2 }).map(pem).collect();
     match &facts.process {
@@ -101,6 +101,14 @@ pub fn script(
         .include(super::AWAIT_CRASH)
         .include(include_str!("inspect.sh"));
     calls.iter().fold(functions, ScriptBuilder::line).build().with_timeout(4 * timeout)
+}
+
+/// Asks the process's own executable which of `settings` it rejects, for [`Inspection::parse`].
+#[must_use]
+pub fn check_flags(process: &Process, settings: &BTreeMap<String, String>) -> Script {
+    let call = format!("flags /proc/{}/exe {}", process.pid, flags(settings.iter()));
+    let script = Script::builder().include(FATAL).include(include_str!("inspect.sh")).line(call);
+    script.build().with_timeout(Duration::from_mins(1))
 }
 
 /// Settings as quoted command-line flags.

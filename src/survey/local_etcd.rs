@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
-use super::{CONNECT, facts::RunningEtcd, process::Process};
+use super::{CONNECT, facts::RunningEtcd};
 use crate::{
     cluster::{Address, CLIENT_PORT, Etcd},
     event::observation::MemberSeen,
     plan::Access,
     sanitize,
     script::{
-        Script,
+        LOGGED_IN, Script, ScriptBuilder,
         layout::{self, CA, client_pair},
         quote,
     },
@@ -25,55 +25,52 @@ use crate::{
 /// The output label for the node's own etcd. Other members are labeled with their address.
 pub const LOCAL_LABEL: &str = "own";
 
-/// Sets `$etcdctl`, and prefers the one beside the running etcd.
-pub(crate) fn select_etcdctl(facts: &Facts) -> String {
-    let etcdctl = facts.process.as_ref().map(|process| format!("{}ctl", process.executable));
-    let etcdctl = etcdctl.unwrap_or_else(|| layout::program_path(facts.upstream, "etcdctl"));
-    Script::builder().var("etcdctl", etcdctl).line(r#"[ -x "$etcdctl" ] || etcdctl=etcdctl"#).into()
-}
+/// The pairs that `etcdctl` may present, the best first. Clients may have a CA of their own.
+const PAIRS: [[&str; 2]; 3] = [
+    ["ETCD_CLIENT_CERT_FILE", "ETCD_CLIENT_KEY_FILE"],
+    ["ETCD_CERT_FILE", "ETCD_KEY_FILE"],
+    ["ETCD_PEER_CERT_FILE", "ETCD_PEER_KEY_FILE"],
+];
 
-/// Prints the path of etcdctl, if the node has it.
-#[must_use]
-pub fn find_etcdctl(facts: &Facts) -> Script {
-    Script::new(format!("{}command -v \"$etcdctl\"\n", select_etcdctl(facts)))
+/// Sets `$etcdctl`, and defines `process_ctl`, which uses the URL and certificates of the node's
+/// process.
+pub(crate) fn process_ctl(facts: &Facts) -> ScriptBuilder {
+    let process = facts.process.as_ref();
+    let beside = process.map(|process| format!("{}/etcdctl", process.program_dir()));
+    let private = process.filter(|process| process.has_private_network);
+    let url = local_url(facts);
+    let pairs = process.filter(|_| url.starts_with("https:")).into_iter().flat_map(|process| {
+        let path = |variable| Some(quote(&process.path(process.setting(variable)?)).into_owned());
+        PAIRS
+            .iter()
+            .filter_map(move |[cert, key]| Some(format!("use_pair {} {}", path(cert)?, path(key)?)))
+    });
+    let functions = Script::builder()
+        .var("etcdctl", beside.unwrap_or_else(|| layout::program_path(facts.upstream, "etcdctl")))
+        .var("url", &url)
+        .var("network", private.map(|p| format!("/proc/{}/ns/net", p.pid)).unwrap_or_default())
+        .include(LOGGED_IN)
+        .include(include_str!("process_ctl.sh"));
+    pairs.fold(functions, ScriptBuilder::line)
 }
 
 fn script(facts: &Facts, calls: &str) -> Script {
-    let script = Script::builder().include(select_etcdctl(facts));
-    let script = script.include(include_str!("local_etcd.sh")).include(calls);
+    let script = process_ctl(facts).include(include_str!("local_etcd.sh")).include(calls);
     script.build().with_timeout(Duration::from_secs(30))
 }
 
 /// Builds a script that queries the node's etcd, using that process's URLs and certificates.
 #[must_use]
-pub fn query_local(facts: &Facts, process: &Process) -> Script {
-    let (url, flags) = (local_url(facts, process), connection_flags(facts, process));
-    script(facts, &format!("is_local {} && ask {LOCAL_LABEL} \"$etcdctl\" {flags}\n", quote(&url)))
+pub fn query_local(facts: &Facts) -> Script {
+    let ask = format!("ask {LOCAL_LABEL} process_ctl");
+    script(facts, &format!("if [ -n \"$network\" ] || is_local \"$url\"; then {ask}; fi\n"))
 }
 
-fn local_url(facts: &Facts, process: &Process) -> String {
-    let urls = process.setting("ETCD_LISTEN_CLIENT_URLS");
+fn local_url(facts: &Facts) -> String {
+    let mut urls = facts.process.iter().flat_map(|process| process.urls("ETCD_LISTEN_CLIENT_URLS"));
     let listens = |url: &&str| !facts.is_stranded() || Address::in_url(url).is_none();
-    let url =
-        urls.and_then(|urls| urls.split(',').find(listens)).unwrap_or("http://localhost:2379");
+    let url = urls.find(listens).unwrap_or("http://localhost:2379");
     url.replace("//0.0.0.0", "//127.0.0.1").replace("[::]", "[::1]")
-}
-
-/// The flags with which etcdctl reaches `process` from its own node.
-pub(crate) fn connection_flags(facts: &Facts, process: &Process) -> String {
-    let url = local_url(facts, process);
-    let pair = |cert, key| process.setting(cert).zip(process.setting(key));
-    // Clients may have a CA of their own.
-    let pair = pair("ETCD_CLIENT_CERT_FILE", "ETCD_CLIENT_KEY_FILE")
-        .or(pair("ETCD_CERT_FILE", "ETCD_KEY_FILE"));
-    let tls = match pair {
-        _ if !url.starts_with("https:") => String::new(),
-        Some((cert, key)) => {
-            format!("--insecure-skip-tls-verify --cert {} --key {}", quote(cert), quote(key))
-        }
-        None => "--insecure-skip-tls-verify".to_owned(),
-    };
-    format!("--endpoints {} {tls}", quote(&url))
 }
 
 /// Builds a script that queries `addresses` in parallel, since any of them may be down. An SSH
@@ -83,7 +80,7 @@ pub fn query_remote(facts: &Facts, etcd: &Etcd, addresses: &[Address]) -> Script
     let [cert, key] = client_pair(etcd);
     let ask = |address: &Address| {
         format!(
-            "connect {address} {CLIENT_PORT} >/dev/null && ask {address} \"$etcdctl\" --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",
+            "connect {address} {CLIENT_PORT} >/dev/null && ask {address} remote_ctl --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",
             address.client_url(),
         )
     };
@@ -110,6 +107,14 @@ pub fn parse(output: &str, label: &str) -> Option<RunningEtcd> {
             .is_some_and(|range| range.header.is_some());
     let access = if is_denied { Access::Denied } else { Access::Open };
     Some(RunningEtcd::new(&seen, status, access))
+}
+
+/// Why etcdctl got no status or no member list from the node's own etcd.
+#[must_use]
+pub fn error(output: &str) -> &str {
+    let prefix = format!("{LOCAL_LABEL} error ");
+    let reason = output.lines().find_map(|line| line.strip_prefix(&prefix));
+    reason.unwrap_or("it listens on an address that the node does not have")
 }
 
 fn parse_json<T: DeserializeOwned>(text: &str) -> Option<T> {

@@ -5,12 +5,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use openssl::base64::decode_block;
 use yaml_rust2::{Yaml, YamlLoader};
 
-use crate::{cluster::etcd::variable, sanitize, survey::settings};
+use crate::{cluster::etcd::variable, sanitize, script::Script, survey::settings};
 
 /// The unit that quorate starts.
 pub const UNIT: &str = "etcd.service";
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// Defines the shell functions `find_etcd` and `describe_process`.
+pub(super) const FUNCTIONS: &str = include_str!("process.sh");
+
+/// The part of the survey that [`Process::parse`] reads.
+#[must_use]
+pub fn script() -> Script {
+    Script::builder()
+        .line("data='' own_address='' has_listener=''")
+        .line("main=$(systemctl show etcd -p MainPID --value | grep . || echo 0)")
+        .include(FUNCTIONS)
+        .line("find_etcd")
+        .line("describe_process")
+        .build()
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Process {
     pub pid: u32,
     pub executable: String,
@@ -22,6 +37,12 @@ pub struct Process {
     pub ignores_env_file: bool,
     /// Parts of its configuration file that no variable can express.
     pub unreadable: BTreeSet<String>,
+    /// As the process sees it, which differs from the node's view in a container.
+    pub data_dir: Option<String>,
+    /// It has a network namespace of its own.
+    pub has_private_network: bool,
+    /// Which of `etcdctl` and `etcdutl` are beside the executable.
+    pub tools: BTreeSet<String>,
 }
 
 impl Process {
@@ -39,6 +60,9 @@ impl Process {
             ignores_env_file: flags.keys().any(|key| settings::is_managed(key)),
             settings: variables.chain(flags).filter(|(_, value)| !value.is_empty()).collect(),
             unreadable: BTreeSet::new(),
+            data_dir: values("process-data ").next().map(str::to_owned),
+            has_private_network: values("process-network ").next().is_some(),
+            tools: values("process-tool ").map(str::to_owned).collect(),
         };
         if let Some(path) = process.settings.remove("ETCD_CONFIG_FILE") {
             let bytes = values("process-config ").filter_map(|part| decode_block(part).ok());
@@ -81,7 +105,7 @@ impl Process {
                         _ => "",
                     };
                     let name = variable(&format!("{prefix}{infix}{key}"));
-                    self.settings.insert(name, sanitize::line(text.as_bytes()));
+                    self.settings.insert(name, sanitize::line(flag_syntax(key, text).as_bytes()));
                 }
                 (_, None) => drop(self.unreadable.insert(key)),
             }
@@ -91,6 +115,33 @@ impl Process {
     #[must_use]
     pub fn setting(&self, variable: &str) -> Option<&str> {
         self.settings.get(variable).map(String::as_str)
+    }
+
+    /// Whether a boolean is true, in any spelling that etcd accepts.
+    #[must_use]
+    pub fn is_on(&self, variable: &str) -> bool {
+        matches!(self.setting(variable), Some("true" | "True" | "TRUE" | "t" | "T" | "1"))
+    }
+
+    /// The URLs in a setting.
+    pub fn urls(&self, variable: &str) -> impl Iterator<Item = &str> + Clone {
+        self.setting(variable).into_iter().flat_map(|urls| urls.split(',')).map(str::trim)
+    }
+
+    /// Where the node finds a file that the process names. Someone else's etcd may be in a container.
+    #[must_use]
+    pub fn path(&self, path: &str) -> String {
+        match path.strip_prefix('/') {
+            None => format!("/proc/{}/cwd/{path}", self.pid),
+            Some(_) if self.is_foreign() => format!("/proc/{}/root{path}", self.pid),
+            Some(_) => path.to_owned(),
+        }
+    }
+
+    /// The folder of the executable and its [`Self::tools`].
+    #[must_use]
+    pub fn program_dir(&self) -> String {
+        self.path(self.executable.rsplit_once('/').map_or("/", |(dir, _)| dir))
     }
 
     /// Whether the process uses a unit, binary or configuration that quorate does not manage.
@@ -115,6 +166,22 @@ fn flags<'a>(args: impl Iterator<Item = &'a str>) -> BTreeMap<String, String> {
         flags.insert(variable(name), value.to_owned());
     }
     flags
+}
+
+/// The file has durations in nanoseconds, and YAML's words for booleans. A flag takes neither.
+fn flag_syntax(key: &str, text: String) -> String {
+    let is_milliseconds =
+        matches!(key, "heartbeat-interval" | "election-timeout") || key.starts_with("proxy");
+    let is_span =
+        ["-time", "-interval", "-timeout", "-duration"].iter().any(|end| key.ends_with(end));
+    match text.to_ascii_lowercase().as_str() {
+        // `proxy: 'off'` is a word, and so may be a name or a token.
+        _ if key == "proxy" || key == "name" || key.ends_with("-token") => text,
+        "yes" | "y" | "on" => true.to_string(),
+        "no" | "n" | "off" => false.to_string(),
+        number if is_span && !is_milliseconds && number.parse::<u64>().is_ok() => text + "ns",
+        _ => text,
+    }
 }
 
 /// Converts a YAML value to flag syntax, joining lists with commas.
@@ -154,6 +221,18 @@ mod tests {
         assert_eq!(settings(&read).join(" "), want);
         assert!(read.is_foreign());
         assert!(!process(&["--max-wals=3"], "").is_foreign(), "the user's own flags can stay");
+    }
+
+    #[test]
+    fn durations_and_booleans_of_a_configuration_file_become_flag_values() {
+        let config = b"pre-vote: yes\nenable-pprof: Off\nproxy: 'off'\nproxy-dial-timeout: 1000\n\
+                       grpc-keepalive-min-time: 5000000000\nelection-timeout: 1000\n";
+        let read =
+            process(&["--config-file=/a"], &format!("process-config {}\n", encode_block(config)));
+        let want = "ETCD_ELECTION_TIMEOUT=1000 ETCD_ENABLE_PPROF=false \
+                    ETCD_GRPC_KEEPALIVE_MIN_TIME=5000000000ns ETCD_PRE_VOTE=true ETCD_PROXY=off \
+                    ETCD_PROXY_DIAL_TIMEOUT=1000";
+        assert_eq!(settings(&read).join(" "), want);
     }
 
     #[test]

@@ -199,7 +199,7 @@ impl HashKvResponse {
         (self.header.revision != 0).then_some(self.header.revision)
     }
 
-    /// `requested` is the revision in the request; `None` stands for the current one.
+    /// `requested` is the revision in the request; `None` means the current one.
     pub(crate) fn data_hash(&self, requested: Option<u64>) -> Option<DataHash> {
         let current = self.revision()?;
         let revision = requested.unwrap_or(current);
@@ -230,8 +230,11 @@ pub const OLD_CA: &str = "the cluster still uses another CA";
 
 /// The errors with which etcd's authentication denies a read. They are returned only after a quorum
 /// has confirmed the request (`Range` in etcd's `v3_server.go`).
-pub const DENIALS: [&str; 3] =
-    ["etcdserver: permission denied", "user name is empty", "user name not found"];
+/// etcd words the denial of a stream, such as a snapshot, differently: `auth: user not found`.
+pub const DENIALS: [&str; 4] =
+    ["etcdserver: permission denied", "user name is empty", "user name not found", "desc = auth: "];
+
+pub const WRONG_PASSWORD: &str = "invalid user ID or password";
 
 #[must_use]
 pub fn is_denial(error: &str) -> bool {

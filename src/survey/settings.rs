@@ -11,7 +11,10 @@ pub const READ_SETTINGS: &str = include_str!("read_settings.sh");
 /// later removed from the cluster file apart from one that the user added on the node.
 pub const KEY_LIST_PREFIX: &str = "# Set by the cluster file:";
 
-/// Parses the variable names from a [`KEY_LIST_PREFIX`] line.
+/// Starts the comment that lists the managed keys whose values a takeover has left to the user.
+pub const KEPT_LIST_PREFIX: &str = "# Kept for the clients from before the takeover:";
+
+/// Parses the variable names from a line with one of these prefixes.
 pub(crate) fn parse_key_list(line: &str) -> BTreeSet<String> {
     let is_name_char = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';
     let names =
@@ -34,7 +37,7 @@ pub(crate) fn is_managed(variable: &str) -> bool {
 
 /// Whether etcd reads the setting only when it starts without data.
 pub(crate) fn is_bootstrap_setting(key: &str) -> bool {
-    key.starts_with("ETCD_INITIAL_CLUSTER")
+    key.starts_with("ETCD_INITIAL_CLUSTER") || key.starts_with("ETCD_DISCOVERY")
 }
 
 /// Lists the strings that a regular expression matches. Supports only `(a|b)` and `(a)?`.

@@ -1,7 +1,7 @@
 # Prints the state of this node, one fact per line. Read-only.
 echo "survey 1"
 echo "clock $(date +%s.%N)"
-main=0 state=unknown files=
+main=0 state=unknown files= has_listener=
 show_unit() {
   systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,NeedDaemonReload,DropInPaths,EnvironmentFiles
 }
@@ -122,6 +122,7 @@ set --
 [ "$main" -gt 0 ] ||
   set -- $(awk '$4 == "0A" && $2 ~ /:(094B|094C)$/ { print $10 }' /proc/net/tcp /proc/net/tcp6 2>/dev/null)
 if [ $# -gt 0 ]; then
+  has_listener=yes
   for pid in $(ls -l /proc/[0-9]*/fd 2>/dev/null | awk -v inodes="$*" '
     BEGIN { n = split(inodes, a); for (i = 1; i <= n; i++) want["socket:[" a[i] "]"] = 1 }
     /^\/proc/ { split($1, part, "/"); pid = part[3] }
@@ -154,9 +155,9 @@ done
 # etcd listens on localhost.
 grep -qsE '^[^#]*[[:space:]]localhost([[:space:]#]|$)' /etc/hosts ||
   timeout 2 getent ahosts localhost >/dev/null || echo "nolocalhost"
-[ -e /etc/default/etcd ] && read_settings /etc/default/etcd | LC_ALL=C sort | sed -e 's/^/setting /' -e 60q
+[ -e /etc/default/etcd ] && read_settings /etc/default/etcd | LC_ALL=C sort | sed -e 's/^/setting /' -e 200q
 profile_is_managed && echo "ours /etc/profile.d/etcdctl.sh"
-[ -e /etc/default/etcd ] && grep "^$key_list" /etc/default/etcd
+[ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" /etc/default/etcd
 [ -x /opt/etcd/current/etcd ] && echo "upstream $(readlink /opt/etcd/current)"
 # An etcd.service here wins over the package's, and cannot be masked.
 unit=/etc/systemd/system/etcd.service
@@ -193,6 +194,7 @@ fi
   case $(readlink -m "$data")/ in "$target"/*) mountpoint -q "$target" || echo "unmounted $target" ;; esac
 done </etc/fstab
 [ ! -d "$state_dir" ] || echo "state there"
+[ ! -e "$state_dir"/tls-switch ] || echo "tls-switch unfinished"
 [ ! -d "$state_dir"/old ] || echo "state interrupted"
 for f in "$data"/aside.restoring "$data"/aside.recovered.db "$data"/aside.moving "$state_dir"/restore.db; do
   [ ! -e "$f" ] || echo "leftover $f"
@@ -212,29 +214,10 @@ if [ -r "$backup_script" ]; then
   printf '%s\n' "$header" | base64 -w 3000 | sed "s/^/schedule $prunable /"
 fi
 # The data directory in the node's own settings, or else the default of Debian's unit.
-if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ]; then
-  while read -r line; do
-    case $line in */system.slice/*.service) echo "process-unit ${line##*/}"; break ;; esac
-  done <"/proc/$main/cgroup"
-  started=$(
-    sed -z -e 1d -e 's/\n/ /g; s/^/process-arg /' "/proc/$main/cmdline" | tr '\0' '\n'
-    sed -z -n 's/\n/ /g; s/^ETCD_/process-env &/p' "/proc/$main/environ" | tr '\0' '\n'
-  )
-  echo "$started"
-  # setting FLAG VARIABLE: a flag wins over its variable.
-  setting() {
-    echo "$started" | sed -n -e "/^process-arg --*$1\$/{n;s/^process-arg //p;q;}" \
-      -e "/^process-arg --*$1=\|^process-env $2=/{s/^[^=]*=//p;q;}"
-  }
-  own=$(setting data-dir ETCD_DATA_DIR)
-  case $started in *config-file* | *CONFIG_FILE=?*)
-    config=$(cd "/proc/$main/cwd" && head -c 100000 "$(setting config-file ETCD_CONFIG_FILE)")
-    echo "$config" | base64 -w 3000 | sed 's/^/process-config /'
-    own=$(echo "$config" | tr -d "\"'" | sed -n 's/^ *data-dir: *\([^ ,]*\).*/\1/p') ;;
-  esac
-  case $own in /* | '') ;; *) own=$(readlink -m "/proc/$main/cwd/$own") ;; esac
-  # If it has ended meanwhile, the lines above are incomplete.
-  [ ! -e "/proc/$main/exe" ] || echo "process $main $exe"
+find_etcd
+if describe_process; then
+  # In a container, the path may lead somewhere else.
+  [ ! -d "/proc/$main/root$own" ] || [ "/proc/$main/root$own" -ef "$own" ] || own=/proc/$main/root$own
 elif [ -e /etc/default/etcd ]; then
   own=$(read_settings /etc/default/etcd | sed -n 's/^ETCD_DATA_DIR=//p')
 else

@@ -37,6 +37,7 @@ fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
 pub(crate) fn tests() -> Vec<Test> {
     [
         reconcile(),
+        import(),
         plan_rules(),
         backup(),
         campaign::rounds(),
@@ -50,6 +51,23 @@ pub(crate) fn tests() -> Vec<Test> {
     .into_iter()
     .flatten()
     .collect()
+}
+
+fn import() -> Vec<Test> {
+    tests! { import:
+        installers::pigsty_with_its_password => bare(3).gate(),
+        installers::kubespray => bare(3),
+        installers::autobase => bare(3),
+        installers::etcds_sample_file_with_a_log_file => bare(3),
+        installers::debians_package_with_its_own_settings_in_the_wizard => bare(3),
+        installers::kubeadms_pod_opens_and_is_refused_before_any_change => bare(3),
+        opening::without_tls_with_names_other_ports_and_a_start_script => bare(3),
+        opening::expired_certificates_are_named_and_the_files_written => bare(3),
+        opening::a_container_with_its_own_network_opens_and_stays_as_it_is => bare(3),
+        opening::another_teams_etcd_gets_one_finding => bare(3),
+        tls::after_a_failure_the_old_cluster_serves_and_then_it_gets_tls => bare(3).gate(),
+        tls::a_killed_run_is_rolled_back_and_passwords_survive => bare(3),
+    }
 }
 
 /// The Debian release of the `reconcile` tests that do not depend on one.

@@ -185,7 +185,7 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
         ]
         .into(),
         ignores_env_file: false,
-        unreadable: BTreeSet::new(),
+        ..Process::default()
     };
     let in_fstab = world.uses_fstab && machine.unmounted.is_some();
     Facts {

@@ -56,7 +56,9 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
             .map_err(|error| {
                 let message = format!("failed to back up {}: {error}", loaded.cluster.name);
                 match error {
-                    BackupError::Denied(_) | BackupError::NoSpace { .. } => refusal_error(message),
+                    BackupError::Denied(_)
+                    | BackupError::Login(_)
+                    | BackupError::NoSpace { .. } => refusal_error(message),
                     _ => eyre!(message),
                 }
             })?;

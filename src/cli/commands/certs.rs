@@ -126,7 +126,7 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
     }
 }
 
-fn issue(
+pub(super) fn issue(
     global: &GlobalArgs,
     target: &Target,
     into: &Path,

@@ -73,7 +73,7 @@ pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
         print_note(global, "There is no terminal to ask whether to copy keys; use --copy-keys.")?;
     }
     let copy_keys = args.copy_keys || answer.is_some_and(|answer| answer.trim() == "yes");
-    let saved = import.save(&ssh, copy_keys)?;
+    let saved = import.save(copy_keys)?;
     let (mut out, file) = (io::stdout(), saved.file.display().to_string());
     if global.json {
         let result = json!({

@@ -182,7 +182,7 @@ fn survey(
     let mut surveys = observe::survey_all(
         &loaded.cluster,
         node_files,
-        Vault::open(&loaded.spec).ok().as_ref(),
+        open_vault(loaded).ok().as_deref(),
         &connector,
         known.as_ref(),
     )

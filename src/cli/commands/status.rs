@@ -39,6 +39,7 @@ use crate::{
     screen::widgets::text::bytes_of,
     status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
     steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
+    survey::endpoint::{Endpoint, Port},
 };
 
 /// The longest wait for a login and a look at etcd's unit, on a node whose member is down.
@@ -202,7 +203,12 @@ fn query_status(
     let authentication = status.has_authentication().then_some(
         "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.",
     );
-    Ok((status, tunneled.into_iter().chain(authentication).collect(), unfinished))
+    let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
+    let plain = loaded.cluster.members.iter().any(is_plain).then_some(
+        "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
+         authentication is on. `quorate enable-tls` shows the way to TLS.",
+    );
+    Ok((status, [tunneled, authentication, plain].into_iter().flatten().collect(), unfinished))
 }
 
 /// Formats one row per member: aligned columns, or the error if the member did not respond.

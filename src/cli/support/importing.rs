@@ -27,6 +27,8 @@ use crate::{
 pub(crate) struct PendingImport {
     found: Discovery,
     file: PathBuf,
+    /// Has the login for this cluster's etcd.
+    ssh: SshConnector,
 }
 
 pub(crate) fn import_error(error: &ImportError) -> Report {
@@ -41,8 +43,9 @@ impl PendingImport {
     pub(crate) fn discover(ssh: &SshConnector, entry: &Entry, dir: &Path) -> Result<Self> {
         let dir = dir.canonicalize().or_else(|_| path::absolute(dir))?;
         let name = dir.file_name().unwrap_or_default().to_string_lossy();
-        let found = import::discover(ssh, entry, &name).map_err(|error| import_error(&error))?;
-        Ok(Self { found, file: dir.join(CLUSTER_FILE) })
+        let ssh = ssh.for_another_cluster();
+        let found = import::discover(&ssh, entry, &name).map_err(|error| import_error(&error))?;
+        Ok(Self { found, file: dir.join(CLUSTER_FILE), ssh })
     }
 
     pub(crate) fn summary(&self) -> FoundCluster {
@@ -71,13 +74,13 @@ impl PendingImport {
         }
     }
 
-    pub(crate) fn save(&self, ssh: &SshConnector, copy_keys: bool) -> Result<SavedCluster> {
+    pub(crate) fn save(&self, copy_keys: bool) -> Result<SavedCluster> {
+        let ssh = &self.ssh;
         import::save(&self.found, &self.file, copy_keys.then_some(ssh))
             .map_err(|error| import_error(&error))?;
         let loaded = find::read(&self.file)?;
         known::remember(&loaded.cluster.name, &self.file)?;
         let status_problem = match open_vault(&loaded) {
-            _ if self.found.keys.is_empty() => Some("`status` needs TLS".to_owned()),
             Err(_) if !copy_keys => Some("for `status`, import it again with its keys".to_owned()),
             _ => {
                 status_problem(&loaded, ssh)?.map(|why| format!("`status` gets no answer ({why})"))
@@ -89,6 +92,11 @@ impl PendingImport {
         );
         let name = &loaded.cluster.name;
         let changes = match &self.found.obstacle {
+            _ if self.found.lacks_tls => {
+                format!(
+                    "It has no TLS, which changes need: `quorate enable-tls {name}` shows the way."
+                )
+            }
             Some(why) => format!("quorate cannot make changes to it, because of this: {why}."),
             None if self.found.needs_takeover => {
                 format!("Changes need a takeover, which `quorate plan {name} --live` shows.")

@@ -63,7 +63,7 @@ pub(crate) fn open_renewed_vault(
     renewals: &[Renewal],
 ) -> Result<Arc<Vault>> {
     ensure_readable(loaded)?;
-    let vault = Vault::open_with(&loaded.spec, &|path| {
+    let vault = Vault::open_with(&loaded.spec, lock_file::listing(loaded), &|path| {
         let renewed = renewals.iter().rev().find_map(|renewal| renewal.content(path));
         renewed.map_or_else(|| files::read_pem(path), |content| Ok(content.to_vec()))
     });

@@ -11,7 +11,7 @@ use super::find::LoadedCluster;
 use crate::{
     cli::error::usage_error,
     cluster::Digest,
-    engine::config::LockFile,
+    engine::{config::LockFile, vault::Listing},
     event::observation::KnownMember,
     history::cluster_lock::{self, ClusterLock, LockedMember},
     reconcile::KnownCluster,
@@ -38,6 +38,19 @@ pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> 
     Ok(Some(Arc::new(StoredLock { cluster_file: loaded.file.clone(), content: Mutex::new(lock) })))
 }
 
+/// How the members are reached. Commands that need the lock itself report one that is unreadable.
+pub(crate) fn listing(loaded: &LoadedCluster) -> Listing {
+    let Some(lock) = cluster_lock::read(&loaded.file).ok().flatten() else {
+        return Listing::default();
+    };
+    let members: Vec<_> = lock.members.into_iter().map(KnownMember::from).collect();
+    // Older locks lack the flag.
+    let is_plain = members.iter().flat_map(|m| &m.peer_urls).any(|url| url.starts_with("http:"));
+    let lacks_certificates =
+        (lock.lacks_certificates || is_plain) && !loaded.cluster.tls.ca.exists();
+    Listing { members, lacks_certificates }
+}
+
 impl LockFile for StoredLock {
     fn path(&self) -> PathBuf {
         cluster_lock::lock_path(&self.cluster_file)
@@ -45,17 +58,10 @@ impl LockFile for StoredLock {
 
     fn read(&self) -> Option<KnownCluster> {
         let lock = self.content.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
-        let member = |LockedMember { name, id, peer_urls, learner }| KnownMember {
-            id,
-            name,
-            peer_urls,
-            client_urls: Vec::new(),
-            learner,
-        };
         let file = lock.serial.zip(lock.digest.as_deref().and_then(Digest::read));
         Some(KnownCluster {
             cluster: lock.cluster,
-            members: lock.members.into_iter().map(member).collect(),
+            members: lock.members.into_iter().map(KnownMember::from).collect(),
             index: lock.index,
             file: file.map(|(serial, digest)| FileVersion { serial, digest }),
         })

@@ -14,6 +14,7 @@ use crate::{
     ssh::{
         Cancel,
         connect::{HostSpec, RootAccess},
+        etcd_login::{EtcdLogin, LoginHost},
         keys::KeyCache,
         network::Network,
         prompt::{NoPrompter, PresentedHostKey, Prompt, Prompter, Reply},
@@ -29,6 +30,7 @@ const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub struct SshConnector {
     login: Login,
     keys: KeyCache,
+    etcd_login: Arc<EtcdLogin>,
     prompter: Arc<PasswordCache>,
     accept_new_host_keys: bool,
     /// A member whose machine was replaced, so its host key may have changed.
@@ -48,6 +50,7 @@ impl SshConnector {
         Self {
             login,
             keys,
+            etcd_login: Arc::default(),
             prompter,
             accept_new_host_keys: accept_new,
             replaced,
@@ -86,12 +89,19 @@ impl SshConnector {
         Self {
             login,
             keys: self.keys.clone(),
+            etcd_login: Arc::clone(&self.etcd_login),
             prompter: Arc::clone(&self.prompter),
             accept_new_host_keys: self.accept_new_host_keys,
             replaced: None,
             powered_off: (Vec::new(), String::new()),
             network: self.network.clone(),
         }
+    }
+
+    /// Returns a connector that shares the SSH credentials, but not the login for etcd.
+    #[must_use]
+    pub fn for_another_cluster(&self) -> Self {
+        Self { etcd_login: Arc::default(), ..self.with_login(self.login.clone()) }
     }
 
     /// Returns a connector that uses the cached credentials and never prompts.
@@ -146,8 +156,10 @@ impl Connector for SshConnector {
             RootAccess::Sudo => "sudo",
             RootAccess::SudoPassword => "sudo with a password",
         };
+        let (prompter, cancel) = (Arc::clone(&self.prompter), cancel.clone());
+        let ask = Box::new(move |prompt: &Prompt| prompter.prompt_user(prompt, &cancel));
         Ok(Connection {
-            host: Box::new(ssh),
+            host: Box::new(LoginHost::new(ssh, Arc::clone(&self.etcd_login), ask)),
             user,
             auth_method: with,
             root_method: root.to_owned(),
@@ -237,7 +249,10 @@ impl PasswordCache {
             Prompt::Password { user, is_retry, .. } => (Account::Login(user.clone()), *is_retry),
             Prompt::SudoPassword { user, is_retry, .. } => (Account::Sudo(user.clone()), *is_retry),
             // Replies to these prompts are not cached here.
-            Prompt::HostKey { .. } | Prompt::Passphrase { .. } | Prompt::Interactive { .. } => {
+            Prompt::HostKey { .. }
+            | Prompt::Passphrase { .. }
+            | Prompt::Interactive { .. }
+            | Prompt::EtcdLogin { .. } => {
                 return self.prompt_user(prompt, cancel);
             }
         };

@@ -1,4 +1,4 @@
-//! Honors the user's request to stop, at the first point where the cluster is no worse off than before.
+//! Honors the user's request to stop, at the first point where that does not harm the cluster.
 
 use super::Coordinator;
 use crate::{

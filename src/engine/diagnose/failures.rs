@@ -4,7 +4,7 @@ use crate::{
     cluster::MemberName,
     engine::connector::ConnectFailure,
     findings::{Diagnosis, found},
-    ssh::connect::ConnectError,
+    ssh::{connect::ConnectError, etcd_login::LoginError},
     steps::node_lock::{Holder, NodeLock},
 };
 
@@ -47,6 +47,16 @@ pub(crate) fn switched_off(node: &MemberName, start_command: &str) -> ConnectFai
 /// The survey script failed, or its output could not be parsed.
 pub(crate) fn survey_failed(node: &MemberName, reason: &str) -> Diagnosis {
     found("no-way-in/survey", Some(node), &[("reason", &reason)])
+}
+
+/// etcd on the node cannot be queried without a login.
+pub(crate) fn etcd_login(node: &MemberName, error: LoginError) -> Diagnosis {
+    let key = match error {
+        LoginError::Missing => "etcd-login",
+        LoginError::Rejected => "etcd-login/rejected",
+        LoginError::TooFewRights => "etcd-login/rights",
+    };
+    found(key, Some(node), &[])
 }
 
 /// Another run holds the node's lock. `since` is a formatted time of day.

@@ -1,7 +1,6 @@
 //! The state and connection handling that the drill's clients share.
 
 use std::{
-    net::SocketAddr,
     sync::{
         Arc, Mutex, PoisonError,
         atomic::{AtomicU64, Ordering::SeqCst},
@@ -11,7 +10,7 @@ use std::{
 };
 
 use crate::{
-    cluster::{Address, CLIENT_PORT, EtcdVersion, Member, MemberName},
+    cluster::{EtcdVersion, Member, MemberName},
     engine::{
         config::RunConfig,
         connector::Connector,
@@ -22,7 +21,8 @@ use crate::{
         RunEvent,
         drill::{Drilled, Pulse},
     },
-    ssh::{Cancel, Host, HostError, https::TlsClient},
+    ssh::{Cancel, Host, HostError},
+    survey::endpoint::Port,
 };
 
 pub(super) const REQUEST_INTERVAL: Duration = Duration::from_millis(100);
@@ -63,11 +63,9 @@ impl ClientContext {
         &self,
         name: &str,
         member: &Member,
-        client_loop: impl Fn(&Self, &Member, &mut dyn Host, &TlsClient) -> Result<(), HostError>,
+        client_loop: impl Fn(&Self, &Member, &mut dyn Host, &TlsIdentity) -> Result<(), HostError>,
     ) {
-        let identity = TlsIdentity::for_member(&self.config.vault, &member.name);
-        let Some(Ok(identity)) = identity else { return };
-        let tls = identity.for_port(CLIENT_PORT);
+        let Ok(tls) = &TlsIdentity::for_member(&self.config.vault, &member.name) else { return };
         while !self.cancel.is_cancelled() {
             match self.connector.connect(member, &self.cancel) {
                 Ok(mut connection) => {
@@ -107,10 +105,10 @@ impl ClientContext {
         }
     }
 
-    /// All member addresses in failover order, starting with `member`.
-    pub(super) fn endpoints(&self, member: &Member) -> Vec<Address> {
+    /// All members in failover order, starting with `member`.
+    pub(super) fn endpoints<'a>(&'a self, member: &'a Member) -> Vec<&'a Member> {
         let others = self.config.cluster.members.iter().filter(|m| m.name != member.name);
-        std::iter::once(member).chain(others).map(|m| m.address).collect()
+        std::iter::once(member).chain(others).collect()
     }
 }
 
@@ -118,15 +116,10 @@ impl ClientContext {
 /// the SSH connection is.
 pub(super) fn connect<'a>(
     host: &'a mut dyn Host,
-    tls: &TlsClient,
-    address: Address,
+    tls: &TlsIdentity,
+    member: &Member,
 ) -> Result<Option<EtcdConnection<'a>>, HostError> {
-    match EtcdConnection::open(
-        host,
-        tls,
-        SocketAddr::new(address.ip(), CLIENT_PORT),
-        REQUEST_TIMEOUT,
-    ) {
+    match tls.open(host, member, Port::Client, REQUEST_TIMEOUT) {
         Ok(connection) => Ok(Some(connection)),
         Err(RequestError::Node(error @ (HostError::Lost { .. } | HostError::Cancelled))) => {
             Err(error)

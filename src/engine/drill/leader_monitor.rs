@@ -6,8 +6,9 @@ use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberId, MemberName},
     engine::etcd::connection::post,
+    engine::etcd::identity::TlsIdentity,
     event::drill::Drilled,
-    ssh::{Host, HostError, https::TlsClient},
+    ssh::{Host, HostError},
     steps::verify,
     survey::response::StatusResponse,
 };
@@ -25,7 +26,7 @@ pub(super) fn poll(
     shared: &ClientContext,
     _: &Member,
     host: &mut dyn Host,
-    tls: &TlsClient,
+    tls: &TlsIdentity,
 ) -> Result<(), HostError> {
     let members = &shared.config.cluster.members;
     let mut last_reported: BTreeMap<MemberName, Option<(Option<MemberId>, u64)>> = BTreeMap::new();
@@ -34,7 +35,7 @@ pub(super) fn poll(
     loop {
         let mut statuses: BTreeMap<&MemberName, RaftStatus> = BTreeMap::new();
         for member in members {
-            let status = match connect(host, tls, member.address)? {
+            let status = match connect(host, tls, member)? {
                 Some(mut connection) => connection
                     .call(&post(verify::status(shared.version)))
                     .ok()

@@ -4,9 +4,10 @@ use std::{sync::atomic::Ordering::SeqCst, time::Duration};
 
 use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
-    cluster::{Address, Member},
+    cluster::Member,
     engine::etcd::connection::post,
-    ssh::{Host, HostError, https::TlsClient},
+    engine::etcd::identity::TlsIdentity,
+    ssh::{Host, HostError},
     training::drill,
 };
 
@@ -16,11 +17,11 @@ pub(super) fn read(
     shared: &ClientContext,
     member: &Member,
     host: &mut dyn Host,
-    tls: &TlsClient,
+    tls: &TlsIdentity,
 ) -> Result<(), HostError> {
     let endpoints = shared.endpoints(member);
     for endpoint in endpoints.iter().cycle() {
-        let mut session = connect(host, tls, *endpoint)?;
+        let mut session = connect(host, tls, endpoint)?;
         while let Some(connection) = &mut session {
             if shared.cancel.sleep(REQUEST_INTERVAL) {
                 return Ok(());
@@ -45,7 +46,7 @@ pub(super) fn read(
             }
         }
         drop(session);
-        read_serializable(shared, host, tls, *endpoint)?;
+        read_serializable(shared, host, tls, endpoint)?;
         if shared.cancel.sleep(Duration::from_millis(20)) {
             return Ok(());
         }
@@ -57,8 +58,8 @@ pub(super) fn read(
 fn read_serializable(
     shared: &ClientContext,
     host: &mut dyn Host,
-    tls: &TlsClient,
-    endpoint: Address,
+    tls: &TlsIdentity,
+    endpoint: &Member,
 ) -> Result<(), HostError> {
     let request = drill::read(shared.version, &shared.prefix, 0, true);
     if let Some(mut session) = connect(host, tls, endpoint)?

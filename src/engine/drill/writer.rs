@@ -11,8 +11,9 @@ use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberName},
     engine::etcd::connection::post,
+    engine::etcd::identity::TlsIdentity,
     event::drill::Drilled,
-    ssh::{Host, HostError, https::TlsClient},
+    ssh::{Host, HostError},
     training::drill,
 };
 
@@ -25,7 +26,7 @@ pub(super) fn write(
     shared: &ClientContext,
     member: &Member,
     host: &mut dyn Host,
-    tls: &TlsClient,
+    tls: &TlsIdentity,
 ) -> Result<(), HostError> {
     let endpoints = shared.endpoints(member);
     let (started_at, initially_acked) = (Instant::now(), shared.acked.load(SeqCst));
@@ -35,7 +36,7 @@ pub(super) fn write(
     };
     let (mut last_ack, mut ack_count) = (Instant::now(), 0);
     for endpoint in endpoints.iter().cycle() {
-        let mut session = connect(host, tls, *endpoint)?;
+        let mut session = connect(host, tls, endpoint)?;
         while let Some(connection) = &mut session {
             if shared.cancel.is_cancelled() {
                 return Ok(());
@@ -84,13 +85,13 @@ fn verify_writes(
     shared: &ClientContext,
     through: &MemberName,
     host: &mut dyn Host,
-    tls: &TlsClient,
+    tls: &TlsIdentity,
 ) {
     let written = shared.acked.load(SeqCst);
     let deadline = Instant::now() + VERIFY_TIMEOUT;
     let Some(member) = shared.config.cluster.member(through) else { return };
     while Instant::now() < deadline && !shared.cancel.is_cancelled() {
-        let Ok(Some(mut connection)) = connect(host, tls, member.address) else {
+        let Ok(Some(mut connection)) = connect(host, tls, member) else {
             if shared.cancel.sleep(REQUEST_INTERVAL) {
                 return;
             }

@@ -1,9 +1,6 @@
 //! Queries a member through its JSON gateway, falling back to `etcdctl` on its node.
 
-use std::{
-    net::SocketAddr,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
@@ -14,20 +11,22 @@ use super::{
     identity::TlsIdentity,
 };
 use crate::{
-    cluster::{CLIENT_PORT, EtcdVersion, Member, MemberName, PEER_PORT},
+    cluster::{EtcdVersion, Member, MemberName},
     engine::{
-        exec::{elapsed_micros, run_all},
-        observe,
+        exec::{elapsed_micros, run_all, run_one},
         vault::Vault,
     },
     event::observation::{KnownMember, MemberSeen},
     plan::Access,
     sanitize,
-    ssh::{Host, ScriptOutput, https::Request},
+    ssh::{Host, HostError, ScriptOutput, etcd_login::Denial, https::Request},
     status::Readings,
     steps::verify::{self, Query},
     survey::{
+        Facts,
+        endpoint::{Endpoint, Port},
         facts::RunningEtcd,
+        process::{self, Process},
         response::{
             self, AlarmResponse, DataHash, HashKvResponse, ListedMember, MemberListResponse,
             StatusResponse, VersionResponse,
@@ -54,9 +53,10 @@ pub(crate) fn query_member(
         EtcdClient { host, member, version, identity }.query(false)
     })
     .map(|details| {
-        let access = if details.observation.errors.iter().any(|error| error == verify::AUTH_ENABLED)
-        {
+        let access = if details.is_read_denied() {
             Access::Denied
+        } else if host.has_etcd_login() {
+            Access::Password
         } else if details.auth_enabled {
             Access::Granted
         } else {
@@ -66,16 +66,9 @@ pub(crate) fn query_member(
     })
 }
 
-/// The certificates to present to a member. For a member that is not in the cluster file, another
-/// member's are used: all of them accept the same clients.
 pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdentity, RequestError> {
-    let unusable =
-        |reason: String| RequestError::Unusable(format!("the certificate here: {reason}"));
-    let fallback =
-        || vault.node_files().keys().next().and_then(|name| TlsIdentity::for_member(vault, name));
-    let identity = TlsIdentity::for_member(vault, name).or_else(fallback);
-    let identity = identity.ok_or_else(|| unusable("missing".to_owned()))?;
-    identity.map_err(|error| unusable(error.to_string()))
+    TlsIdentity::for_member(vault, name)
+        .map_err(|reason| RequestError::Unusable(format!("the certificate here: {reason}")))
 }
 
 /// Queries a member. Without the `version` from an earlier answer, asks for it on a connection of
@@ -93,8 +86,13 @@ pub(crate) fn query_as_client(
         let assumed = version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let mut client = EtcdClient { host, member, version: assumed, identity };
         if version.is_none() {
-            let response: VersionResponse = client.open(CLIENT_PORT)?.call(&get("/version"))?;
-            client.version = response.server.parse().unwrap_or(assumed);
+            match client.open(Port::Client).and_then(|mut open| open.call(&get("/version"))) {
+                Ok(VersionResponse { server, .. }) => {
+                    client.version = server.parse().unwrap_or(assumed);
+                }
+                Err(RequestError::NoCa) => {}
+                Err(error) => return Err(error),
+            }
         }
         match client.query(version.is_none()) {
             Ok(MemberDetails { observation, status, read_us, metrics, .. }) => {
@@ -166,9 +164,7 @@ pub(crate) fn data_hash(
     revision: Option<u64>,
     timeout: Duration,
 ) -> Option<DataHash> {
-    let address = SocketAddr::new(member.address.ip(), PEER_PORT);
-    let mut connection =
-        EtcdConnection::open(host, identity.for_port(PEER_PORT), address, timeout).ok()?;
+    let mut connection = identity.open(host, member, Port::Peer, timeout).ok()?;
     match connection.call::<HashKvResponse>(&hash_request(revision)) {
         Err(RequestError::Unusable(_)) if revision.is_some() => {
             connection.call::<HashKvResponse>(&hash_request(None)).ok()?.data_hash(None)
@@ -184,12 +180,8 @@ fn query_peer_port<T: DeserializeOwned>(
     request: &Request,
     timeout: Duration,
 ) -> Option<T> {
-    let identity = TlsIdentity::for_member(vault, &member.name)?.ok()?;
-    let address = SocketAddr::new(member.address.ip(), PEER_PORT);
-    EtcdConnection::open(host, identity.for_port(PEER_PORT), address, timeout)
-        .ok()?
-        .call(request)
-        .ok()
+    let identity = TlsIdentity::for_member(vault, &member.name).ok()?;
+    identity.open(host, member, Port::Peer, timeout).ok()?.call(request).ok()
 }
 
 /// Values from `/metrics`. Empty if they were not requested.
@@ -213,6 +205,12 @@ pub(crate) struct MemberDetails {
     pub(crate) metrics: Metrics,
 }
 
+impl MemberDetails {
+    fn is_read_denied(&self) -> bool {
+        self.observation.errors.iter().any(|error| error == verify::AUTH_ENABLED)
+    }
+}
+
 /// A client for one member.
 pub(crate) struct EtcdClient<'a> {
     pub(crate) host: &'a mut dyn Host,
@@ -222,25 +220,36 @@ pub(crate) struct EtcdClient<'a> {
 }
 
 impl EtcdClient<'_> {
-    fn open(&mut self, port: u16) -> Result<EtcdConnection<'_>, RequestError> {
-        let address = SocketAddr::new(self.member.address.ip(), port);
-        EtcdConnection::open(self.host, self.identity.for_port(port), address, TIMEOUT)
+    fn open(&mut self, port: Port) -> Result<EtcdConnection<'_>, RequestError> {
+        self.identity.open(self.host, self.member, port, TIMEOUT)
     }
 
     /// Queries the member's status, member list and alarms, and optionally its metrics.
     pub(crate) fn query(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+        loop {
+            let result = self.query_once(with_metrics);
+            let denial = match &result {
+                Ok(details) => details.is_read_denied().then_some(Denial::Minor),
+                Err(error) => error.denial(),
+            };
+            match denial.map(|denial| self.host.next_etcd_login(denial)) {
+                Some(Ok(())) => {}
+                Some(Err(error)) if result.is_err() => return Err(HostError::from(error).into()),
+                _ => return result,
+            }
+        }
+    }
+
+    /// Only `etcdctl` gets the user and password.
+    fn query_once(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
         match self.query_gateway(with_metrics) {
-            Err(error) if error.is_gateway_unavailable() => {
-                let mut details = self.query_etcdctl()?;
-                details.auth_enabled = error.to_string().contains("CommonName");
-                details.observation.errors.push(verify::NO_GATEWAY.to_owned());
-                if with_metrics
-                    && let Ok(mut connection) = self.open(CLIENT_PORT)
-                    && connection.pipeline([&get("/metrics")]).is_ok()
-                {
-                    details.metrics = read_metrics(&mut connection);
-                }
-                Ok(details)
+            Ok(details) if details.is_read_denied() && self.host.has_etcd_login() => {
+                self.query_without_gateway(with_metrics)
+            }
+            Err(error) if error.is_gateway_unavailable() || error.is_permission_denied() => {
+                let auth_enabled =
+                    error.is_permission_denied() || error.to_string().contains("CommonName");
+                Ok(MemberDetails { auth_enabled, ..self.query_without_gateway(with_metrics)? })
             }
             Err(error) if self.needs_old_certificate(&error) => {
                 let mut details = self.query_etcdctl()?;
@@ -249,6 +258,18 @@ impl EtcdClient<'_> {
             }
             other => other,
         }
+    }
+
+    fn query_without_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+        let mut details = self.query_etcdctl()?;
+        details.observation.errors.push(verify::NO_GATEWAY.to_owned());
+        if with_metrics
+            && let Ok(mut connection) = self.open(Port::Client)
+            && connection.pipeline([&get("/metrics")]).is_ok()
+        {
+            details.metrics = read_metrics(&mut connection);
+        }
+        Ok(details)
     }
 
     /// Whether the member accepts only the certificate on its node, because the local one is from a new CA.
@@ -260,7 +281,7 @@ impl EtcdClient<'_> {
     /// A learner has the member list only on its peer port, which refuses a client's address.
     fn query_learner(&mut self) -> Option<MemberSeen> {
         let (started_at, request) = (Instant::now(), post(Query::Status.request(self.version)));
-        let status: StatusResponse = self.open(CLIENT_PORT).ok()?.call(&request).ok()?;
+        let status: StatusResponse = self.open(Port::Client).ok()?.call(&request).ok()?;
         let seen = status.observation(&self.member.name, status.list_of_learner()?)?;
         Some(MemberSeen { took_us: elapsed_micros(started_at), ..seen })
     }
@@ -271,8 +292,12 @@ impl EtcdClient<'_> {
         question: &Query<'_>,
     ) -> Result<T, RequestError> {
         let request = question.request(self.version);
-        match self.open(CLIENT_PORT).and_then(|mut connection| connection.call(&post(request))) {
-            Err(error) if error.is_gateway_unavailable() || self.needs_old_certificate(&error) => {
+        match self.open(Port::Client).and_then(|mut connection| connection.call(&post(request))) {
+            Err(error)
+                if error.is_gateway_unavailable()
+                    || self.needs_old_certificate(&error)
+                    || error.is_permission_denied() && self.host.has_etcd_login() =>
+            {
                 let mut responses = self.etcdctl(&[question])?;
                 responses.pop().unwrap_or_else(|| Err(no_json_error())).and_then(decode)
             }
@@ -283,7 +308,7 @@ impl EtcdClient<'_> {
     /// Pipelines the requests on one connection, and reconnects only if the read times out.
     fn query_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
         let (started_at, member, version) = (Instant::now(), self.member, self.version);
-        let mut connection = self.open(CLIENT_PORT)?;
+        let mut connection = self.open(Port::Client)?;
         let status: StatusResponse = connection.call(&post(Query::Status.request(version)))?;
         let took_us = elapsed_micros(started_at);
         // The list comes after the read, so that it is at least as new.
@@ -307,7 +332,7 @@ impl EtcdClient<'_> {
         let read_us = matches!(read, Some(Ok(_))).then(|| elapsed_micros(read_started_at));
         if matches!(read, Some(Err(RequestError::TimedOut))) {
             drop(connection);
-            connection = self.open(CLIENT_PORT)?;
+            connection = self.open(Port::Client)?;
             connection.pipeline(&requests)?;
         }
         let list = connection.receive();
@@ -321,7 +346,7 @@ impl EtcdClient<'_> {
         let list = match list {
             // A learner serves the member list only on its peer port.
             Err(RequestError::Unusable(message)) if message.contains("learner") => {
-                let members = self.open(PEER_PORT)?.call(&get("/members"))?;
+                let members = self.open(Port::Peer)?.call(&get("/members"))?;
                 MemberListResponse { members: Some(members) }
             }
             list => list?,
@@ -359,22 +384,26 @@ impl EtcdClient<'_> {
         &mut self,
         questions: &[&Query<'_>],
     ) -> Result<Vec<Result<Value, RequestError>>, RequestError> {
-        let pair = self.identity.node_paths();
-        let scripts: Vec<_> =
-            questions.iter().map(|q| q.etcdctl(self.member.address, pair)).collect();
-        let run = |host: &mut dyn Host, scripts: Vec<String>| {
+        let (member, pair) = (self.member, self.identity.node_paths());
+        let run = |host: &mut dyn Host, script: &dyn Fn(&Query<'_>) -> String| {
+            let scripts: Vec<_> = questions.iter().map(|question| script(question)).collect();
             run_all(host, &scripts.iter().map(String::as_str).collect::<Vec<_>>())
         };
-        let mut outputs = run(self.host, scripts)?;
-        // A member that was not taken over has its files elsewhere.
-        let lacks_files =
-            |output: &ScriptOutput| output.stderr.to_lowercase().contains("no such file");
-        if outputs.iter().all(lacks_files)
-            && let Ok(facts) = observe::survey_alone(self.host)
-            && let Some(process) = &facts.process
+        let mut outputs = Vec::new();
+        if self.identity.endpoint(member, Port::Client) == Endpoint::standard(member, Port::Client)
         {
-            let scripts = questions.iter().map(|q| q.foreign_etcdctl(&facts, process));
-            outputs = run(self.host, scripts.collect())?;
+            outputs = run(self.host, &|question| question.etcdctl(member.address, pair))?;
+        }
+        // A member that was not taken over has its files elsewhere, and its etcdctl may be off the path.
+        let lacks_files = |output: &ScriptOutput| {
+            output.status == 127 || output.stderr.to_lowercase().contains("no such file")
+        };
+        if outputs.iter().all(lacks_files) {
+            let process = Process::parse(&run_one(self.host, &process::script())?);
+            let facts = Facts { process, ..Facts::default() };
+            if facts.process.is_some() {
+                outputs = run(self.host, &|question| question.foreign_etcdctl(&facts))?;
+            }
         }
         Ok(outputs.iter().map(parse_etcdctl_output).collect())
     }
@@ -397,8 +426,10 @@ fn observe_member(
 }
 
 fn parse_etcdctl_output(output: &ScriptOutput) -> Result<Value, RequestError> {
-    let last_error = output.stderr.lines().last().unwrap_or("etcdctl said nothing");
     if output.status != 0 {
+        // `endpoint status` reports a denial before its last line.
+        let denial = output.stderr.lines().rfind(|line| super::error::denial(line).is_some());
+        let last_error = denial.or(output.stderr.lines().last()).unwrap_or("etcdctl said nothing");
         return Err(RequestError::Unusable(last_error.trim_start_matches("Error: ").to_owned()));
     }
     let value = serde_json::from_str(&output.stdout)

@@ -1,6 +1,4 @@
-//! An HTTPS connection to an etcd member, and the decoding of its responses.
-
-use std::{net::SocketAddr, time::Duration};
+//! A connection to an etcd member, and the decoding of its responses.
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -9,8 +7,8 @@ use super::error::RequestError;
 use crate::{
     sanitize,
     ssh::{
-        ByteStream, Host,
-        https::{Connection, PendingHandshake, Request, Response, TlsClient},
+        ByteStream,
+        https::{Connection, PendingHandshake, Request, Response},
     },
     steps::verify::ApiRequest,
     survey::response::VersionResponse,
@@ -20,16 +18,6 @@ use crate::{
 pub(crate) struct EtcdConnection<'h>(Connection<Box<dyn ByteStream + 'h>>);
 
 impl<'h> EtcdConnection<'h> {
-    /// Connects from `host`. The timeout applies to connecting, and to each response.
-    pub(crate) fn open(
-        host: &'h mut dyn Host,
-        tls: &TlsClient,
-        address: SocketAddr,
-        timeout: Duration,
-    ) -> Result<Self, RequestError> {
-        Ok(Self(tls.open(host.dial(address, timeout)?, address.ip())?))
-    }
-
     pub(crate) fn from_handshake(
         handshake: PendingHandshake<Box<dyn ByteStream + 'h>>,
     ) -> Result<Self, RequestError> {

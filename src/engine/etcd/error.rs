@@ -3,6 +3,7 @@
 use crate::{
     ssh::{
         HostError,
+        etcd_login::Denial,
         https::{HttpsError, TlsFault},
     },
     status::{NoAnswer, NoAnswerKind},
@@ -30,6 +31,9 @@ pub enum RequestError {
         /// OpenSSL's error message.
         reason: String,
     },
+    /// The member has TLS, but this computer has no CA to check its certificate with.
+    #[error("its certificate is from no known CA")]
+    NoCa,
     /// An error response, a malformed response, or an unusable local certificate.
     #[error("{0}")]
     Unusable(String),
@@ -47,12 +51,26 @@ impl RequestError {
         matches!(self, Self::Unusable(error) if response::is_denial(error))
     }
 
-    /// Whether the JSON gateway is unavailable. It may be disabled, and since etcd 3.4 it rejects
-    /// certificates with a common name when authentication is on.
-    pub(super) fn is_gateway_unavailable(&self) -> bool {
-        let Self::Unusable(message) = self else { return false };
-        message.starts_with("HTTP 404") || message.contains("CommonName of client")
+    /// How etcd's authentication has answered a request that quorate cannot do without.
+    pub(super) fn denial(&self) -> Option<Denial> {
+        if let Self::Unusable(error) = self { denial(error) } else { None }
     }
+
+    /// Whether the JSON gateway is unavailable. It may be disabled, and since etcd 3.4 it rejects
+    /// certificates with a common name when authentication is on. It also fails if etcd's server
+    /// certificate is not valid for a client, because it connects with that.
+    pub(super) fn is_gateway_unavailable(&self) -> bool {
+        let Self::Unusable(message) = self else { return *self == Self::NoCa };
+        message.starts_with("HTTP 404")
+            || message.contains("CommonName of client")
+            || message.starts_with("HTTP 503") && !message.contains("etcdserver:")
+    }
+}
+
+/// Classifies the error message of a request that quorate cannot do without.
+pub(crate) fn denial(error: &str) -> Option<Denial> {
+    let is_wrong = error.contains(response::WRONG_PASSWORD).then_some(Denial::WrongPassword);
+    is_wrong.or(response::is_denial(error).then_some(Denial::Blocking))
 }
 
 impl From<HostError> for RequestError {
@@ -83,7 +101,9 @@ impl From<RequestError> for NoAnswer {
             _ if error.has_expired() => NoAnswerKind::Expired,
             RequestError::NotListening(_) => NoAnswerKind::NotListening,
             RequestError::TimedOut => NoAnswerKind::TimedOut,
-            RequestError::Node(HostError::NoRoot(_)) => NoAnswerKind::NeedsLogin,
+            RequestError::Node(HostError::NoRoot(_) | HostError::EtcdLogin(_)) => {
+                NoAnswerKind::NeedsLogin
+            }
             _ => NoAnswerKind::Other,
         };
         Self::new(kind, error.to_string())

@@ -1,37 +1,53 @@
-//! The TLS certificates that quorate presents to etcd.
+//! The certificates that quorate presents to etcd, and the endpoints at which it does.
 
-use openssl::error::ErrorStack;
+use std::time::Duration;
 
+use super::{connection::EtcdConnection, error::RequestError};
 use crate::{
-    cluster::{CLIENT_PORT, MemberName},
+    cluster::{Member, MemberName},
     engine::vault::Vault,
+    event::observation::KnownMember,
     script::layout::{CERT, CLIENT_CERT, CLIENT_KEY, KEY},
-    ssh::https::TlsClient,
+    ssh::{
+        ByteStream, Host,
+        https::{PendingHandshake, TlsClient},
+    },
+    survey::endpoint::{Endpoint, Port},
 };
 
-/// TLS clients for a member's peer port and client port.
+/// TLS clients for the members' peer ports and client ports.
 pub struct TlsIdentity {
-    member: TlsClient,
+    /// `None` if the cluster has no certificates from a CA.
+    member: Option<TlsClient>,
     /// Set if clients have a separate CA.
     client: Option<TlsClient>,
     /// A CA rotation is in progress.
     old_ca: bool,
+    listed: Vec<KnownMember>,
 }
 
 impl TlsIdentity {
-    /// Builds the identity for `member`. Returns `None` if the vault lacks its certificate.
+    /// Builds the identity for `member`. One that is not in the cluster file gets another member's
+    /// certificates: all of them accept the same clients.
     ///
     /// # Errors
-    /// If OpenSSL rejects a certificate or key.
-    #[must_use]
-    pub fn for_member(vault: &Vault, member: &MemberName) -> Option<Result<Self, ErrorStack>> {
-        let (files, key) = vault.tls(member)?;
+    /// A clause, if the certificate is missing, or OpenSSL rejects it or its key.
+    pub fn for_member(vault: &Vault, member: &MemberName) -> Result<Self, String> {
+        let (old_ca, listed) = (vault.old_ca.is_known(), vault.listed_members().to_vec());
+        if vault.lacks_certificates() {
+            return Ok(Self { member: None, client: None, old_ca, listed });
+        }
+        let owner = [member].into_iter().chain(vault.node_files().keys());
+        let (owner, (files, key)) = owner
+            .into_iter()
+            .find_map(|name| Some((name, vault.tls(name)?)))
+            .ok_or("it is missing")?;
         let ca = vault.old_ca.bundle_with(&files.ca);
-        let old_ca = vault.old_ca.is_known();
-        let client = vault.client(member);
-        let client = client.map(|(client, key)| vault.tls_client(&ca, &client.cert, key));
-        let member = vault.tls_client(&ca, &files.cert, key);
-        Some(member.and_then(|member| Ok(Self { member, client: client.transpose()?, old_ca })))
+        let client_for =
+            |cert, key| vault.tls_client(&ca, cert, key).map_err(|error| error.to_string());
+        let client = vault.client(owner).map(|(client, key)| client_for(&client.cert, key));
+        let member = Some(client_for(&files.cert, key)?);
+        Ok(Self { member, client: client.transpose()?, old_ca, listed })
     }
 
     /// Whether there is a separate client certificate.
@@ -59,7 +75,40 @@ impl TlsIdentity {
     }
 
     #[must_use]
-    pub fn for_port(&self, port: u16) -> &TlsClient {
-        self.client.as_ref().filter(|_| port == CLIENT_PORT).unwrap_or(&self.member)
+    pub fn endpoint(&self, member: &Member, port: Port) -> Endpoint {
+        Endpoint::listed(member, port, &self.listed)
+    }
+
+    /// Whether another node than the member's own can connect with this identity.
+    #[must_use]
+    pub fn can_reach(&self, member: &Member, port: Port) -> bool {
+        let Endpoint { has_tls, address, .. } = self.endpoint(member, port);
+        address.ip() == member.address.ip() && (!has_tls || self.member.is_some())
+    }
+
+    /// Connects from `host`. The timeout applies to connecting, and to each response.
+    pub(crate) fn open<'h>(
+        &self,
+        host: &'h mut dyn Host,
+        member: &Member,
+        port: Port,
+        timeout: Duration,
+    ) -> Result<EtcdConnection<'h>, RequestError> {
+        let wire = host.dial(self.endpoint(member, port).address, timeout)?;
+        EtcdConnection::from_handshake(self.start_handshake(wire, member, port)?)
+    }
+
+    pub(crate) fn start_handshake<W: ByteStream>(
+        &self,
+        wire: W,
+        member: &Member,
+        port: Port,
+    ) -> Result<PendingHandshake<W>, RequestError> {
+        let Endpoint { has_tls, address, name } = self.endpoint(member, port);
+        if !has_tls {
+            return Ok(PendingHandshake::plain(wire, address.ip()));
+        }
+        let tls = self.client.as_ref().filter(|_| port == Port::Client).or(self.member.as_ref());
+        Ok(tls.ok_or(RequestError::NoCa)?.start_handshake(wire, address.ip(), name.as_deref())?)
     }
 }

@@ -5,18 +5,18 @@
 
 use std::{
     collections::BTreeMap,
-    net::SocketAddr,
     sync::{Arc, mpsc::SyncSender},
     thread,
     time::Duration,
 };
 
-use super::connection::EtcdConnection;
+use super::identity::TlsIdentity;
 use crate::{
-    cluster::{Member, MemberName, PEER_PORT},
+    cluster::{Member, MemberName},
     engine::{config::RunConfig, connector::Connector, message::Message},
     event::{Observation, RunEvent},
-    ssh::{Cancel, Host, https::TlsClient},
+    ssh::{Cancel, Host},
+    survey::endpoint::Port,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -35,7 +35,7 @@ pub fn start(
 ) -> std::io::Result<()> {
     thread::Builder::new().name("quorum-monitor".to_owned()).spawn(move || {
         for member in &config.cluster.members {
-            if let Some(tls) = tls_client(&config, member)
+            if let Ok(tls) = TlsIdentity::for_member(&config.vault, &member.name)
                 && let Ok(mut connection) = connector.connect(member, &stop)
             {
                 poll_members(&config, connection.host.as_mut(), &tls, &stop, &reports);
@@ -49,15 +49,10 @@ pub fn start(
     Ok(())
 }
 
-fn tls_client(config: &RunConfig, member: &Member) -> Option<TlsClient> {
-    let (files, key) = config.vault.tls(&member.name)?;
-    TlsClient::new(files.ca.as_bytes(), files.cert.as_bytes(), key).ok()
-}
-
 fn poll_members(
     config: &RunConfig,
     host: &mut dyn Host,
-    tls: &TlsClient,
+    tls: &TlsIdentity,
     stop: &Cancel,
     reports: &SyncSender<Message>,
 ) {
@@ -84,9 +79,8 @@ fn poll_members(
 }
 
 /// Returns whether the member responds on its peer port, and whether it has seen a leader.
-fn probe_peer_port(host: &mut dyn Host, tls: &TlsClient, member: &Member) -> (bool, bool) {
-    let address = SocketAddr::new(member.address.ip(), PEER_PORT);
-    EtcdConnection::open(host, tls, address, REQUEST_TIMEOUT)
+fn probe_peer_port(host: &mut dyn Host, tls: &TlsIdentity, member: &Member) -> (bool, bool) {
+    tls.open(host, member, Port::Peer, REQUEST_TIMEOUT)
         .and_then(|mut connection| connection.has_seen_leader())
         .map_or((false, false), |decided| (true, decided))
 }

@@ -199,8 +199,8 @@ impl Examination<'_> {
             });
         }
         facts.drift = probes.as_ref().map(ProbeCache::drift);
-        facts.tls =
-            self.vault.map(|_| tls::compare(files, facts, (unix_ms() + facts.ahead_ms) / 1000));
+        let vault = self.vault.filter(|vault| !vault.lacks_certificates());
+        facts.tls = vault.map(|_| tls::compare(files, facts, (unix_ms() + facts.ahead_ms) / 1000));
         Ok(())
     }
 }

@@ -11,7 +11,7 @@ use serde::de::IgnoredAny;
 
 use super::{EventSink, NodeConnection, SETTLE_TIMEOUT, Verifier, is_fatal};
 use crate::{
-    cluster::{CLIENT_PORT, Member, PEER_PORT},
+    cluster::Member,
     engine::{
         etcd::{
             RequestError,
@@ -24,7 +24,10 @@ use crate::{
     event::{Observation, RunEvent, observation::PathSeen},
     ssh::{Cancel, Host, HostError},
     steps::verify::PathFault,
-    survey::response::{DataHash, HashKvResponse},
+    survey::{
+        endpoint::Port,
+        response::{DataHash, HashKvResponse},
+    },
 };
 
 /// The timeout for connecting, and for each response. It is ample, given etcd's election timeout of
@@ -37,6 +40,9 @@ const TIMED_OUT: i32 = 124;
 /// Exceeds any MTU, including jumbo frames, as Raft messages can.
 const PADDING_BYTES: usize = 10_000;
 
+/// A port of another member.
+type Path<'a> = (&'a Member, Port);
+
 impl Verifier {
     /// Probes the path to each other member, and emits the results. Returns the requested hash.
     pub(super) fn check_paths(
@@ -47,29 +53,26 @@ impl Verifier {
         emit: &mut EventSink<'_>,
     ) -> Result<Option<DataHash>, HostError> {
         let started_at = Instant::now();
-        let ports = |index| if index == 0 { &[PEER_PORT, CLIENT_PORT][..] } else { &[PEER_PORT] };
-        let addresses = self.others.iter().enumerate().flat_map(|(index, other)| {
-            ports(index).iter().map(|port| SocketAddr::new(other.address.ip(), *port))
+        let ports = [Port::Peer, Port::Client];
+        let paths = self.others.iter().enumerate().flat_map(|(index, other)| {
+            ports.iter().take(if index == 0 { 2 } else { 1 }).map(move |port| (other, *port))
         });
-        let addresses: Vec<_> = addresses.collect();
+        let paths: Vec<Path<'_>> =
+            paths.filter(|(to, port)| self.identity.can_reach(to, *port)).collect();
         let mut target = wanted.and_then(|wanted| {
             Some((self.others.iter().find(|other| other.name == wanted.member)?, wanted))
         });
         // A small database is hashed on the probe's connection, which saves a handshake.
         let quick = target.filter(|(_, wanted)| wanted.timeout <= QUICK_HASH_TIMEOUT);
-        let quick = quick.map(|(other, wanted)| {
-            (SocketAddr::new(other.address.ip(), PEER_PORT), wanted.revision)
-        });
-        let (answers, hash) = self.probe_all(node.host.as_mut(), &addresses, quick);
+        let quick = quick.map(|(other, wanted)| ((other, Port::Peer), wanted.revision));
+        let (answers, hash) = self.probe_all(node.host.as_mut(), &paths, quick);
         let answered =
-            addresses.iter().zip(answers).filter_map(|(to, answer)| answer.ok().map(|()| to));
+            paths.iter().zip(answers).filter_map(|(to, answer)| answer.ok().map(|()| to));
         let answered: Vec<_> = answered.collect();
-        for (index, other) in self.others.iter().enumerate() {
+        for other in self.others.iter().filter(|other| paths.iter().any(|(to, _)| to == other)) {
             let mut fault = None;
-            for port in ports(index) {
-                if answered.contains(&&SocketAddr::new(other.address.ip(), *port)) {
-                    continue;
-                }
+            for (_, port) in paths.iter().filter(|path| path.0 == other && !answered.contains(path))
+            {
                 // Retry this address alone, to classify the failure.
                 fault = self.diagnose_path(node, other, *port)?;
                 // Tolerate a brief network outage.
@@ -105,11 +108,11 @@ impl Verifier {
         &self,
         node: &mut NodeConnection<'_>,
         other: &Member,
-        port: u16,
+        kind: Port,
     ) -> Result<Option<PathFault>, HostError> {
-        let to = SocketAddr::new(other.address.ip(), port);
-        let started_at = Instant::now();
-        let fault = match self.probe_all(node.host.as_mut(), &[to], None).0.pop() {
+        let to = self.identity.endpoint(other, kind).address;
+        let (started_at, port) = (Instant::now(), to.port());
+        let fault = match self.probe_all(node.host.as_mut(), &[(other, kind)], None).0.pop() {
             Some(Ok(())) => return Ok(None),
             Some(Err(RequestError::Node(error))) if is_fatal(&error) => return Err(error),
             Some(Err(fault)) => fault,
@@ -132,20 +135,25 @@ impl Verifier {
     }
 
     /// Probes the addresses concurrently. If the result is shorter, the remaining ones were not
-    /// tried. `hash_at` is an address that is also asked for its hash, and the revision.
+    /// tried. `hash_at` is a path that is also asked for its hash, and the revision.
     fn probe_all(
         &self,
         host: &mut dyn Host,
-        to: &[SocketAddr],
-        hash_at: Option<(SocketAddr, Option<u64>)>,
+        to: &[Path<'_>],
+        hash_at: Option<(Path<'_>, Option<u64>)>,
     ) -> (Vec<Result<(), RequestError>>, Option<DataHash>) {
-        let revision_for = |to: &SocketAddr| Some(hash_at.filter(|(at, _)| at == to)?.1);
-        let request = get(&format!("/version?{}", "0".repeat(PADDING_BYTES)));
-        let dialed = host.dial_all(to, TIMEOUT).into_iter().zip(to);
+        let revision_for = |to: &Path<'_>| Some(hash_at.filter(|(at, _)| at == to)?.1);
+        // Without TLS, etcd takes a request with such a long first line for another protocol.
+        let request = |(member, port): &Path<'_>| {
+            let padding =
+                if self.identity.endpoint(member, *port).has_tls { PADDING_BYTES } else { 0 };
+            get(&format!("/version?{}", "0".repeat(padding)))
+        };
+        let addresses =
+            to.iter().map(|(member, port)| self.identity.endpoint(member, *port).address);
+        let dialed = host.dial_all(&addresses.collect::<Vec<_>>(), TIMEOUT).into_iter().zip(to);
         let handshakes: Vec<Result<_, RequestError>> = dialed
-            .map(|(wire, to)| {
-                Ok(self.identity.for_port(to.port()).start_handshake(wire?, to.ip())?)
-            })
+            .map(|(wire, (member, port))| self.identity.start_handshake(wire?, member, *port))
             .collect();
         let connections: Vec<Result<_, RequestError>> = handshakes
             .into_iter()
@@ -153,7 +161,7 @@ impl Verifier {
             .map(|(handshake, to)| {
                 let mut connection = EtcdConnection::from_handshake(handshake?)?;
                 let second = revision_for(to).map(hash_request);
-                connection.pipeline([&request].into_iter().chain(&second))?;
+                connection.pipeline([&request(to)].into_iter().chain(&second))?;
                 Ok(connection)
             })
             .collect();

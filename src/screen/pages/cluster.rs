@@ -194,7 +194,7 @@ impl Page for Cluster {
                 Some(ClusterAction::Renew) => {
                     return vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))];
                 }
-                Some(ClusterAction::Repair) => return vec![Effect::Exit(Exit::Repair)],
+                Some(ClusterAction::Repair) => return failure::repair(cx),
                 Some(ClusterAction::Compact) => {
                     return cx.start(COMPACT);
                 }

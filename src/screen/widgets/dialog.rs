@@ -296,6 +296,13 @@ fn prompt_text(model: &Model, request: &Prompt) -> (&'static str, Vec<String>) {
         Prompt::Interactive { host, prompt, is_retry, .. } => {
             ("The server asks", vec![format!("{}{host}: {prompt}", retry_prefix(is_retry))])
         }
+        Prompt::EtcdLogin { user, is_retry } => {
+            let question = user.as_ref().map_or_else(
+                || "etcd's authentication is on. User (Enter for root):".to_owned(),
+                |user| format!("Password for {user} in etcd:"),
+            );
+            ("Log in to etcd", vec![format!("{}{question}", retry_prefix(is_retry))])
+        }
         Prompt::SudoPassword { user, host, is_retry } => (
             "sudo password",
             vec![format!(

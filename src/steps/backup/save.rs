@@ -18,7 +18,7 @@ pub(super) fn prefix(node: &NodeContext<'_>) -> String {
 }
 
 /// The path of a new backup. The node's shell fills in the time.
-pub(in crate::steps) fn path(node: &NodeContext<'_>, occasion: &str) -> String {
+pub(crate) fn path(node: &NodeContext<'_>, occasion: &str) -> String {
     format!("{}{TIMESTAMP}_{occasion}.db", prefix(node))
 }
 

@@ -94,8 +94,7 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
         save::path(node, "scheduled"),
         quote(after_command(policy).as_deref().unwrap_or(":")),
         if after_command(policy) == policy.after { "''" } else { "yes" },
-        // Both places, so that an upgrade does not change the script.
-        shell::with_tools_in(node, "/opt/etcd/current:/usr/bin", ""),
+        shell::for_timer(node),
         include_str!("scheduled.sh"),
     )
 }

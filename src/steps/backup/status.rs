@@ -96,7 +96,7 @@ impl BackupEntry {
         self.damaged.then(|| found("backup-damaged", self.node.as_ref(), &values))
     }
 
-    /// Why this is no ordinary backup of the current cluster.
+    /// Why this is not an ordinary backup of the current cluster.
     #[must_use]
     pub fn caveat(&self) -> Option<&'static str> {
         let caveats = [

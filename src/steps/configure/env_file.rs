@@ -2,6 +2,7 @@
 
 use std::{borrow::Cow, collections::BTreeSet};
 
+use super::kept;
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
     script::{
@@ -12,7 +13,9 @@ use crate::{
     steps::{NodeContext, NodeInputs, files::cat},
     survey::{
         Facts,
-        settings::{KEY_LIST_PREFIX, MANAGED_PATTERN, READ_SETTINGS, is_bootstrap_setting},
+        settings::{
+            KEPT_LIST_PREFIX, KEY_LIST_PREFIX, MANAGED_PATTERN, READ_SETTINGS, is_bootstrap_setting,
+        },
     },
 };
 
@@ -64,8 +67,14 @@ type Setting = (Cow<'static, str>, String);
 /// Renders the settings as `KEY="value"` lines. Validation ensures that no value contains a quote.
 pub(crate) fn content(node: &NodeContext<'_>) -> String {
     let line = |(key, value): &Setting| format!("{key}=\"{value}\"\n");
-    let names: String = node.inputs.etcd.variables().map(|(key, _)| format!(" {key}")).collect();
-    let mark = if names.is_empty() { names } else { format!("{KEY_LIST_PREFIX}{names}\n") };
+    let list =
+        |prefix, names: String| if names.is_empty() { names } else { format!("{prefix}{names}\n") };
+    let kept = kept::of_member(node.member, node.facts, node.inputs);
+    let mark = list(KEPT_LIST_PREFIX, kept.keys().map(|key| format!(" {key}")).collect())
+        + &list(
+            KEY_LIST_PREFIX,
+            node.inputs.etcd.variables().map(|(key, _)| format!(" {key}")).collect(),
+        );
     let generated: String = generated_settings(node.cluster, node.member, node.facts, node.inputs)
         .iter()
         .map(line)
@@ -150,6 +159,7 @@ fn generated_settings(
 ) -> Vec<Setting> {
     let mut entries: Vec<Setting> =
         settings(cluster, member).into_iter().map(|(key, value)| (key.into(), value)).collect();
+    entries = with_overrides(entries, kept::of_member(member, facts, inputs));
     if inputs.etcd.client_ca.is_some() {
         let clients = entries.iter_mut().filter(|(key, _)| key == "ETCD_TRUSTED_CA_FILE");
         clients.for_each(|(_, value)| CLIENT_CA.clone_into(value));
@@ -185,7 +195,7 @@ pub fn planned_settings(
 
 fn with_overrides(
     mut entries: Vec<Setting>,
-    overrides: [(&'static str, String); 2],
+    overrides: impl IntoIterator<Item = (&'static str, String)>,
 ) -> Vec<Setting> {
     for (key, value) in overrides {
         entries
@@ -268,7 +278,12 @@ pub(crate) fn probe_planned(node: &NodeContext<'_>) -> ScriptBuilder {
 /// Defines `other_lines`, which prints the file's comments and the user's own settings.
 fn unmanaged_lines(facts: &Facts, inputs: &NodeInputs) -> ScriptBuilder {
     let pattern = managed_pattern(facts, inputs);
-    other_lines(&pattern, if pattern == MANAGED_PATTERN { "" } else { KEY_LIST_PREFIX })
+    let lists = match (pattern == MANAGED_PATTERN, facts.kept_keys.is_empty()) {
+        (true, true) => String::new(),
+        (false, true) => KEY_LIST_PREFIX.to_owned(),
+        (_, false) => format!("({KEY_LIST_PREFIX}|{KEPT_LIST_PREFIX})"),
+    };
+    other_lines(&pattern, &lists)
 }
 
 fn other_lines(managed: &str, key_list: &str) -> ScriptBuilder {
@@ -554,6 +569,7 @@ mod tests {
             id: ClusterId(1),
             members: Some(vec![known(10, 0), known(11, 1)]),
             roles: [].into(),
+            kept: [].into(),
         };
         let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
         let settings =

@@ -95,7 +95,8 @@ pub fn trial_download(
     facts: &Facts,
     inputs: &NodeInputs,
 ) -> Option<Script> {
-    let version = missing_release(cluster, facts, inputs)?;
+    let version =
+        missing_release(cluster, facts, inputs).filter(|v| facts.own_release() != Some(*v))?;
     let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
     let text = scripts::trial(&url(&inputs.etcd, version)?, version, check_archive);
     Some(Script::new(text).with_timeout(Duration::from_mins(2)))
@@ -117,8 +118,16 @@ pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
     tasks
 }
 
-/// Unpacks a release without using it yet.
+/// Unpacks a release without using it yet. The one that the node already runs is copied instead.
 pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
+    if let Some(process) =
+        node.facts.process.as_ref().filter(|_| node.facts.own_release() == Some(version))
+    {
+        return vec![Task {
+            change: scripts::copy_programs(process, version),
+            ..unpack(node, version, None)
+        }];
+    }
     let url = url(&node.files.etcd, version);
     let mut tasks = Vec::new();
     if url.as_ref().is_some_and(|url| url.starts_with("https:")) {

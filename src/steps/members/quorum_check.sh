@@ -1,4 +1,6 @@
 unset ETCDCTL_ENDPOINTS ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY
+# quorate sets $etcd_login if etcd needs a password.
+[ -z "${etcd_login-}" ] || export ETCDCTL_USER="$etcd_login"
 run_etcdctl() { env "$api" timeout 10 "$etcdctl" --cacert /etc/etcd/ca.pem "$@"; }
 ctl() {
   run_etcdctl --cert "$client_cert" --key "$client_key" --endpoints "$@" && return

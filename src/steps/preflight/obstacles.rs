@@ -88,7 +88,9 @@ fn check_executable(node: &NodeContext<'_>) -> Option<Diagnosis> {
 /// Reports only the overrides that differ from the planned value.
 fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis> + 'a {
     let (member, wanted) = (node.member, env_file::settings(node.cluster, node.member));
-    node.facts.obstacles.overridden.iter().filter_map(move |setting| {
+    // Someone else's unit does not read `/etc/default/etcd`, and is replaced as a whole.
+    let is_managed = !node.facts.is_foreign();
+    node.facts.obstacles.overridden.iter().filter(move |_| is_managed).filter_map(move |setting| {
         let (_, planned) =
             wanted.iter().find(|(key, value)| *key == setting.key && *value != setting.value)?;
         let Override { path, key, value } = setting;

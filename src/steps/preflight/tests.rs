@@ -161,7 +161,7 @@ fn a_members_own_settings_are_not_in_the_way() {
     let findings_for = |role: Role, change: &dyn Fn(&mut Facts)| {
         let previous = Member { name: "old".parse().unwrap(), ..first.clone() };
         let roles = [(first.name.clone(), role)].into();
-        let existing = ExistingCluster { id, members: None, roles };
+        let existing = ExistingCluster { id, members: None, roles, kept: [].into() };
         let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
         findings_with(&inputs, |f| {
             f.data = Some(own_data());

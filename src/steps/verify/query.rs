@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 use super::{ApiRequest, KEY, member_list, read, status, write};
 use crate::{
     cluster::{Address, CLIENT_PORT, EtcdVersion},
-    script::quote,
-    survey::{Facts, local_etcd, process::Process},
+    script::{LOGGED_IN, quote},
+    survey::{Facts, local_etcd},
 };
 
 /// A verification query, independent of the transport.
@@ -37,13 +37,12 @@ impl Query<'_> {
         }
     }
 
-    /// Builds the `etcdctl` command to run on the member's node. The environment is cleared so that
-    /// variables from the login profile do not apply.
+    /// Builds the `etcdctl` command to run on the member's node.
     #[must_use]
     pub fn etcdctl(self, address: Address, [cert, key]: [&str; 2]) -> String {
         let endpoint = SocketAddr::new(address.ip(), CLIENT_PORT);
         format!(
-            "env -i PATH=\"$PATH\" ETCDCTL_API=3 etcdctl -w json --endpoints=https://{endpoint} \
+            "{LOGGED_IN}logged_in etcdctl -w json --endpoints=https://{endpoint} \
              --cacert=/etc/etcd/ca.pem --cert={cert} \
              --key={key} {}\n",
             self.etcdctl_args()
@@ -52,13 +51,10 @@ impl Query<'_> {
 
     /// Like [`Self::etcdctl`], with the paths and URLs of an etcd that quorate did not set up.
     #[must_use]
-    pub fn foreign_etcdctl(self, facts: &Facts, process: &Process) -> String {
-        format!(
-            "{}env -i PATH=\"$PATH\" ETCDCTL_API=3 \"$etcdctl\" -w json {} {}\n",
-            local_etcd::select_etcdctl(facts),
-            local_etcd::connection_flags(facts, process),
-            self.etcdctl_args()
-        )
+    pub fn foreign_etcdctl(self, facts: &Facts) -> String {
+        local_etcd::process_ctl(facts)
+            .line(format!("process_ctl -w json {}", self.etcdctl_args()))
+            .into()
     }
 
     fn etcdctl_args(self) -> String {

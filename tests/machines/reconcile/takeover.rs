@@ -8,9 +8,10 @@ use quorate::{
 };
 
 use crate::machines::support::{
+    foreign::unpack_release,
     import::{assert_imports, import},
     lab::Lab,
-    releases::{PREVIOUS, releases},
+    releases::PREVIOUS,
     run::RunOutput,
     scenario::{N1, N3, Scenario, VARIABLE},
 };
@@ -158,9 +159,7 @@ pub(crate) fn the_data_of_a_single_etcd_is_never_left_behind_silently(lab: &Lab)
     );
     cluster.refuses(&["up"]).assert_prints("/var/lib/etcd/default");
     let dir = tempfile::tempdir().expect("a directory");
-    import(lab, dir.path(), &[])
-        .assert_exit(4)
-        .assert_prints("do not connect with TLS and a CA. `backup` works");
+    import(lab, dir.path(), &[]).assert_exit(0).assert_prints("It has no TLS");
     lab.quorate(&["backup", &dir.path().to_string_lossy()]).assert_prints("SHA-256 verified");
     lab.run_on(N1, "systemctl stop etcd\n");
     let runs = cluster.run_as_advised(&["up"]);
@@ -195,12 +194,7 @@ fn take_over(lab: &Lab, cluster: &mut Scenario<'_>) {
 
 /// Puts etcd into /usr/local/bin, and the lab's CA, certificate and key into `dir`.
 fn install(lab: &Lab, node: &str, dir: &str, names: [&str; 3]) {
-    let files = fs::read_dir(releases().join(format!("v{PREVIOUS}"))).expect("the release");
-    let mut paths = files.flatten().map(|file| file.path());
-    let archive = paths.find(|path| path.extension().is_some_and(|end| end == "gz"));
-    let archive = fs::File::open(archive.expect("an archive")).expect("an archive");
-    let unpack = "tar -xzC /usr/local/bin --strip-components=1 --wildcards '*/etcd' '*/etcdctl'";
-    assert!(lab.ssh(node).arg(unpack).stdin(archive).status().expect("ssh").success());
+    unpack_release(lab, node, PREVIOUS, "/usr/local/bin");
     let write = |(from, to)| {
         let pem = fs::read_to_string(lab.dir().join(from)).expect("a certificate");
         format!("printf %s '{pem}' >{dir}/{to}\n")

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{
     lab::{Lab, program},
-    releases::{PREVIOUS, releases},
+    releases::PREVIOUS,
     run::RunOutput,
     scenario::{N1, Scenario},
 };
@@ -14,13 +14,19 @@ use crate::support::session::Session;
 
 /// Runs `quorate import` on the first machine, without a terminal.
 pub(crate) fn import(lab: &Lab, into: &Path, options: &[&str]) -> RunOutput {
+    let arguments = import_arguments(lab, into);
+    lab.quorate(
+        &arguments.iter().map(String::as_str).chain(options.iter().copied()).collect::<Vec<_>>(),
+    )
+}
+
+pub(super) fn import_arguments(lab: &Lab, into: &Path) -> [String; 8] {
     let [into, identity, known_hosts] =
         [into.to_owned(), lab.dir().join("id_ed25519"), lab.dir().join("known_hosts")]
             .map(|path| path.display().to_string());
     let host = format!("root@{}", lab.address(N1));
-    let args =
-        ["import", &host, "--into", &into, "--identity", &identity, "--known-hosts", &known_hosts];
-    lab.quorate(&[&args, options].concat())
+    ["import", &host, "--into", &into, "--identity", &identity, "--known-hosts", &known_hosts]
+        .map(str::to_owned)
 }
 
 /// Asserts that `status` describes the running members, and that a backup verifies.
@@ -77,12 +83,9 @@ pub(crate) fn assert_imports(cluster: &Scenario<'_>, keys: &[&str]) {
     assert_status_and_backup(cluster, &dir);
 
     let file = dir.join("cluster.toml");
-    let (text, version) =
-        (fs::read_to_string(&file).expect("the file"), format!("version = \"{PREVIOUS}\"\n"));
+    let text = fs::read_to_string(&file).expect("the file");
+    let version = format!("version = \"{PREVIOUS}\"\n");
     assert!(text.contains(&version) && text.contains("snapshot-count = 5000"), "{text}");
-    // The machines cannot reach etcd's release page.
-    let source = format!("{version}source = \"{}/v{PREVIOUS}\"\n", releases().display());
-    fs::write(&file, text.replace(&version, &source)).expect("a file");
     let plan = lab.quorate(&["plan", "prod", "--live"]);
     for node in &cluster.nodes {
         plan.assert_prints(&format!("Take over {node}"));
@@ -94,9 +97,7 @@ pub(crate) fn assert_imports(cluster: &Scenario<'_>, keys: &[&str]) {
     session.wait_for("▸ prod");
     session.press("\r");
     session.wait_longer("All three members are up.", 6);
-    session.wait_for("▸ Repair");
-    session.press("\r");
-    session.wait_longer("▸ Take the members over", 6);
+    session.wait_for("▸ Take over");
     session.press("\r");
     session.wait_longer("▸ Run all steps", 6);
     assert!(session.text().contains("Take over icc-etcd-"), "{}", session.text());

@@ -329,7 +329,7 @@ pub(crate) fn advised_options(run: &RunOutput) -> Vec<[String; 2]> {
     let words: Vec<_> = words.collect();
     let is_advice = |pair: &&[&str]| match pair[0] {
         "--adopt" => u64::from_str_radix(pair[1], 16).is_ok(),
-        "--move-aside" => pair[1].starts_with("icc-etcd-"),
+        "--move-aside" => pair[1].ends_with(|c: char| c.is_ascii_digit()),
         _ => false,
     };
     words.windows(2).filter(is_advice).map(|pair| [pair[0], pair[1]].map(str::to_owned)).collect()

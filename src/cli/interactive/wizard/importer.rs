@@ -42,7 +42,7 @@ fn try_run(
         }
         ImportJob::Save { copy_keys } => {
             let import = pending.as_ref().ok_or_else(|| eyre!("no cluster was found yet"))?;
-            ImportReport::Saved(import.save(ssh, copy_keys)?)
+            ImportReport::Saved(import.save(copy_keys)?)
         }
     })
 }

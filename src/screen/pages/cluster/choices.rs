@@ -1,5 +1,6 @@
 //! The actions offered on the Cluster page.
 
+use super::failure::members_to_take_over;
 use crate::{
     cluster::kubeadm,
     event::{Hint, Intent, words::number},
@@ -61,6 +62,7 @@ impl ClusterAction {
     pub fn title(self, cx: &Context) -> String {
         match self {
             Self::Renew => "Renew certificates".to_owned(),
+            Self::Repair if !members_to_take_over(cx).is_empty() => "Take over".to_owned(),
             Self::Repair => "Repair".to_owned(),
             Self::Compact => operations::label(&COMPACT).0,
             Self::Backups => "Backups".to_owned(),
@@ -159,6 +161,10 @@ fn can_start(cx: &Context) -> bool {
 
 fn describe_repair(cx: &Context) -> String {
     let members = match live::down_members(cx).as_slice() {
+        _ if !members_to_take_over(cx).is_empty() => {
+            return "Move the members to quorate's unit, one at a time. The plan comes first."
+                .to_owned();
+        }
         _ if !can_start(cx) => {
             return "Repair shows what it would change, and asks first.".to_owned();
         }

@@ -144,7 +144,7 @@ impl FailurePanel {
             Some(FailureAction::Renew) => {
                 vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))]
             }
-            Some(FailureAction::Repair) => vec![Effect::Exit(Exit::Repair)],
+            Some(FailureAction::Repair) => repair(cx),
             Some(FailureAction::Recover) => cx.start(Operation::Recover),
             Some(FailureAction::Compact) => cx.start(COMPACT),
             Some(FailureAction::TakeOver) => consent(cx, takeover_nodes),
@@ -322,6 +322,18 @@ pub(crate) fn on_bundle_saved(cx: &mut Context, result: Result<String, String>) 
         Ok(path) => format!("Support bundle saved: {path}"),
         Err(error) => format!("The support bundle was not saved: {error}."),
     });
+}
+
+/// The members that a run of `up` would take over.
+pub(super) fn members_to_take_over(cx: &Context) -> Vec<MemberName> {
+    cx.run.fixes().into_iter().flat_map(takeover_nodes).collect()
+}
+
+/// Opens the plan of `up`. Its review is the only confirmation that a takeover needs.
+pub(super) fn repair(cx: &mut Context) -> Vec<Effect> {
+    let mut request = Request::default();
+    request.consents.move_aside.extend(members_to_take_over(cx));
+    if request == Request::default() { vec![Effect::Exit(Exit::Repair)] } else { cx.start(request) }
 }
 
 fn takeover_nodes(fix: Fix) -> Vec<MemberName> {

@@ -53,6 +53,7 @@ fn check_archive(
         ));
     }
     match &files.etcd.source {
+        _ if facts.own_release() == Some(version) => None,
         Source::Folder(folder) if !files.archives.contains_key(*arch) => {
             let file = archive_name(version, arch);
             let values: [(&str, &dyn std::fmt::Display); 2] =

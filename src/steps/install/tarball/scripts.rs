@@ -4,6 +4,7 @@ use super::{STAGING_DIR, archive_name};
 use crate::{
     cluster::{Digest, EtcdVersion},
     script::{Script, ScriptBuilder, layout::RELEASES_DIR},
+    survey::process::Process,
 };
 
 pub(super) const UPSTREAM_URL: &str =
@@ -56,6 +57,12 @@ pub(super) fn install_from_url(url: &str, version: EtcdVersion) -> String {
 pub(super) fn install_from_upload(file: &str, digest: &Digest, version: EtcdVersion) -> String {
     let variables = prelude(version).var("file", file).var("wanted", digest);
     variables.include(REFUSE).include(VERIFY).include(MOVE_INTO_PLACE).into()
+}
+
+/// Makes a release of the programs that `process` runs from.
+pub(super) fn copy_programs(process: &Process, version: EtcdVersion) -> Script {
+    let variables = prelude(version).var("file", &process.executable).include(REFUSE);
+    variables.include(include_str!("scripts/copy_programs.sh")).include(MOVE_INTO_PLACE).build()
 }
 
 fn prelude(version: EtcdVersion) -> ScriptBuilder {

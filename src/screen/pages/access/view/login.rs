@@ -163,6 +163,7 @@ fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme)
         Prompt::Interactive { host, .. } | Prompt::HostKey { host, .. } => {
             (display_name(cx, host), "")
         }
+        Prompt::EtcdLogin { .. } => (String::new(), ""),
     };
     // A prompt for the sudo password means that the login password worked.
     let pending = cx.access.secrets.front().map(|pending| &pending.prompt);
@@ -224,7 +225,7 @@ fn label(prompt: &Prompt) -> &'static str {
         Prompt::Passphrase { .. } => "Passphrase",
         Prompt::Password { .. } => "Password",
         Prompt::SudoPassword { .. } => "sudo password",
-        Prompt::Interactive { .. } => "Answer",
+        Prompt::Interactive { .. } | Prompt::EtcdLogin { .. } => "Answer",
         Prompt::HostKey { .. } => "Key",
     }
 }
@@ -241,6 +242,7 @@ fn prompt_target(cx: &Context, request: &Prompt) -> String {
         }
         Prompt::Interactive { host, prompt, .. } => format!("{}: {prompt}", display_name(cx, host)),
         Prompt::HostKey { host, .. } => display_name(cx, host),
+        Prompt::EtcdLogin { .. } => "for etcd".to_owned(),
     }
 }
 

@@ -1,0 +1,140 @@
+//! Where a member takes requests. A cluster that quorate did not set up may have host names, other
+//! ports, or no TLS.
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use crate::{
+    cluster::{Address, CLIENT_PORT, Member, PEER_PORT},
+    event::observation::KnownMember,
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Port {
+    Client,
+    Peer,
+}
+
+/// One of etcd's URLs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Url<'a> {
+    pub has_tls: bool,
+    /// Without the brackets of an IPv6 address.
+    pub host: &'a str,
+    pub port: u16,
+}
+
+impl<'a> Url<'a> {
+    /// `None` for a Unix socket, too.
+    #[must_use]
+    pub fn parse(text: &'a str) -> Option<Self> {
+        let (scheme, rest) = text.split_once("://").filter(|(s, _)| s.starts_with("http"))?;
+        let (host, port) = rest.trim_end_matches('/').rsplit_once(':')?;
+        let (has_tls, host) = (scheme == "https", host.trim_matches(['[', ']']));
+        Some(Self { has_tls, host, port: port.parse().ok()? })
+    }
+
+    #[must_use]
+    pub fn ip(self) -> Option<IpAddr> {
+        if self.host == "localhost" {
+            Some(Ipv4Addr::LOCALHOST.into())
+        } else {
+            self.host.parse().ok()
+        }
+    }
+
+    #[must_use]
+    pub fn is_loopback(self) -> bool {
+        self.ip().is_some_and(|ip| ip.is_loopback())
+    }
+
+    /// Whether a listener with this URL has the connections to `address`.
+    #[must_use]
+    pub fn listens_on(self, address: SocketAddr) -> bool {
+        let covers = |ip: IpAddr| ip == address.ip() || ip.is_unspecified();
+        self.port == address.port() && self.ip().is_some_and(covers)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Endpoint {
+    pub has_tls: bool,
+    /// As the member's own node dials it: a loopback address works only from there.
+    pub address: SocketAddr,
+    /// The name in the certificate, if the URL has one instead of an address.
+    pub name: Option<String>,
+}
+
+impl Endpoint {
+    /// The endpoint of a member that quorate has set up.
+    #[must_use]
+    pub fn standard(member: &Member, port: Port) -> Self {
+        let number = if port == Port::Client { CLIENT_PORT } else { PEER_PORT };
+        Self { has_tls: true, address: SocketAddr::new(member.address.ip(), number), name: None }
+    }
+
+    /// The endpoint that the member list names. The address is the cluster file's.
+    #[must_use]
+    pub fn listed(member: &Member, port: Port, list: &[KnownMember]) -> Self {
+        let standard = Self::standard(member, port);
+        let Some(entry) = entry_of(member, list) else { return standard };
+        let urls = if port == Port::Client { &entry.client_urls } else { &entry.peer_urls };
+        let urls = urls.iter().filter_map(|url| Url::parse(url));
+        let Some(url) = urls.min_by_key(|url| (url.is_loopback(), !url.has_tls)) else {
+            // Older locks have only the peer URLs.
+            let has_tls = !entry.peer_urls.iter().any(|url| url.starts_with("http:"));
+            return Self { has_tls, ..standard };
+        };
+        let ip = url.ip().filter(IpAddr::is_loopback).unwrap_or(member.address.ip());
+        // A member has a name below `.invalid` while it swaps its address with another one.
+        let is_name = url.host.parse::<IpAddr>().is_err() && !url.host.ends_with(".invalid");
+        let name = is_name.then(|| url.host.to_owned());
+        Self { has_tls: url.has_tls, address: SocketAddr::new(ip, url.port), name }
+    }
+}
+
+/// An import shortens a member's name to its first label, in lower case.
+fn entry_of<'a>(member: &Member, list: &'a [KnownMember]) -> Option<&'a KnownMember> {
+    let has_address = |entry: &&KnownMember| {
+        entry.peer_urls.iter().any(|url| Address::in_url(url) == Some(member.address))
+    };
+    let has_name = |entry: &&KnownMember| {
+        let label = entry.name.split('.').next().unwrap_or_default().replace('_', "-");
+        label.eq_ignore_ascii_case(member.name.as_str())
+    };
+    list.iter().find(has_address).or_else(|| list.iter().find(has_name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::{MemberId, file::tests::lab};
+
+    #[test]
+    fn an_endpoint_has_the_listed_scheme_port_and_name_at_the_members_address() {
+        let member = &lab().members[0];
+        let ip = member.address;
+        for (peer, clients, expected) in [
+            ("https://a.test:2380", "", format!("true {ip}:2379 None")),
+            ("http://a.test:2380", "", format!("false {ip}:2379 None")),
+            ("http://a.test:2380", "http://0.0.0.0:4001", format!("false {ip}:4001 None")),
+            ("http://a.test:2380", "https://b.test:1", format!("true {ip}:1 Some(\"b.test\")")),
+            ("https://a.test:2380", "http://[::1]:2379", "false [::1]:2379 None".to_owned()),
+            (
+                "https://a:2380",
+                "http://127.0.0.1:1 https://192.0.2.9:2",
+                format!("true {ip}:2 None"),
+            ),
+        ] {
+            let entry = KnownMember {
+                id: MemberId(1),
+                name: format!("{}.test", member.name).to_uppercase(),
+                peer_urls: vec![peer.to_owned()],
+                client_urls: clients.split_whitespace().map(str::to_owned).collect(),
+                learner: false,
+            };
+            let Endpoint { has_tls, address, name } =
+                Endpoint::listed(member, Port::Client, &[entry]);
+            assert_eq!(format!("{has_tls} {address} {name:?}"), expected);
+        }
+    }
+}

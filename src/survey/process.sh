@@ -1,0 +1,69 @@
+is_etcd() {
+  exe=$(readlink "/proc/$1/exe") || return 1
+  case ${exe##*/} in etcdctl* | etcdutl*) return 1 ;; etcd*) ;; *) return 1 ;; esac
+}
+
+shares_network() { [ "$(readlink "/proc/$1/ns/net")" = "$(readlink /proc/self/ns/net)" ]; }
+
+# Corrects $main if a script or a container runtime has started etcd, or if it has other ports. An
+# etcd counts if it has the cluster's data directory; without a cluster file, any etcd does.
+find_etcd() {
+  ! is_etcd "$main" || return 0
+  # shellcheck disable=SC2013 # one number on each line
+  for pid in $(grep -ls '^etcd' /proc/[0-9]*/comm | cut -d / -f 3); do
+    is_etcd "$pid" || continue
+    case $(readlink "/proc/$pid/cwd") in /var/tmp/quorate-*) continue ;; esac
+    if [ -n "$own_address" ] && ! grep -qs '^[^:]*:[^:]*:/system.slice/etcd\.service$' "/proc/$pid/cgroup"; then
+      # By default, each member has a directory of its own name.
+      case $data in *.etcd) dir="${data%/*}/*.etcd" ;; *) dir=$data ;; esac
+      find "/proc/$pid/fd" -lname "$dir/member/snap/db" 2>/dev/null | grep -q . || continue
+      # A pod may have the same path in its own file system. It matters only if it has etcd's ports.
+      [ "$main" -gt 0 ] || [ -n "$has_listener" ] || shares_network "$pid" || continue
+    fi
+    main=$pid
+    return
+  done
+}
+
+# setting FLAG VARIABLE: a flag wins over its variable, and a configuration file over both.
+setting() {
+  if [ -n "$config" ]; then
+    echo "$config" | tr -d "\"'\r" | sed -n "s/^ *$1: *\([^ ,#]*\).*/\1/p" | head -n 1
+  else
+    echo "$started" | sed -n -e "/^process-arg --*$1\$/{n;s/^process-arg //p;q;}" \
+      -e "/^process-arg --*$1=\|^process-env $2=/{s/^[^=]*=//p;q;}"
+  fi
+}
+
+# Prints the facts of the process $main, and sets $own to its data directory. Fails if there is none.
+describe_process() {
+  [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ] || return 1
+  while read -r line; do
+    case $line in */system.slice/*.service) echo "process-unit ${line##*/}"; break ;; esac
+  done <"/proc/$main/cgroup"
+  started=$(
+    sed -z -e 1d -e 's/\n/ /g; s/^/process-arg /' "/proc/$main/cmdline" | tr '\0' '\n'
+    sed -z -n 's/\n/ /g; s/^ETCD_/process-env &/p' "/proc/$main/environ" | tr '\0' '\n'
+  )
+  echo "$started"
+  config=
+  case $started in *config-file* | *CONFIG_FILE=?*)
+    file=$(setting config-file ETCD_CONFIG_FILE)
+    case $file in /*) file=root$file ;; *) file=cwd/$file ;; esac
+    config=$(head -c 100000 "/proc/$main/$file")
+    echo "$config" | base64 -w 3000 | sed 's/^/process-config /' ;;
+  esac
+  own=$(setting data-dir ETCD_DATA_DIR)
+  if [ -z "$own" ]; then
+    own=$(setting name ETCD_NAME)
+    own=${own:-default}.etcd
+  fi
+  case $own in /*) ;; *) own=$(realpath -ms "$(readlink "/proc/$main/cwd")/$own") ;; esac
+  echo "process-data $own"
+  shares_network "$main" || echo 'process-network private'
+  for tool in etcdctl etcdutl; do
+    [ ! -x "/proc/$main/root${exe%/*}/$tool" ] || echo "process-tool $tool"
+  done
+  # If it has ended meanwhile, the lines above are incomplete.
+  [ ! -e "/proc/$main/exe" ] || echo "process $main $exe"
+}
