@@ -94,10 +94,10 @@ impl MemberStatus {
         self.response.as_ref().is_ok_and(MemberSeen::is_learner)
     }
 
-    /// Whether the member answers, but its status is available only over SSH.
+    /// Whether the member answers, but its status is available only over SSH, or with a password.
     #[must_use]
     pub fn needs_login(&self) -> bool {
-        self.fails_with(NoAnswerKind::NeedsLogin)
+        self.fails_with(NoAnswerKind::NeedsLogin) || self.fails_with(NoAnswerKind::NeedsPassword)
     }
 
     /// Whether the member's certificate has expired. etcd may still be running.
@@ -285,6 +285,14 @@ impl Status {
                 [self.describe_unavailable(), format!("Writes still work{tolerance}.")]
             }
             Health::NoWrites => [self.why_no_writes(), String::new()],
+            Health::Unknown
+                if self.members.iter().any(|m| m.fails_with(NoAnswerKind::NeedsPassword)) =>
+            {
+                [
+                    "etcd answers, but its status needs a user and password.".to_owned(),
+                    String::new(),
+                ]
+            }
             Health::Unknown if self.members.iter().any(MemberStatus::needs_login) => {
                 ["etcd answers, but its status needs an SSH login.", "Run `quorate check`."]
                     .map(String::from)

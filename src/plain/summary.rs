@@ -89,6 +89,9 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
         (0, _) if state.diagnoses().iter().any(|found| found.has_variant("other-address")) => {
             return format!("{name} could not be checked: its certificates lack the addresses.");
         }
+        (0, _) if state.diagnoses().iter().any(|found| found.id() == "etcd-login") => {
+            return format!("{name} could not be checked: etcd needs a user and password.");
+        }
         (0, _) => format!("{name} is down: no member answered."),
         (_, false) => {
             format!("{name} has no quorum: {answered} of {count} members answered. Writes fail.")

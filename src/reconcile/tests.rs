@@ -246,7 +246,7 @@ fn etcd_process() -> Process {
         unit: Some(process::UNIT.to_owned()),
         settings: BTreeMap::new(),
         ignores_env_file: false,
-        unreadable: BTreeSet::new(),
+        ..Process::default()
     }
 }
 

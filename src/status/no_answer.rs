@@ -22,6 +22,8 @@ pub enum NoAnswerKind {
     Expired,
     /// The member answers, but only `etcdctl` on its node can get its status.
     NeedsLogin,
+    /// The member answers, but etcd's authentication needs a user and password.
+    NeedsPassword,
     /// The member answers as part of another cluster.
     Stranger,
     #[serde(other)]

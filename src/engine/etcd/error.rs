@@ -101,9 +101,8 @@ impl From<RequestError> for NoAnswer {
             _ if error.has_expired() => NoAnswerKind::Expired,
             RequestError::NotListening(_) => NoAnswerKind::NotListening,
             RequestError::TimedOut => NoAnswerKind::TimedOut,
-            RequestError::Node(HostError::NoRoot(_) | HostError::EtcdLogin(_)) => {
-                NoAnswerKind::NeedsLogin
-            }
+            RequestError::Node(HostError::NoRoot(_)) => NoAnswerKind::NeedsLogin,
+            RequestError::Node(HostError::EtcdLogin(_)) => NoAnswerKind::NeedsPassword,
             _ => NoAnswerKind::Other,
         };
         Self::new(kind, error.to_string())

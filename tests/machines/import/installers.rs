@@ -138,7 +138,8 @@ pub(crate) fn debians_package_with_its_own_settings_in_the_wizard(lab: &Lab) {
     cluster.assert_opens();
     let mut session =
         Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
-    session.wait_longer("▸ prod", 3);
+    session.wait_longer("3 of 3 up", 3);
+    session.wait_for("▸ prod");
     session.press("\r");
     session.wait_longer("▸ Take over", 12);
     session.press("\r");
