@@ -164,8 +164,11 @@ fn what_quorate_cannot_manage_is_imported_with_the_reason() {
         (|_, node| process(node).unit = None, "static pod"),
         (|_, node| node.survey.as_mut().unwrap().certificates.clear(), "do not connect with TLS"),
         (|_, node| set_pem(node, CLIENT_CA, "clients"), "share no CA"),
-        (|n, node| set(node, "ETCD_DATA_DIR", &format!("/srv/{n}")), "different data directories"),
-        (|_, node| set(node, "ETCD_DATA_DIR", "/srv/a;b"), "';'"),
+        (
+            |n, node| process(node).data_dir = Some(format!("/srv/{n}")),
+            "different data directories",
+        ),
+        (|_, node| process(node).data_dir = Some("/srv/a;b".to_owned()), "';'"),
         (|_, node| set(node, "ETCD_WAL_DIR", "/wal"), "ETCD_WAL_DIR"),
     ];
     for (edit, reason) in cases {

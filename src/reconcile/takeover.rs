@@ -16,6 +16,9 @@ use crate::{
 /// Settings that move the WAL or the HTTP API away from where quorate expects them.
 const UNSUPPORTED: [&str; 2] = ["ETCD_WAL_DIR", "ETCD_LISTEN_CLIENT_HTTP_URLS"];
 
+/// The values of `log-outputs` that are not files.
+const STREAMS: &str = "default stdout stderr systemd/journal";
+
 /// Whether a setting of the running etcd refers to `path`.
 pub(super) fn uses_file(facts: &Facts, path: &str) -> bool {
     facts.process.iter().flat_map(|process| process.settings.values()).any(|value| value == path)
@@ -57,8 +60,7 @@ pub(super) fn placeholder(step: Step) -> Task {
 }
 
 pub(super) fn log_files(process: &Process) -> impl Iterator<Item = &str> {
-    let is_file =
-        |output: &&str| !["default", "stdout", "stderr", "systemd/journal"].contains(output);
+    let is_file = |output: &&str| STREAMS.split(' ').all(|stream| stream != *output);
     process.urls("ETCD_LOG_OUTPUTS").filter(is_file)
 }
 

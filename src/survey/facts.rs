@@ -435,7 +435,7 @@ impl Facts {
             let is_standard =
                 is_standard.map(|key| process.setting(key)).all(|p| p == Some(layout::CERT))
                     && process.is_on("ETCD_CLIENT_CERT_AUTH");
-            !is_standard && process.setting("ETCD_INITIAL_ADVERTISE_PEER_URLS").is_some()
+            !is_standard && process.setting("ETCD_LISTEN_PEER_URLS").is_some()
         };
         self.obstacles.unit == Some(LocalUnit::Foreign)
             || self.process.as_ref().is_some_and(|process| {

@@ -155,7 +155,7 @@ fn request_all(
     let wires = ssh.dial_all(servers, TIMEOUT);
     let handshakes: Vec<_> = wires
         .into_iter()
-        .map(|wire| Some(client.start_handshake(wire.ok()?, LOOPBACK.into())))
+        .map(|wire| Some(client.start_handshake(wire.ok()?, LOOPBACK.into(), None)))
         .collect();
     let connections = handshakes.into_iter().enumerate().map(|(i, handshake)| {
         let mut connection = handshake?.unwrap().finish().unwrap();
