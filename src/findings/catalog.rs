@@ -250,8 +250,8 @@ pub(crate) mod tests {
     }
 
     /// Strings that look like finding IDs, in files that build findings.
-    const NOT_FINDINGS: [&str; 3] =
-        ["auto-compaction-retention", "quota-backend-bytes", "roll-back"];
+    const NOT_FINDINGS: [&str; 4] =
+        ["auto-compaction-retention", "before-tls", "quota-backend-bytes", "roll-back"];
 
     /// Returns the path and non-test code of each Rust file under `path`.
     fn sources(path: &Path) -> Vec<(PathBuf, String)> {

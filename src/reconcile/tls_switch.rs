@@ -77,7 +77,7 @@ fn functions(node: &NodeContext<'_>) -> ScriptBuilder {
     let paths: Vec<_> = files.into_iter().map(|(path, _)| path).collect();
     let old_unit = node.facts.process.as_ref().and_then(|process| process.unit.as_deref());
     Script::builder()
-        .var("name", &node.member.name)
+        .var("member", &node.member.name)
         .var("token", &node.cluster.token)
         .var("initial_cluster", node.cluster.initial_cluster())
         .var("peer_url", node.member.address.peer_url())

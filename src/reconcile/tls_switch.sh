@@ -26,7 +26,7 @@ stage() {
   require_upload "$1" "$2"
   rm -rf "$staged"
   require_space "$data" "$(stat -c %s "$1")"
-  output=$(snapshot_tool restore "$1" --data-dir "$staged" --name "$name" --initial-cluster-token "$token" \
+  output=$(snapshot_tool restore "$1" --data-dir "$staged" --name "$member" --initial-cluster-token "$token" \
     --initial-cluster "$initial_cluster" --initial-advertise-peer-urls "$peer_url" 2>&1) || fail "$(error_in "$output")"
   rm -f "$1"
   find "$staged" -exec sync {} + || fail "$staged cannot be written"

@@ -62,7 +62,7 @@ enum Offer {
     File(KeyFile),
     /// An agent key, with its path if it matches an identity file.
     Agent(Arc<ssh2::PublicKey>, Option<PathBuf>),
-    /// A certificate from disk, in wire format, for the agent's copy of the identity `file`.
+    /// A certificate, in wire format, for the agent's copy of the identity `file`.
     Certificate {
         certificate: Vec<u8>,
         key: Arc<ssh2::PublicKey>,
@@ -178,7 +178,12 @@ impl Authenticator<'_> {
                 })
             });
             let offer = |key: &Arc<_>| Offer::Agent(Arc::clone(key), Some(file.path.clone()));
-            let offers = certified.iter().map(offer).chain(on_disk).chain(keys.iter().map(offer));
+            let in_agent = certified.iter().map(|key| Offer::Certificate {
+                certificate: key.blob().to_vec(),
+                key: Arc::clone(key),
+                file: file.path.clone(),
+            });
+            let offers = in_agent.chain(on_disk).chain(keys.iter().map(offer));
             (offers.collect::<Vec<_>>(), !keys.is_empty())
         };
         let mut first = Vec::new();

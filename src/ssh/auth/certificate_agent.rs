@@ -1,4 +1,4 @@
-//! Offers a certificate from disk, whose key is in the user's agent.
+//! Offers a certificate whose key is in the user's agent.
 //!
 //! libssh2 offers only what an agent lists. So this agent lists the certificate, and has the
 //! user's agent sign with the key (draft-miller-ssh-agent).
@@ -56,14 +56,25 @@ fn respond(
         Some((REQUEST_IDENTITIES, _)) => {
             Ok([&[IDENTITIES_ANSWER, 0, 0, 0, 1][..], &string(certificate), &string(b"")].concat())
         }
-        Some((SIGN_REQUEST, Some((_, data_and_flags)))) => {
-            agent.write_all(&string(
-                &[&[SIGN_REQUEST][..], &string(key), data_and_flags].concat(),
-            ))?;
+        Some((SIGN_REQUEST, Some((_, rest)))) => {
+            let (data, _) = split_string(rest).ok_or(ErrorKind::InvalidData)?;
+            let flags = signature_flags(data).to_be_bytes();
+            let request = [&[SIGN_REQUEST][..], &string(key), &string(data), &flags].concat();
+            agent.write_all(&string(&request))?;
             receive(agent)
         }
         _ => Ok(vec![FAILURE]),
     }
+}
+
+/// Selects the hash of the algorithm that `data` names. With an RSA certificate, libssh2 announces
+/// SHA-2 to the server, but asks the agent for SHA-1.
+fn signature_flags(data: &[u8]) -> u32 {
+    let names = |algorithm: &[u8]| data.windows(algorithm.len()).any(|part| part == algorithm);
+    [(b"rsa-sha2-256-cert", 2), (b"rsa-sha2-512-cert", 4)]
+        .into_iter()
+        .find_map(|(algorithm, flag)| names(algorithm).then_some(flag))
+        .unwrap_or(0)
 }
 
 fn string(bytes: &[u8]) -> Vec<u8> {

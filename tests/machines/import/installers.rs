@@ -145,7 +145,9 @@ pub(crate) fn debians_package_with_its_own_settings_in_the_wizard(lab: &Lab) {
     session.press("\r");
     session.wait_longer("▸ Run all steps", 12);
     session.press("\r");
-    session.wait_longer("▸ Make changes", 40);
+    session.wait_for("Change these machines now?");
+    session.press("\x1b[B\r");
+    session.wait_longer("Your cluster is up.", 24);
     session.press("q");
     session.wait_for_exit();
     let pids = cluster.pids();

@@ -247,12 +247,14 @@ pub(crate) fn an_old_file_does_not_revive_those_that_left(lab: &Lab) {
         lab.run_on(left, "systemctl stop etcd; rm -rf /var/lib/etcd/member\n");
     }
     old.up(lab, &[]).assert_exit(3).assert_prints("Only 1 of 3 members still have their data");
-    lab.quorate(&["recover", old.file(), "--plain", "--yes"]).assert_exit(0);
+    // The rest of the plan would then undo the change of members.
+    lab.quorate(&["recover", old.file(), "--plain", "--yes"])
+        .assert_exit(1)
+        .assert_prints(ACCEPT_OLDER_FILE);
     let after = lab.run_on("icc-etcd-4", &ids);
     assert!(before.lines().all(|member| after.contains(member)), "{before} {after}");
     assert!(has(lab, "icc-etcd-4", "precious"));
-    new.up(lab, &["--remove", "icc-etcd-2", "--remove", "icc-etcd-3", ACCEPT_OLDER_FILE])
-        .assert_exit(0);
+    new.up(lab, &[]).assert_exit(0);
     assert!(has(lab, "icc-etcd-1", "precious"));
     new.reset(lab);
 }

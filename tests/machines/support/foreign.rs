@@ -167,9 +167,6 @@ impl<'a> Foreign<'a> {
         let output = self.command(args).output().expect("quorate starts");
         let run = RunOutput::new(&output, started_at.elapsed());
         assert!(!run.output().contains(PASSWORD), "{}", run.output());
-        if std::env::var_os("SHOW").is_some() {
-            println!("$ {args:?} -> {}\n{}", run.code, run.output());
-        }
         run
     }
 
