@@ -259,7 +259,7 @@ fn settings_for_discovery_and_those_that_etcd_rejects_are_left_out() {
         rejected.insert("proxy".to_owned(), "flag provided but not defined".to_owned());
     });
     let found = found.unwrap();
-    assert_eq!(Vec::from_iter(found.etcd.settings.keys()), ["snapshot-count"]);
+    assert_eq!(found.etcd.settings.keys().collect::<Vec<_>>(), ["snapshot-count"]);
     assert!(found.notes.concat().ends_with("not in the file: proxy."), "{:?}", found.notes);
     // A takeover keeps no managed setting.
     assert!(crate::survey::settings::is_managed("ETCD_DISCOVERY_ENDPOINTS"));

@@ -11,6 +11,9 @@ const LOCK_SCRIPT: &str = include_str!("node_lock.sh");
 pub(crate) const LOCK_FILE: &str = "/run/quorate.lock";
 /// A connection loses its lock after being idle for this long.
 const IDLE_TIMEOUT_SECS: u64 = 60;
+/// How long to wait for another run's lock. A killed run loses its lock within this time.
+pub(crate) const LOCK_TIMEOUT: Duration = Duration::from_secs(3);
+pub(crate) const RETRY_INTERVAL: Duration = Duration::from_millis(300);
 
 /// How a run identifies itself on the nodes that it locks.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -28,7 +28,7 @@ use crate::{
         },
     },
     cluster::{Identity, Member},
-    enable_tls::{Survivor, TlsSwitch},
+    enable_tls::{NodeLocks, Survivor, TlsSwitch},
     engine::{
         RunConfig,
         evaluate::{Overview, before_tls_switch},
@@ -55,6 +55,31 @@ pub(crate) struct EnableTlsArgs {
     pub confirm: Option<String>,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Plain,
+    /// A run stopped before it had decided which cluster stays.
+    Interrupted,
+    /// The new cluster is final, but some nodes do not know yet.
+    Unfinished,
+    HasTls,
+}
+
+impl State {
+    fn of(config: &RunConfig, overview: &Overview) -> Self {
+        let facts = || overview.surveys.values().map(|node| &node.facts);
+        // `cluster.lock` gets the new members only once the new cluster is final.
+        let was_plain = plan::has_plain_urls(config);
+        if !facts().any(|facts| facts.in_tls_switch) {
+            let is_plain = was_plain || facts().any(Facts::lacks_tls);
+            return if is_plain { Self::Plain } else { Self::HasTls };
+        }
+        let is_done =
+            |facts: &Facts| !facts.in_tls_switch && facts.process.is_some() && !facts.lacks_tls();
+        if was_plain && !facts().any(is_done) { Self::Interrupted } else { Self::Unfinished }
+    }
+}
+
 pub(crate) fn enable_tls(global: &GlobalArgs, args: &EnableTlsArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
     let connector = Arc::new(plain_connector(global, &loaded, false));
@@ -62,18 +87,13 @@ pub(crate) fn enable_tls(global: &GlobalArgs, args: &EnableTlsArgs) -> Result<Ex
     let mut config = run_config(&loaded, Intent::Up)?;
     let lock = claim_cluster(&loaded, &config)?;
     let overview = survey(&config, &access)?;
-    let facts = || overview.surveys.values().map(|node| &node.facts);
-    if facts().any(|facts| facts.in_tls_switch) {
-        let mut switch = TlsSwitch::new(&access, &config.vault, &overview.surveys);
-        // The lock gets the new members only once the new cluster is final.
-        let is_final = !plan::has_plain_urls(&config)
-            || facts()
-                .any(|facts| !facts.in_tls_switch && facts.process.is_some() && !facts.lacks_tls());
-        if !is_final {
-            settle(global, &config, &access, &mut switch, &"an earlier run was interrupted")?;
-        }
-        finish(&loaded, &mut switch)?;
-    } else if facts().any(Facts::lacks_tls) || plan::has_plain_urls(&config) {
+    let state = State::of(&config, &overview);
+    if state == State::HasTls {
+        let name = &loaded.cluster.name;
+        print_note(global, &format!("{name} already has TLS. Nothing was changed."))?;
+        return Ok(Exit::Success);
+    }
+    if state == State::Plain {
         require_none(&before_tls_switch(&config, &overview))?;
         if config.vault.lacks_certificates() {
             print_note(global, "Creating a CA and the members' certificates:")?;
@@ -84,15 +104,25 @@ pub(crate) fn enable_tls(global: &GlobalArgs, args: &EnableTlsArgs) -> Result<Ex
         }
         print_note(global, &plan::text(&loaded, &overview))?;
         confirm(global, &loaded, args.confirm.clone())?;
-        let mut switch = TlsSwitch::new(&access, &config.vault, &overview.surveys);
+    }
+    let node_locks =
+        NodeLocks::acquire(&config, &*connector).map_err(|found| refusal(&[*found]))?;
+    let overview = survey(&config, &access)?;
+    if State::of(&config, &overview) != state {
+        let reason = "nothing was changed: another run has just changed the cluster; try again";
+        return Err(refusal_error(reason.to_owned()));
+    }
+    let mut switch = TlsSwitch::new(&access, &config.vault, &overview.surveys);
+    if state == State::Plain {
+        require_none(&before_tls_switch(&config, &overview))?;
         run(global, &loaded, &config, &access, &mut switch)?;
     } else {
-        print_note(
-            global,
-            &format!("{} already has TLS. Nothing was changed.", loaded.cluster.name),
-        )?;
-        return Ok(Exit::Success);
+        if state == State::Interrupted {
+            settle(global, &config, &access, &mut switch, &"an earlier run was interrupted")?;
+        }
+        finish(&loaded, &mut switch)?;
     }
+    drop(node_locks);
     drop(lock);
     // What is left needs no restart, and `up` ends with the verification and the member table.
     let config = RunConfig { approved: true, ..run_config(&loaded, Intent::Up)? };

@@ -1,10 +1,7 @@
 //! Locks a node before it is changed. If another run has locked it, this one waits a while, and then
 //! fails.
 
-use std::{
-    env,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use super::{Worker, not_connected};
 use crate::{
@@ -12,16 +9,13 @@ use crate::{
     event::RunEvent,
     script::Script,
     ssh::{Call, HostError, ScriptOutput},
-    steps::node_lock::{Holder, NodeLock, parse_holder},
+    steps::node_lock::{Holder, LOCK_TIMEOUT, NodeLock, RETRY_INTERVAL, parse_holder},
 };
 
-/// How long to wait for another run's lock. A killed run loses its lock within this time.
-const LOCK_TIMEOUT: Duration = Duration::from_secs(3);
 /// Two runs that start together may each lock some nodes. The earlier one waits longer, and wins.
 const EARLIER_RUN_TIMEOUT: Duration = Duration::from_secs(30);
 /// An interrupted run may have left apt running, which can take this long.
 const INTERRUPTED_RUN_TIMEOUT: Duration = Duration::from_mins(10);
-const RETRY_INTERVAL: Duration = Duration::from_millis(300);
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) struct LockState {
@@ -34,12 +28,8 @@ pub(super) struct LockState {
 
 impl LockState {
     pub(super) fn new(config: &RunConfig) -> Self {
-        let user = ["SUDO_USER", "USER", "LOGNAME"].iter().find_map(|name| env::var(name).ok());
-        let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
-        let run = format!("{:0>16}-{}-{host}", config.nonce, std::process::id());
-        let (user, cluster) = (user.unwrap_or_default(), config.cluster.name.clone());
-        let own = NodeLock { run, user, host, cluster };
-        Self { lock: own, required: config.is_mutating() && config.approved, held: false }
+        let required = config.is_mutating() && config.approved;
+        Self { lock: config.node_lock(), required, held: false }
     }
 
     /// The script that locks the node, if it should run with the survey.
@@ -110,9 +100,7 @@ impl Worker {
                 return Ok(Some(JobResult::LockConflict(Box::new(finding))));
             };
             if started_at.elapsed() >= self.lock.timeout_for(&holder) {
-                let since = jiff::Timestamp::now() - holder.held_for;
-                let since = since.strftime("%H:%M UTC").to_string();
-                let finding = failures::node_locked(&self.member.name, &holder, &since);
+                let finding = failures::node_locked(&self.member.name, &holder);
                 return Ok(Some(JobResult::LockConflict(Box::new(finding))));
             }
             let NodeLock { user, host, .. } = &holder.owner;

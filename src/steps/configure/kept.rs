@@ -163,7 +163,7 @@ mod tests {
         };
         let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
         let values =
-            |member, facts| Vec::from_iter(of_member(member, facts, &inputs).into_values());
+            |member, facts| of_member(member, facts, &inputs).into_values().collect::<Vec<_>>();
         let listen = format!("{own},http://127.0.0.1:2379,https://192.0.2.7:2379");
         assert_eq!(values(member, &facts), ["https://a.test:2379", "false", &listen]);
         let bare = Facts::default();

@@ -83,7 +83,16 @@ pub(crate) fn a_killed_run_is_rolled_back_and_passwords_survive(lab: &Lab) {
     wait_until("the members have stopped", || {
         fs::read_to_string(log.path()).is_ok_and(|text| text.contains("4 of 5"))
     });
+    // Another operator must not roll back a run that is still alive.
+    let pid = rustix::process::Pid::from_child(&child);
+    rustix::process::kill_process(pid, rustix::process::Signal::STOP).expect("a signal");
+    let other = tempfile::tempdir().expect("a folder");
+    let file = cluster.dir().join("cluster.toml").display().to_string();
+    let mut second = cluster.command(&["enable-tls", &file, "--plain", "--confirm", "prod"]);
+    let second = second.env("QUORATE_STATE", other.path()).output().expect("quorate starts");
     child.kill().and_then(|()| child.wait()).expect("its end");
+    let message = String::from_utf8_lossy(&second.stderr);
+    assert!(second.status.code() == Some(3) && message.contains("node-in-use"), "{message}");
     cluster
         .quorate(&["up", "prod", "--plain", "--yes"])
         .assert_exit(3)
