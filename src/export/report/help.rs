@@ -49,11 +49,21 @@ pub(super) fn summary(runs: &[Run], records: &[RunRecord]) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join(", and "))
 }
 
-/// Renders nothing if there was none.
+/// One row for each node and kind of help. Renders nothing if there was none.
 pub(super) fn render(records: &[RunRecord]) -> String {
-    let rows: String = rows(records).into_iter().map(row).collect();
+    let mut groups: Vec<([String; 2], Vec<String>)> = Vec::new();
+    for [node, task, help] in rows(records) {
+        let key = [node, help];
+        match groups.iter_mut().find(|(other, _)| *other == key) {
+            Some((_, tasks)) if tasks.contains(&task) => {}
+            Some((_, tasks)) => tasks.push(task),
+            None => groups.push((key, vec![task])),
+        }
+    }
+    let cells = groups.into_iter().map(|([node, help], tasks)| [node, tasks.join("; "), help]);
+    let rows: String = cells.map(row).collect();
     if rows.is_empty() {
         return rows;
     }
-    format!("## Help used\n\n{}{rows}\n", table_header(&["node", "task", "help"]))
+    format!("## Help used\n\n{}{rows}\n", table_header(&["node", "tasks", "help"]))
 }
