@@ -231,7 +231,7 @@ pub(crate) fn certificate_warning(
     let message = match dates.verdict {
         Verdict::Ok => return None,
         Verdict::Look => format!("certificates expire in {}", dates.brief.replace(" d", " days")),
-        Verdict::Wrong => "certificates are not valid now".to_owned(),
+        Verdict::Wrong => format!("certificates are not valid ({})", dates.brief),
     };
     Some((dates.verdict, message))
 }

@@ -254,7 +254,8 @@ pub(crate) fn an_old_file_does_not_revive_those_that_left(lab: &Lab) {
     let after = lab.run_on("icc-etcd-4", &ids);
     assert!(before.lines().all(|member| after.contains(member)), "{before} {after}");
     assert!(has(lab, "icc-etcd-4", "precious"));
-    new.up(lab, &[]).assert_exit(0);
+    // The old copy has changed a node since the new one's last run.
+    new.up(lab, &[ACCEPT_OLDER_FILE]).assert_exit(0);
     assert!(has(lab, "icc-etcd-1", "precious"));
     new.reset(lab);
 }
