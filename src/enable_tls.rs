@@ -3,13 +3,12 @@
 //! The planner changes one member at a time, and keeps the cluster serving. Here all members stop,
 //! and the newest data passes through this computer, so the order of the steps is fixed.
 
-mod locks;
 mod node;
 
 use std::{collections::BTreeMap, path::Path};
 
 use self::node::Node;
-pub use self::{locks::NodeLocks, node::NodeError};
+pub use self::node::NodeError;
 use crate::{
     backup::{self, Backup, BackupError, Nodes},
     cluster::{MemberName, quorum},

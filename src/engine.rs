@@ -16,6 +16,7 @@ pub(crate) mod exec;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod job;
 pub mod message;
+pub mod node_locks;
 pub mod observe;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod scheduler;

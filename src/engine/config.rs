@@ -1,13 +1,13 @@
 //! The configuration of a run.
 
-use std::{env, path::PathBuf, sync::Arc};
+use std::{path::PathBuf, sync::Arc};
 
 use super::vault::Vault;
 use crate::{
     cluster::{Cluster, Identity},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
     reconcile::KnownCluster,
-    steps::{Request, node_lock::NodeLock},
+    steps::Request,
 };
 
 #[derive(Clone)]
@@ -58,15 +58,6 @@ pub struct ReviewedPlan {
 }
 
 impl RunConfig {
-    /// How this run identifies itself on the nodes that it locks.
-    pub(crate) fn node_lock(&self) -> NodeLock {
-        let user = ["SUDO_USER", "USER", "LOGNAME"].iter().find_map(|name| env::var(name).ok());
-        let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
-        let run = format!("{:0>16}-{}-{host}", self.nonce, std::process::id());
-        let (user, cluster) = (user.unwrap_or_default(), self.cluster.name.clone());
-        NodeLock { run, user, host, cluster }
-    }
-
     /// Reads the current contents of `cluster.lock`.
     #[must_use]
     pub fn known_cluster(&self) -> Option<KnownCluster> {

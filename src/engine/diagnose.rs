@@ -1,5 +1,5 @@
 //! Turns the failures of a run into findings.
 
 #[warn(clippy::disallowed_methods)] // pure
-pub(crate) mod failures;
+pub(super) mod failures;
 pub mod shell;

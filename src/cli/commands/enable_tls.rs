@@ -28,10 +28,11 @@ use crate::{
         },
     },
     cluster::{Identity, Member},
-    enable_tls::{NodeLocks, Survivor, TlsSwitch},
+    enable_tls::{Survivor, TlsSwitch},
     engine::{
         RunConfig,
         evaluate::{Overview, before_tls_switch},
+        node_locks::NodeLocks,
         observe::survey_all,
     },
     event::{Intent, table::predicted},

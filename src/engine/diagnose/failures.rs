@@ -59,9 +59,8 @@ pub(crate) fn etcd_login(node: &MemberName, error: LoginError) -> Diagnosis {
     found(key, Some(node), &[])
 }
 
-/// Another run holds the node's lock.
-pub(crate) fn node_locked(node: &MemberName, holder: &Holder) -> Diagnosis {
-    let since = (jiff::Timestamp::now() - holder.held_for).strftime("%H:%M UTC").to_string();
+/// Another run holds the node's lock. `since` is a formatted time of day.
+pub(crate) fn node_locked(node: &MemberName, holder: &Holder, since: &str) -> Diagnosis {
     let NodeLock { user, host, cluster, .. } = &holder.owner;
     let key = if holder.disconnected { "node-in-use/interrupted" } else { "node-in-use" };
     found(

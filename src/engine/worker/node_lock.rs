@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use super::{Worker, not_connected};
 use crate::{
-    engine::{config::RunConfig, diagnose::failures, job::JobResult},
+    engine::{config::RunConfig, diagnose::failures, job::JobResult, node_locks},
     event::RunEvent,
     script::Script,
     ssh::{Call, HostError, ScriptOutput},
@@ -29,7 +29,7 @@ pub(super) struct LockState {
 impl LockState {
     pub(super) fn new(config: &RunConfig) -> Self {
         let required = config.is_mutating() && config.approved;
-        Self { lock: config.node_lock(), required, held: false }
+        Self { lock: node_locks::identity(config), required, held: false }
     }
 
     /// The script that locks the node, if it should run with the survey.
@@ -100,7 +100,7 @@ impl Worker {
                 return Ok(Some(JobResult::LockConflict(Box::new(finding))));
             };
             if started_at.elapsed() >= self.lock.timeout_for(&holder) {
-                let finding = failures::node_locked(&self.member.name, &holder);
+                let finding = node_locks::conflict(&self.member.name, &holder);
                 return Ok(Some(JobResult::LockConflict(Box::new(finding))));
             }
             let NodeLock { user, host, .. } = &holder.owner;

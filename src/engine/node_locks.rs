@@ -1,18 +1,19 @@
-//! Holds the locks of all nodes, so that no other run changes them or rolls this one back.
+//! Holds the locks of all nodes for a command that changes them without workers.
 
 use std::{
+    env,
     sync::mpsc::{self, RecvTimeoutError, Sender},
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
 
+use super::{Connector, RunConfig, diagnose::failures};
 use crate::{
-    cluster::Member,
-    engine::{Connector, RunConfig, diagnose::failures},
+    cluster::{Member, MemberName},
     findings::Diagnosis,
     script::Script,
     ssh::{Call, Cancel, Host, HostError, ScriptOutput},
-    steps::node_lock::{LOCK_TIMEOUT, RETRY_INTERVAL, parse_holder},
+    steps::node_lock::{Holder, LOCK_TIMEOUT, NodeLock, RETRY_INTERVAL, parse_holder},
 };
 
 /// Well below the time after which an idle connection loses its lock.
@@ -27,13 +28,13 @@ impl NodeLocks {
     /// # Errors
     /// If another run has a node, or it cannot be locked.
     pub fn acquire(config: &RunConfig, connector: &dyn Connector) -> Result<Self, Box<Diagnosis>> {
-        let lock = config.node_lock();
+        let lock = identity(config);
         let (acquire, release) = (lock.acquire(), lock.release());
         let hosts = config.cluster.members.iter().map(|member| take(member, connector, &acquire));
         let mut hosts = hosts.collect::<Result<Vec<_>, _>>()?;
         let (owner, dropped) = mpsc::channel();
         let holder = thread::spawn(move || {
-            // A node that is lost fails the move through its other connection.
+            // A node that is lost fails the command through its other connection.
             let mut run_on_all = |script: &Script| {
                 hosts.retain_mut(|host| run(host.as_mut(), script).is_ok());
             };
@@ -55,6 +56,19 @@ impl Drop for NodeLocks {
     }
 }
 
+/// How a run identifies itself on the nodes that it locks.
+pub(super) fn identity(config: &RunConfig) -> NodeLock {
+    let user = ["SUDO_USER", "USER", "LOGNAME"].iter().find_map(|name| env::var(name).ok());
+    let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
+    let run = format!("{:0>16}-{}-{host}", config.nonce, std::process::id());
+    NodeLock { run, user: user.unwrap_or_default(), host, cluster: config.cluster.name.clone() }
+}
+
+pub(super) fn conflict(node: &MemberName, holder: &Holder) -> Diagnosis {
+    let since = jiff::Timestamp::now() - holder.held_for;
+    failures::node_locked(node, holder, &since.strftime("%H:%M UTC").to_string())
+}
+
 fn take(
     member: &Member,
     connector: &dyn Connector,
@@ -72,7 +86,7 @@ fn take(
         }
         let holder = parse_holder(&output.stdout).ok_or_else(|| failed(output.stderr.trim()))?;
         if Instant::now() >= deadline {
-            return Err(Box::new(failures::node_locked(&member.name, &holder)));
+            return Err(Box::new(conflict(&member.name, &holder)));
         }
         thread::sleep(RETRY_INTERVAL);
     }
