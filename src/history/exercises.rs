@@ -20,7 +20,7 @@ pub struct ExerciseRecord {
     /// The help that was opened, in order, each with the index of its step. [`Hint::Line`] is the
     /// step's command, or without a step the answer to a fault.
     pub hints: Vec<(Option<usize>, Hint)>,
-    /// How many steps of a task have passed.
+    /// How many steps of a tutorial have passed.
     pub steps_passed: usize,
     /// `None` while the exercise is in progress.
     pub end: Option<(Ending, Timestamp)>,
@@ -100,7 +100,7 @@ pub fn repaired_by(run: &RunView) -> By {
 pub fn list(runs: &[Run]) -> Vec<ExerciseRecord> {
     let mut records = Vec::new();
     for run in runs {
-        let fault = in_progress(&mut records).filter(|record| !record.id.is_task);
+        let fault = in_progress(&mut records).filter(|record| !record.id.is_tutorial);
         if let Some(record) = fault.filter(|_| run.succeeded() && !run.is_reset()) {
             let time = run.time(run.state.judged_ms.unwrap_or_default());
             record.end = time.map(|time| (Ending::Done(repaired_by(&run.state)), time));

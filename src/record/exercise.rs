@@ -16,7 +16,7 @@ pub struct ExerciseId {
     pub is_surprise: bool,
     /// Nothing is broken, so no run ends the exercise.
     #[serde(default)]
-    pub is_task: bool,
+    pub is_tutorial: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,7 +43,7 @@ pub enum ExerciseAction {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         step: Option<usize>,
     },
-    /// The step with this index has passed its check for the first time; only in a task.
+    /// The step with this index has passed its check for the first time; only in a tutorial.
     StepPassed {
         step: usize,
     },
@@ -58,7 +58,7 @@ impl ExerciseId {
     #[must_use]
     pub fn task(&self) -> TaskId {
         let kind = match self {
-            Self { is_task: true, .. } => "exercise",
+            Self { is_tutorial: true, .. } => "exercise",
             Self { is_surprise: true, .. } => "surprise",
             _ => "fault",
         };

@@ -59,9 +59,9 @@ impl State {
         self.exercise.as_ref().filter(|attempt| attempt.exercise.is_fault())
     }
 
-    /// The exercise in progress, if it is a task.
+    /// The exercise in progress, if it is a tutorial.
     #[must_use]
-    pub fn task(&self) -> Option<&Attempt> {
+    pub fn tutorial(&self) -> Option<&Attempt> {
         self.exercise.as_ref().filter(|attempt| !attempt.exercise.is_fault())
     }
 

@@ -1,6 +1,6 @@
 //! The exercises for practice machines, from one folder each in `assets/exercises`.
 //!
-//! An exercise is a task to do step by step, or a fault to find and repair. CONTRIBUTING.md
+//! An exercise is a tutorial to do step by step, or a fault to find and repair. CONTRIBUTING.md
 //! describes the files.
 
 mod placeholders;
@@ -23,7 +23,7 @@ pub struct Exercise {
     pub title: String,
     /// Shown before the exercise begins, so it must not give a fault away.
     pub summary: String,
-    /// What a task has shown, or the answer to a fault.
+    /// What a tutorial has shown, or the answer to a fault.
     pub conclusion: String,
     #[serde(default)]
     needs_root: bool,
@@ -63,10 +63,10 @@ pub enum Repair {
 pub struct ExerciseStep {
     /// The row in the checklist.
     pub goal: String,
-    /// What to do; only in a task.
+    /// What to do; only in a tutorial.
     #[serde(default)]
     pub text: String,
-    /// How to do it; only in a task.
+    /// How to do it; only in a tutorial.
     #[serde(default)]
     pub hint: String,
     /// The solution. `None` if it is the fault's [`Repair`].
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn every_step_has_a_solution_and_every_task_explains_its_steps() {
+    fn every_step_has_a_solution_and_every_tutorial_explains_its_steps() {
         for exercise in all() {
             assert!(!exercise.steps.is_empty(), "{}", exercise.name);
             for step in &exercise.steps {

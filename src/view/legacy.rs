@@ -211,8 +211,11 @@ fn polled_error(problem: &Finding) -> (NoAnswer, Option<DownCause>) {
 fn exercise_event(event: &RunEvent) -> Option<ExerciseEvent> {
     let of = |node: &MemberName, task: &TaskId, action| {
         let (kind, fault) = task.name.split_once('-').filter(|_| task.step == Step::Drill)?;
-        let exercise =
-            ExerciseId { name: fault.to_owned(), is_surprise: kind == "surprise", is_task: false };
+        let exercise = ExerciseId {
+            name: fault.to_owned(),
+            is_surprise: kind == "surprise",
+            is_tutorial: false,
+        };
         let is_fault = exercise.is_surprise || kind == "fault";
         is_fault.then(|| ExerciseEvent { exercise, node: node.clone(), action })
     };

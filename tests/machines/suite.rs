@@ -216,7 +216,7 @@ fn tui() -> Vec<Test> {
         exercises::every_check_fails_before_its_solution_and_passes_after_it => cluster(3),
         exercises::every_check_fails_before_its_solution_and_passes_after_it => cluster(3).on(Trixie),
         exercises::every_check_fails_before_its_solution_and_passes_after_it => cluster(3).on(Bullseye),
-        exercises::a_task_that_is_given_up_leaves_the_cluster_as_it_was => cluster(3).gate(),
+        exercises::a_tutorial_that_is_given_up_leaves_the_cluster_as_it_was => cluster(3).gate(),
         faults::every_fault_is_detected_and_can_be_repaired => cluster(5).gate(),
         guided::each_enter_of_a_guided_repair_changes_only_what_its_label_names => cluster(3).gate(),
         guided::a_rejoin_is_done_by_typing_what_the_screen_shows => cluster(3),

@@ -223,7 +223,7 @@ fn faults() -> impl Iterator<Item = &'static Exercise> {
     exercise::all().iter().filter(|exercise| exercise.is_fault())
 }
 
-fn tasks() -> impl Iterator<Item = &'static Exercise> {
+fn tutorials() -> impl Iterator<Item = &'static Exercise> {
     exercise::all().iter().filter(|exercise| !exercise.is_fault())
 }
 
@@ -236,7 +236,7 @@ fn in_use(log: &str) -> String {
     log.replace(r#""there":[]"#, r#""there":["etcd is running"]"#)
 }
 
-/// The page, with a task and a fault done.
+/// The page, with a tutorial and a fault done.
 fn with_progress() -> Lab {
     let mut lab = Lab::new(HEALTHY);
     lab.start(named("own-key"));
@@ -257,8 +257,8 @@ pub(super) fn page() -> Model {
     with_progress().model
 }
 
-/// The shell of a task, with the command of its longest step.
-pub(super) fn task_shell() -> Model {
+/// The shell of a tutorial, with the command of its longest step.
+pub(super) fn tutorial_shell() -> Model {
     let mut lab = Lab::new(HEALTHY);
     lab.start(named("snapshot"));
     lab.pass(4);
@@ -267,9 +267,9 @@ pub(super) fn task_shell() -> Model {
 }
 
 #[test]
-fn the_page_and_the_shell_of_a_task() {
+fn the_page_and_the_shell_of_a_tutorial() {
     snapshot("exercises", page());
-    snapshot("exercises-task", task_shell());
+    snapshot("exercises-tutorial", tutorial_shell());
 }
 
 #[test]
@@ -284,7 +284,7 @@ fn progress_and_help_outlast_the_session_until_the_lab_starts_over() {
     next.assert_shows(&["▸ … Add and remove a member", "Enter continue"], &[]);
     let records = exercises::list(&runs::split(&[first.log.clone(), next.log].concat()));
     assert_eq!(records[0].hints, [(Some(0), Hint::Line), (Some(1), Hint::Hint)]);
-    assert_eq!((records[2].steps_passed, records[2].end), (2, None), "a run does no task");
+    assert_eq!((records[2].steps_passed, records[2].end), (2, None), "a run does no tutorial");
 
     let reset = Lab::new(&in_use(AGREES).replace(r#""intent":"check""#, r#""intent":"reset""#));
     let after_reset = [first.log.clone(), reset.log].concat();
@@ -296,7 +296,7 @@ fn progress_and_help_outlast_the_session_until_the_lab_starts_over() {
 }
 
 #[test]
-fn a_task_can_be_given_up_and_blocks_the_others_until_then() {
+fn a_tutorial_can_be_given_up_and_blocks_the_others_until_then() {
     let mut lab = Lab::new(HEALTHY);
     lab.start(named("member"));
     lab.press(&[F(2), Esc, Down, Enter]);
@@ -329,9 +329,9 @@ fn enter_alone_completes_no_exercise() {
 
 #[test]
 fn every_step_fits_above_the_shell_with_its_hint_and_its_whole_command() {
-    for task in tasks() {
+    for tutorial in tutorials() {
         let mut lab = Lab::new(HEALTHY);
-        lab.start(task);
+        lab.start(tutorial);
         lab.press(&[F(2)]);
         let assert_fits = |lab: &Lab, texts: &[&str]| {
             let screen = words(&lab.text()).replace(' ', "");
@@ -341,15 +341,15 @@ fn every_step_fits_above_the_shell_with_its_hint_and_its_whole_command() {
                 assert!(is_shown && !text.contains("{o"), "{text} on\n{}", lab.text());
             }
         };
-        for (index, step) in task.steps.iter().enumerate() {
+        for (index, step) in tutorial.steps.iter().enumerate() {
             lab.pass(index);
             for help in [&step.hint, step.command.as_ref().expect("a command")] {
                 lab.press(&[Char('h')]);
                 assert_fits(&lab, &[&format!("▸ {}", step.goal), &step.text, help]);
             }
         }
-        lab.pass(task.steps.len());
-        assert_fits(&lab, &[&task.conclusion, "Press Enter to continue."]);
+        lab.pass(tutorial.steps.len());
+        assert_fits(&lab, &[&tutorial.conclusion, "Press Enter to continue."]);
     }
 }
 

@@ -89,7 +89,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
             ]
         }
         PageId::Guided => vec![play(HEALTHY, enter, 1110), play(HEALTHY, enter, 500)],
-        PageId::ByHand => vec![by_hand(true), by_hand(false), exercises::task_shell()],
+        PageId::ByHand => vec![by_hand(true), by_hand(false), exercises::tutorial_shell()],
         PageId::Cluster => vec![
             failure(),
             model_at(NO_PACKAGES, end),

@@ -111,7 +111,7 @@ pub(super) fn render_exercises(runs: &[Run]) -> String {
         let nodes: Vec<_> = exercise.nodes.iter().map(MemberName::as_str).collect();
         let help = exercise.help_summary().unwrap_or_else(|| "none".to_owned());
         let result = exercise.end.map_or_else(
-            || if exercise.id.is_task { "not finished" } else { "not repaired" }.to_owned(),
+            || if exercise.id.is_tutorial { "not finished" } else { "not repaired" }.to_owned(),
             |(ending, time)| {
                 let ms = u64::try_from(time.duration_since(exercise.started_at).as_millis());
                 format!("{}, after {}", ending.label(), format_duration(ms.unwrap_or_default()))

@@ -108,12 +108,12 @@ pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Ve
     let drawn = std::iter::from_fn(|| draw(&mut names, &mut seed));
     let mut nodes: Vec<_> = drawn.take(exercise.node_count()).collect();
     nodes.sort();
-    let is_task = !exercise.is_fault();
-    let id = ExerciseId { name: exercise.name.to_owned(), is_surprise, is_task };
+    let is_tutorial = !exercise.is_fault();
+    let id = ExerciseId { name: exercise.name.to_owned(), is_surprise, is_tutorial };
     let record = ExerciseRecord::new(id, exercise.title.clone(), nodes, cx.timestamp());
     let attempt = Attempt { exercise, record, phase: Phase::SettingUp };
     (cx.live.exercise, cx.live.last_result) = (Some(attempt.clone()), None);
-    let kind = if is_task { "Exercise" } else { "Fault" };
+    let kind = if is_tutorial { "Exercise" } else { "Fault" };
     let bookmark = RunCommand::Bookmark(format!("{kind}: {}", exercise.title));
     vec![Effect::Send(bookmark), Effect::Job(Job::Exercise(ExerciseJob::SetUp(attempt)))]
 }
@@ -156,7 +156,7 @@ fn on_set_up(cx: &mut Context) -> Vec<Effect> {
     if cx.page == PageId::Exercises { resume(cx) } else { Vec::new() }
 }
 
-/// Opens the place of the exercise: the symptoms of a fault, or the shell of a task.
+/// Opens the place of the exercise: the symptoms of a fault, or the shell of a tutorial.
 pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
     let Some(attempt) = &cx.live.exercise else { return Vec::new() };
     if attempt.exercise.is_fault() {
@@ -168,9 +168,9 @@ pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
     vec![Effect::Open(Destination::Shell)]
 }
 
-/// Whether the selected node has a task to work on.
-pub(crate) fn has_task_on_selected(cx: &Context) -> bool {
-    cx.live.task().zip(cx.selected()).is_some_and(|(attempt, node)| {
+/// Whether the selected node has a tutorial to work on.
+pub(crate) fn has_tutorial_on_selected(cx: &Context) -> bool {
+    cx.live.tutorial().zip(cx.selected()).is_some_and(|(attempt, node)| {
         !attempt.is_setting_up() && attempt.record.nodes.contains(&node.plan.name)
     })
 }
@@ -198,7 +198,7 @@ fn record(cx: &mut Context, action: &ExerciseAction) -> Option<Effect> {
 }
 
 fn on_steps_passed(cx: &mut Context, passed: usize) -> Vec<Effect> {
-    let Some(attempt) = cx.live.task() else { return Vec::new() };
+    let Some(attempt) = cx.live.tutorial() else { return Vec::new() };
     let (steps, is_done) =
         (attempt.record.steps_passed..passed, passed == attempt.exercise.steps.len());
     let mut effects: Vec<_> =
@@ -266,7 +266,9 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
     let (took, title) = (units::elapsed(ms.unwrap_or_default()), &attempt.exercise.title);
     let (result, subject) = match ending {
         Ending::GivenUp => ("Given up".to_owned(), "exercise"),
-        Ending::Done(By::Person) if attempt.record.id.is_task => ("Done".to_owned(), "exercise"),
+        Ending::Done(By::Person) if attempt.record.id.is_tutorial => {
+            ("Done".to_owned(), "exercise")
+        }
         Ending::Done(_) => (format!("Repaired {}", ending.label()), "fault"),
     };
     cx.live.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));

@@ -59,9 +59,9 @@ pub(super) fn on_probed(
     true
 }
 
-/// The task that is done in this shell.
+/// The tutorial that is done in this shell.
 #[must_use]
-pub fn task(cx: &Context) -> Option<&'static Exercise> {
+pub fn tutorial(cx: &Context) -> Option<&'static Exercise> {
     cx.live.shell.as_ref()?.exercise.filter(|exercise| !exercise.is_fault())
 }
 
@@ -79,17 +79,17 @@ pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
         super::member(cx, node.plan.name.as_str()).is_some_and(super::MemberStatus::is_up)
     };
     let url = cx.run.nodes.iter().find(is_up)?.plan.address.client_url();
-    let is_needed = cx.practice() && task(cx).is_none() && own.response.is_err();
+    let is_needed = cx.practice() && tutorial(cx).is_none() && own.response.is_err();
     is_needed.then(|| format!("export ETCDCTL_ENDPOINTS={url}  # a member that is up"))
 }
 
-/// The steps of a task; or else those of a fault, and then the checks that every member has to pass.
+/// The steps of a tutorial; or else those of a fault, and then the checks that every member has to pass.
 #[must_use]
 pub fn checklist(cx: &Context) -> Vec<Check> {
     let Some(shell) = &cx.live.shell else { return Vec::new() };
     let member = super::member(cx, shell.node.as_str());
     let is_up = member.map(super::MemberStatus::is_up);
-    let is_repair = task(cx).is_none();
+    let is_repair = tutorial(cx).is_none();
     // There are other ways to a member that serves, and each of them counts.
     let passed = if is_repair && is_up == Some(true) { Some(usize::MAX) } else { shell.passed };
     let steps = shell.exercise.iter().flat_map(|exercise| &exercise.steps);
@@ -129,7 +129,7 @@ pub fn next_command(cx: &Context) -> Option<String> {
     fill(cx, open_step(cx)?.1.command.as_ref()?)
 }
 
-/// Whether the task is done, or else whether the shell's member is up.
+/// Whether the tutorial is done, or else whether the shell's member is up.
 #[must_use]
 pub fn is_done(cx: &Context) -> bool {
     cx.live.shell.is_some() && checklist(cx).iter().all(|check| check.passed == Some(true))

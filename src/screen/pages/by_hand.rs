@@ -5,7 +5,7 @@
 mod keys;
 mod recording;
 mod repair;
-mod task;
+mod tutorial;
 pub(crate) mod view;
 
 use std::fmt;
@@ -566,7 +566,7 @@ impl Page for ByHand {
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
-        let shell = if repair_shell::task(cx).is_some() { "This exercise" } else { "Shell" };
+        let shell = if repair_shell::tutorial(cx).is_some() { "This exercise" } else { "Shell" };
         self.step.map_or(shell, Step::title).to_owned()
     }
 
@@ -577,8 +577,8 @@ impl Page for ByHand {
         writer: &mut RowWriter<'_>,
         mut skip: usize,
     ) {
-        if let Some(exercise) = repair_shell::task(cx) {
-            return task::draw_sidebar(exercise, cx, theme, writer, skip);
+        if let Some(exercise) = repair_shell::tutorial(cx) {
+            return tutorial::draw_sidebar(exercise, cx, theme, writer, skip);
         }
         if cx.lesson.is_none() {
             view::draw_sidebar(self, cx, theme, writer, &mut skip);
@@ -590,7 +590,7 @@ impl Page for ByHand {
         self.step
             .or_else(|| cx.step())
             .or(Some(Step::Verify))
-            .filter(|_| repair_shell::task(cx).is_none())
+            .filter(|_| repair_shell::tutorial(cx).is_none())
     }
 }
 

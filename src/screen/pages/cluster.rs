@@ -50,7 +50,7 @@ pub struct Cluster {
 /// Whether a shell opened now is for a repair or an exercise, and not for a step of the run.
 pub(crate) fn needs_repair_shell(cx: &Context) -> bool {
     live::if_unhealthy(cx).is_some() && (!shows_failure(cx) || cx.live.fault().is_some())
-        || exercise::has_task_on_selected(cx)
+        || exercise::has_tutorial_on_selected(cx)
 }
 
 impl Cluster {

@@ -104,7 +104,7 @@ impl Page for Exercises {
         };
         let mut key_hints =
             vec![KeyHint::new(&[Command::Enter], enter), KeyHint::arrows_up_down("choose")];
-        if cx.live.task().is_some_and(|attempt| !attempt.is_setting_up()) {
+        if cx.live.tutorial().is_some_and(|attempt| !attempt.is_setting_up()) {
             key_hints.push(KeyHint::new(&[Command::Undo], "give up"));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));

@@ -62,7 +62,7 @@ pub(crate) fn every_check_fails_before_its_solution_and_passes_after_it(lab: &La
 }
 
 /// Does the exercises that the page offers, which have to be `expected`. After the first step of
-/// each task, and for each fault, quits and comes back.
+/// each tutorial, and for each fault, quits and comes back.
 pub(crate) fn do_all(open: &dyn Fn() -> Session, machines: &Machines<'_>, expected: &[&Exercise]) {
     let mut session = open();
     for (done, exercise) in expected.iter().enumerate() {
@@ -74,7 +74,7 @@ pub(crate) fn do_all(open: &dyn Fn() -> Session, machines: &Machines<'_>, expect
         if exercise.is_fault() {
             do_fault(&mut session, open, machines, exercise);
         } else {
-            do_task(&mut session, open, machines, exercise);
+            do_tutorial(&mut session, open, machines, exercise);
         }
     }
     reopen(&mut session, open);
@@ -110,7 +110,7 @@ fn leave_shell(session: &mut Session) {
     session.wait_until_gone("root@");
 }
 
-fn do_task(
+fn do_tutorial(
     session: &mut Session,
     open: &dyn Fn() -> Session,
     machines: &Machines<'_>,
@@ -219,15 +219,15 @@ pub(super) fn repair_by_quorate(session: &mut Session, fault: &Exercise) {
     session.wait_longer("Repaired by quorate after", STEP_TIMEOUT_FACTOR);
 }
 
-pub(crate) fn a_task_that_is_given_up_leaves_the_cluster_as_it_was(lab: &Lab) {
+pub(crate) fn a_tutorial_that_is_given_up_leaves_the_cluster_as_it_was(lab: &Lab) {
     lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).assert_exit(0);
     let mut session = open_cluster(lab.state());
-    let task = exercise::named("member").expect("an exercise");
+    let tutorial = exercise::named("member").expect("an exercise");
     open_page(&mut session);
-    session.choose(DOWN, &format!("▸ · {}", task.title));
+    session.choose(DOWN, &format!("▸ · {}", tutorial.title));
     session.press("\r");
     let node = shell_node(&mut session);
-    for step in &task.steps[..3] {
+    for step in &tutorial.steps[..3] {
         session.wait_longer(&format!("▸ {}", step.goal), STEP_TIMEOUT_FACTOR);
         session.press(&format!("{F3}\r"));
     }

@@ -50,7 +50,7 @@ pub(crate) fn on_command_typed(cx: &mut Context) -> Option<Effect> {
     is_new.then(|| record(cx, &ExerciseAction::Helped { hint: Hint::Line, step }))?
 }
 
-/// The most help that was opened for the open step of a task.
+/// The most help that was opened for the open step of a tutorial.
 #[must_use]
 pub fn opened_for_step(cx: &Context) -> Option<Hint> {
     subject(cx)?.1

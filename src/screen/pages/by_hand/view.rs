@@ -51,8 +51,8 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     let lines = page.step.map(|step| step_lines(page, cx, theme, step, room));
     let wanted = lines.as_ref().map_or(0, |lines| cells(lines.len()) + FRAME_ROWS);
     let (above, below) = split_top(parts.body, wanted.clamp(usual, tallest));
-    if let Some(exercise) = repair_shell::task(cx) {
-        super::task::draw(page, exercise, cx, theme, above, buf);
+    if let Some(exercise) = repair_shell::tutorial(cx) {
+        super::tutorial::draw(page, exercise, cx, theme, above, buf);
     } else {
         let title = page.step.map_or("Repair", Step::title);
         let panel = Panel::new(title).subtitle("by hand").active(!page.in_shell);

@@ -221,7 +221,7 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     // While the user searches for a cause, Enter must not do the exercise for them.
     let is_searching = cx.live.hides_cause();
     let choices = [
-        (cx.live.task().is_some(), ClusterAction::Exercises),
+        (cx.live.tutorial().is_some(), ClusterAction::Exercises),
         (cx.capabilities.backups && needs_backup, ClusterAction::Backups),
         (can_renew, ClusterAction::Renew),
         (can_compact(cx), ClusterAction::Compact),

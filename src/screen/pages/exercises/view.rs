@@ -102,7 +102,7 @@ fn rows(
 /// The symbol before an entry, and the note after it.
 fn state(entry: Entry, cx: &Context, theme: &Theme) -> (Span<'static>, Span<'static>) {
     match (entry.attempt(cx), entry.result(cx)) {
-        (Some(attempt), _) if attempt.record.id.is_task => {
+        (Some(attempt), _) if attempt.record.id.is_tutorial => {
             let (passed, total) = (attempt.record.steps_passed, attempt.exercise.steps.len());
             (theme.running(), Span::styled(format!("{passed} of {total} steps done"), theme.busy))
         }
@@ -117,7 +117,7 @@ fn state(entry: Entry, cx: &Context, theme: &Theme) -> (Span<'static>, Span<'sta
 fn describe_result(record: &ExerciseRecord, cx: &Context) -> String {
     let Some((ending, time)) = record.end else { return String::new() };
     let day = cx.offset.unwrap_or(jiff::tz::Offset::UTC).to_datetime(time).strftime("%-d %b");
-    let by = if record.id.is_task { String::new() } else { format!(" · {}", ending.label()) };
+    let by = if record.id.is_tutorial { String::new() } else { format!(" · {}", ending.label()) };
     format!("{day}{by} · {}", record.help_summary().as_deref().unwrap_or("no help"))
 }
 
@@ -136,10 +136,10 @@ fn describe(entry: Entry, cx: &Context, theme: &Theme, width: usize) -> Vec<Line
     prose::lines(&Block::Text(text), theme, width)
 }
 
-/// The steps of a task. Those of a fault would give it away.
+/// The steps of a tutorial. Those of a fault would give it away.
 fn steps(entry: Entry, theme: &Theme) -> Vec<Line<'static>> {
-    let task = entry.exercise().filter(|exercise| !exercise.is_fault());
-    let steps = task.into_iter().flat_map(|task| &task.steps).zip(1..);
+    let tutorial = entry.exercise().filter(|exercise| !exercise.is_fault());
+    let steps = tutorial.into_iter().flat_map(|tutorial| &tutorial.steps).zip(1..);
     steps
         .map(|(step, number)| {
             Line::from(vec![theme.muted(format!("{number}  ")), step.goal.as_str().into()])
