@@ -13,7 +13,7 @@ pub const UNIT: &str = "etcd.service";
 /// Defines the shell functions `find_etcd` and `describe_process`.
 pub(super) const FUNCTIONS: &str = include_str!("process.sh");
 
-/// The part of the survey that [`Process::parse`] reads.
+/// The part of the survey that `Process::parse` reads.
 #[must_use]
 pub fn script() -> Script {
     Script::builder()
