@@ -22,3 +22,9 @@ ExecStart=$(command -v etcd)
 WantedBy=multi-user.target
 UNIT
 systemctl daemon-reload
+
+# etcd refuses to add a member until it has been connected to all others for 5 s.
+for _ in $(seq 15); do
+  journalctl -q -u etcd --since -6s | grep -q 'became active' || break
+  sleep 1
+done
