@@ -228,7 +228,7 @@ fn tui() -> Vec<Test> {
         operator::promise_3_the_files_are_written_at_go_and_not_by_a_killed_wizard => installed(3),
         operator::the_lab_built_by_hand_is_opened_from_welcome => installed(3),
         replay::the_replay_matches_the_live_screen_in_every_cell => cluster(3).gate(),
-        replay::a_recorded_shell_is_replayed_without_the_key_that_it_showed => installed(3),
+        replay::a_recorded_shell_is_replayed_without_the_key_that_it_showed => bare(3),
         review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(5),
         student::the_cluster_answers_predictions_and_the_report_belongs_to_the_name => image(),
         wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie).gate(),
