@@ -52,6 +52,10 @@ fn assert_diagnosed(lab: &Lab, session: &mut Session, mistake: &Mistake<'_>) {
     let mut best = Duration::MAX;
     for again in [false, true, true] {
         if again {
+            if !mistake.exits {
+                session.press("\x03");
+                wait_for_prompt(session);
+            }
             for (line, screen) in mistake.undo {
                 session.press(&format!("{line}\r"));
                 session.wait_longer(screen, STEP_TIMEOUT_FACTOR);
@@ -135,7 +139,7 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
         // Use one line, because sudo would pass type-ahead to its command.
         command: &lab_commands(Step::Start).replace('\r', "; "),
         exits: false,
-        undo: &[("\x03systemctl stop etcd", "✗ running")],
+        undo: &[("systemctl stop etcd", "✗ running")],
         explanation: "Not stuck: waiting for the others",
     };
     assert_diagnosed(lab, &mut session, &alone);
