@@ -4,10 +4,12 @@
 //! into types that are valid by construction.
 
 pub mod address;
+pub(crate) mod application;
 pub mod backup;
 mod character;
 pub mod digest;
 pub mod etcd;
+pub(crate) mod extra_name;
 pub mod file;
 pub mod identity;
 pub mod kubeadm;

@@ -9,6 +9,7 @@ mod cost;
 pub mod describe;
 mod embedded;
 mod expired;
+pub(crate) mod extra_names;
 pub mod files;
 #[expect(clippy::disallowed_methods, reason = "writes a .gitignore beside the keys")]
 pub mod gitignore;

@@ -134,6 +134,30 @@ fn a_renewed_certificate_keeps_its_names_and_gains_those_of_the_members() {
 }
 
 #[test]
+fn extra_names_reach_every_new_certificate_and_a_plan_writes_none() {
+    let dir = cluster_folder();
+    let file = dir.path().join("cluster.toml");
+    let line = "[tls]\nextra_names = ['LB.etcd.test', '192.0.2.10']\n";
+    fs::write(&file, fs::read_to_string(&file).unwrap().replace("[tls]\n", line)).unwrap();
+    let names = || describe::names(&certificate(&dir, "kubernetes.pem"));
+    let before = names();
+    quorate(&dir, "certs inspect").assert().code(4);
+    quorate(&dir, "plan").assert().success();
+    assert_eq!(names(), before);
+
+    quorate(&dir, "certs renew").assert().success();
+    assert_eq!(names().dns, [before.dns, vec!["lb.etcd.test".to_owned()]].concat());
+    assert_eq!(names().ips.last().unwrap().to_string(), "192.0.2.10");
+    quorate(&dir, "certs inspect").assert().success();
+
+    quorate(&dir, "certs issue --new-ca --into new").assert().success();
+    assert_eq!(describe::names(&certificate(&dir, "new/kubernetes.pem")), names());
+    quorate(&dir, "certs request --into requests").assert().success();
+    let letter = fs::read_to_string(dir.path().join("requests/mail-to-the-CA-team.txt")).unwrap();
+    assert_eq!(letter.matches("DNS:lb.etcd.test").count(), 5, "{letter}");
+}
+
+#[test]
 fn an_expiring_api_server_certificate_is_renewed_or_reported() {
     let dir = cluster_folder();
     let current = || certificate(&dir, "k8s/apiserver-etcd-client.crt");

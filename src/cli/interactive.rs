@@ -81,6 +81,7 @@ pub(super) fn run_loop(
 ) -> Result<NextAction> {
     let mut next = RunConfig { keep_open: true, ..config.clone() };
     let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::new(&loaded.file));
+    edits.add_extra_names(&loaded, &mut next)?;
     // The cluster has been up in this session, and the current plan came from its page.
     let (mut is_up, mut is_change) = (false, false);
     let mut opens_drill = false;
@@ -144,7 +145,7 @@ pub(super) fn run_loop(
             (_, None) => return Ok(NextAction::Exit(Exit::Stopped)),
         }
         // Only a plan that applies the file shows what an edit does.
-        if next.intent != Intent::Up || next.request.operation != Operation::Apply {
+        if !next.applies_file() {
             edits.discard();
         }
         let gone = [&config.request, &next.request].map(|request| request.consents.gone.clone());

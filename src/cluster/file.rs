@@ -4,6 +4,7 @@
 //! error is one sentence with the line, the problem and the fix. The caller adds the file name.
 
 mod backup;
+mod clients;
 pub(crate) mod edit;
 mod error;
 mod etcd;
@@ -80,7 +81,7 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         return Err(error_at(version.line, Problem::Version(version.value)));
     }
     root.reject_unknown_keys(&[
-        "version", "name", "token", "ssh", "tls", "etcd", "backup", "members",
+        "version", "name", "token", "used_for", "ssh", "tls", "etcd", "backup", "members",
     ])?;
     let places = BaseDirs { dir, home };
     let table = root.table("etcd", "in [etcd]")?;
@@ -100,7 +101,12 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         etcd.settings = etcd::settings(&table)?;
     }
     etcd.backup = backup::policy(&root, &cluster.data_dir)?;
-    Ok(Spec { cluster: Arc::new(cluster), etcd: Arc::new(etcd) })
+    Ok(Spec {
+        cluster: Arc::new(cluster),
+        etcd: Arc::new(etcd),
+        used_for: clients::used_for(&root)?,
+        extra_names: clients::extra_names(&root)?,
+    })
 }
 
 fn ssh(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Login, FileError> {
@@ -125,7 +131,7 @@ fn login(
 
 fn tls(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<TlsPaths, FileError> {
     let tls = root.required("tls", |root, _| root.table("tls", "in [tls]"))?;
-    tls.reject_unknown_keys(&["ca", "cert", "key", "client_ca"])?;
+    tls.reject_unknown_keys(&["ca", "cert", "key", "client_ca", "extra_names"])?;
     let path = |key| tls.required(key, |tls, key| tls.path(key, places.dir, places.home));
     if let Some(ca) = tls.text("ca")?.filter(|ca| ca.value.contains("{member}")) {
         return Err(error_at(ca.line, Problem::CaPerMember));

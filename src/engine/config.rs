@@ -7,7 +7,7 @@ use crate::{
     cluster::{Cluster, Identity},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
     reconcile::KnownCluster,
-    steps::Request,
+    steps::{Operation, Request},
 };
 
 #[derive(Clone)]
@@ -58,6 +58,12 @@ pub struct ReviewedPlan {
 }
 
 impl RunConfig {
+    /// Whether the run makes the cluster match its file, unlike a check or a restart.
+    #[must_use]
+    pub fn applies_file(&self) -> bool {
+        self.intent == Intent::Up && self.request.operation == Operation::Apply
+    }
+
     /// Reads the current contents of `cluster.lock`.
     #[must_use]
     pub fn known_cluster(&self) -> Option<KnownCluster> {

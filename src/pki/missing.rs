@@ -18,7 +18,7 @@ use super::{
     pem,
     set::{CA_DAYS, subject},
 };
-use crate::cluster::{Cluster, Member};
+use crate::cluster::{Cluster, Member, extra_name::ExtraName};
 
 /// A request to issue missing certificates.
 #[derive(Clone, Copy, Debug)]
@@ -68,6 +68,7 @@ impl Owner<'_> {
         &self,
         ca: &Authority,
         old: Option<&X509>,
+        extra_names: &[ExtraName],
         now_unix: i64,
         days: u32,
     ) -> Result<Pair, IssueError> {
@@ -81,7 +82,7 @@ impl Owner<'_> {
                 extra.ips.retain(|ip| !subject.ips.contains(ip));
                 subject.dns.extend(extra.dns);
                 subject.ips.extend(extra.ips);
-                ca.issue(&subject, now_unix, days)
+                ca.issue(&subject.with_names(extra_names), now_unix, days)
             }
             Self::Client(client) => {
                 ca.issue_client(common_name.unwrap_or(client.common_name()), now_unix, days)
@@ -112,13 +113,15 @@ impl<'a> Wanted<'a> {
     /// # Errors
     /// If the existing CA cannot sign.
     pub fn issue(&self, now_unix: i64, days: u32) -> Result<Issued, BadAuthority> {
-        self.reissue(&OldCertificates::default(), now_unix, days)
+        self.reissue(&OldCertificates::default(), &[], now_unix, days)
     }
 
     /// Like [`Self::issue`], but also replaces the `old` certificates, and keeps their names.
+    /// The members also get the `extra_names`.
     pub(crate) fn reissue(
         &self,
         old: &OldCertificates,
+        extra_names: &[ExtraName],
         now_unix: i64,
         days: u32,
     ) -> Result<Issued, BadAuthority> {
@@ -147,7 +150,7 @@ impl<'a> Wanted<'a> {
             let ca = self.authority(ca, names(ca), new, &mut issued, now_unix, days)?;
             for (owner, [cert, key]) in missing {
                 let old = old.0.get(&self.folder.join(&cert)).and_then(Option::as_ref);
-                let pair = owner.issue(&ca, old, now_unix, days)?;
+                let pair = owner.issue(&ca, old, extra_names, now_unix, days)?;
                 issued.set.public.push((cert, pair.cert_pem));
                 issued.set.private.push((key, pair.key_pem));
             }

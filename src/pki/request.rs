@@ -18,7 +18,7 @@ use super::{
     Set, Subject,
     set::{format_alt_names, subject},
 };
-use crate::cluster::{Member, Secret};
+use crate::cluster::{Member, Secret, extra_name::ExtraName};
 
 /// The file name of the cover letter.
 pub const LETTER: &str = "mail-to-the-CA-team.txt";
@@ -33,14 +33,27 @@ pub fn request_for(
     members: &[&Member],
     problems: &[String],
 ) -> Result<Set, ErrorStack> {
+    request_with_names(cluster, members, &[], problems)
+}
+
+/// Like [`request_for`], and each member also asks for the `extra_names`.
+pub(crate) fn request_with_names(
+    cluster: &str,
+    members: &[&Member],
+    extra_names: &[ExtraName],
+    problems: &[String],
+) -> Result<Set, ErrorStack> {
+    let subject_of =
+        |member: &&Member| subject(member.name.as_str(), &[member]).with_names(extra_names);
+    let subjects: Vec<_> = members.iter().map(subject_of).collect();
     let mut set = Set::default();
-    for member in members {
-        let name = member.name.as_str();
-        let (csr, key) = create_csr(&subject(name, &[member]))?;
+    for subject in &subjects {
+        let name = &subject.common_name;
+        let (csr, key) = create_csr(subject)?;
         set.public.push((format!("{name}.csr"), csr));
         set.private.push((format!("{name}-key.pem"), key));
     }
-    set.public.push((LETTER.to_owned(), cover_letter(cluster, members, problems).into_bytes()));
+    set.public.push((LETTER.to_owned(), cover_letter(cluster, &subjects, problems).into_bytes()));
     Ok(set)
 }
 
@@ -70,8 +83,8 @@ fn create_csr(subject: &Subject) -> Result<(Vec<u8>, Secret), ErrorStack> {
     Ok((request.build().to_pem()?, Secret::new(key.private_key_to_pem_pkcs8()?)))
 }
 
-fn cover_letter(cluster: &str, members: &[&Member], problems: &[String]) -> String {
-    let count = match members {
+fn cover_letter(cluster: &str, subjects: &[Subject], problems: &[String]) -> String {
+    let count = match subjects {
         [_] => "1 certificate".to_owned(),
         many => format!("{} certificates", many.len()),
     };
@@ -83,10 +96,9 @@ fn cover_letter(cluster: &str, members: &[&Member], problems: &[String]) -> Stri
         format!("Please sign the attached certificate requests for the etcd cluster {cluster}:"),
         String::new(),
     ];
-    for member in members {
-        lines.push(format!("  {}.csr", member.name));
-        lines
-            .push(format!("      {}", format_alt_names(&subject(member.name.as_str(), &[member]))));
+    for subject in subjects {
+        lines.push(format!("  {}.csr", subject.common_name));
+        lines.push(format!("      {}", format_alt_names(subject)));
     }
     lines.extend(
         [

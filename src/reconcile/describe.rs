@@ -101,7 +101,11 @@ fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
         {
             false
         }
-        (Subject::Certificate, _) if change.ca_stage == CaStage::AcceptBoth && is_usable => false,
+        (Subject::Certificate | Subject::CertificateNames, _)
+            if change.ca_stage == CaStage::AcceptBoth && is_usable =>
+        {
+            false
+        }
         (_, action) => action.is_some_and(runs),
     }
 }

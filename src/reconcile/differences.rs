@@ -101,6 +101,10 @@ pub(super) fn values(
                     .map(|Replacement { old, new }| Difference::new(subject, old, Some(new))),
             );
         }
+        if !tls.new_names.is_empty() {
+            let names = tls.new_names.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+            all.push(Difference::new(Subject::CertificateNames, None, Some(names)));
+        }
     }
     all.extend(facts.previous_data_dir.as_ref().map(|previous| {
         let [old, new] = [&previous.dir, &cluster.data_dir].map(|dir| dir.display().to_string());
@@ -209,7 +213,7 @@ pub(super) fn action_for(subject: &Subject) -> Option<Action> {
     match subject {
         Subject::Setting { .. } => Some(Action::WriteMemberSettings),
         Subject::Ca => Some(Action::WriteCaFiles),
-        Subject::Certificate => Some(Action::WriteCertificates),
+        Subject::Certificate | Subject::CertificateNames => Some(Action::WriteCertificates),
         Subject::BackupTimer | Subject::BackupSetting { .. } => Some(Action::ScheduleBackups),
         Subject::Task { task } => corrective_action(task),
         _ => None,

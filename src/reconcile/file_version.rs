@@ -109,6 +109,7 @@ fn fingerprint(difference: &Difference, side: Side) -> u32 {
         Subject::EtcdVersion => "version".to_owned(),
         Subject::Ca => "ca".to_owned(),
         Subject::Certificate => "certificate".to_owned(),
+        Subject::CertificateNames => "certificate names".to_owned(),
         Subject::BackupTimer => "backup".to_owned(),
         Subject::DataDir => "data_dir".to_owned(),
         _ => String::new(),

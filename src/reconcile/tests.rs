@@ -49,6 +49,7 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
             has_same_cas: true,
             other_cas: BTreeSet::new(),
             other_names: BTreeSet::new(),
+            new_names: BTreeSet::new(),
             ca_change: None,
             certificate_change: None,
         });

@@ -54,6 +54,8 @@ pub enum Subject {
     OldCa,
     /// A member's certificate, by its fingerprint and its expiry date.
     Certificate,
+    /// The new value lists the names and addresses that a member's certificate gains.
+    CertificateNames,
     /// The timer for scheduled backups as a whole.
     BackupTimer,
     /// One key of `[backup]`.
@@ -129,6 +131,7 @@ impl fmt::Display for Difference {
             Subject::Ca => write!(f, "CA {old} → {new}"),
             Subject::OldCa => f.write_str("it stops accepting the old CA"),
             Subject::Certificate => write!(f, "certificate {old} → {new}"),
+            Subject::CertificateNames => write!(f, "new names {new}"),
             Subject::BackupTimer => write!(f, "scheduled backups {old} → {new}"),
             Subject::BackupSetting { key } if self.new.is_none() => write!(f, "`{key}` removed"),
             Subject::BackupSetting { key } if key == "after" => write!(f, "`after` runs `{new}`"),

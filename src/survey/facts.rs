@@ -158,6 +158,8 @@ pub struct Tls {
     pub other_cas: BTreeSet<String>,
     /// The names and addresses that only the node's certificate has.
     pub other_names: BTreeSet<String>,
+    /// The names and addresses that the local certificate adds to the node's.
+    pub new_names: BTreeSet<String>,
     /// Identifies the node's CA files and the local ones, if they differ.
     pub ca_change: Option<Replacement>,
     /// Identifies the node's certificate and the local one, if they differ.

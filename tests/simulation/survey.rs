@@ -145,6 +145,7 @@ impl Operator {
             has_same_cas: machine.trusted_cas == ours,
             other_cas: others.map(|ca: u8| ca.to_string()).collect(),
             other_names: BTreeSet::new(),
+            new_names: BTreeSet::new(),
         }
     }
 

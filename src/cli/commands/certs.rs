@@ -21,8 +21,8 @@ use crate::{
     },
     exit::Exit,
     pki::{
-        Authority, BadAuthority, Verdict, gitignore, inspect_files,
-        missing::{Issued, Wanted},
+        Authority, BadAuthority, Verdict, extra_names, files, gitignore, inspect_files,
+        missing::{Issued, OldCertificates, Wanted},
     },
     plain::lines::Paint,
 };
@@ -107,9 +107,11 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
             for member in &loaded.cluster.members {
                 writeln!(io::stdout(), "{}", member.name)?;
                 let checks = inspect_files(&loaded.cluster.tls, member, now);
-                let checks = checks.map_err(|error| {
+                let mut checks = checks.map_err(|error| {
                     usage_error(format!("failed to read the certificates: {error}"))
                 })?;
+                let certificate = files::read(&loaded.cluster.tls.cert_of(&member.name))?;
+                extra_names::require(&mut checks, &certificate, &loaded.extra_names);
                 print_checks(&mut io::stdout(), paint, &checks)?;
                 worst = checks.iter().map(|row| row.verdict).fold(worst, Verdict::max);
             }
@@ -145,7 +147,8 @@ pub(super) fn issue(
     let new_client_ca = is_company_ca.then(|| ca.with_file_name("client-ca.pem"));
     let client_ca = new_client_ca.as_deref().or(loaded.etcd.client_ca.as_deref());
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
-    let Issued { set, ca_keys } = wanted.issue(now, days).map_err(|error| {
+    let issued = wanted.reissue(&OldCertificates::default(), &loaded.extra_names, now, days);
+    let Issued { set, ca_keys } = issued.map_err(|error| {
         let advice = match error {
             BadAuthority::NoKey { .. } => "; to ask its CA team: quorate certs request",
             _ => "",

@@ -17,13 +17,14 @@ use crate::{
         support::{
             artifacts,
             find::LoadedCluster,
-            launch::{load_cluster, open_vault, run_config},
+            launch::{load_cluster, open_renewed_vault, open_vault, run_config, write_renewals},
             lock_file,
             machines::ssh_connector,
+            renewal::{self, Renewal},
         },
     },
     cluster::{Cluster, Identity, MemberName, Release},
-    engine::{Vault, VaultError, evaluate, observe},
+    engine::{RunConfig, Vault, VaultError, evaluate, observe},
     event::{Finding, Intent, Severity},
     exit::Exit,
     plain::{ask, lines},
@@ -72,9 +73,18 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     if args.form == Some(PlanFormat::Puppet) {
         return print_manifest(&loaded, args);
     }
-    let node_files = load_node_files(&loaded)?;
+    // A script refers to the keys on this computer, so it cannot have one that is not written yet.
+    let vault =
+        (args.form.is_none() && !loaded.extra_names.is_empty()).then(|| open_vault(&loaded));
+    let renewal = vault.and_then(|vault| renewal::add_extra_names(&loaded, &*vault.ok()?));
+    let renewals = renewal.as_slice();
+    let node_files = match renewal {
+        Some(_) => open_renewed_vault(&loaded, renewals)?.node_files().clone(),
+        None => load_node_files(&loaded)?,
+    };
     let (surveys, assessment, basis) = if args.live {
-        let (surveys, assessment) = survey(&loaded, &node_files, args.accept_new_host_keys)?;
+        let (surveys, assessment) =
+            survey(&loaded, &node_files, renewals, args.accept_new_host_keys)?;
         (surveys, Some(assessment), Basis::Surveyed)
     } else {
         (assumed_surveys(&loaded, args.release), None, Basis::Assumed(args.release))
@@ -87,6 +97,7 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
             plan = plan.with_changes(&node_files, &surveys, assessment, assessment.plan());
         }
         if args.save {
+            write_renewals(renewals)?;
             let plan_id = plan.number();
             let file = artifacts::save_plan(&loaded, &plan_id, &plan.ticket())
                 .map_err(|error| refusal_error(format!("not saved: {error}")))?;
@@ -100,7 +111,12 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
         if global.json { json(cluster, &plan)? } else { plan.text(&plan.table(), global.verbose) }
     };
     io::stdout().write_all(text.as_bytes())?;
-    if args.live { report_preflight(&loaded, &surveys) } else { Ok(Exit::Success) }
+    if renewal.is_some() && !args.save && !global.quiet {
+        let note = "`up` issues certificates with the extra names, so its plan gets another number; \
+                    to keep one, use --live --save";
+        writeln!(io::stderr(), "quorate: {note}")?;
+    }
+    if args.live { report_preflight(&loaded, &surveys, renewals) } else { Ok(Exit::Success) }
 }
 
 fn assumed_surveys(loaded: &LoadedCluster, release: Release) -> BTreeMap<MemberName, SurveyedNode> {
@@ -130,8 +146,10 @@ fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
 fn report_preflight(
     loaded: &LoadedCluster,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
+    renewals: &[Renewal],
 ) -> Result<Exit> {
     let Ok(config) = run_config(loaded, Intent::Up) else { return Ok(Exit::Success) };
+    let config = RunConfig { vault: open_renewed_vault(loaded, renewals)?, ..config };
     let (_, findings) =
         evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys.clone()));
     for line in findings
@@ -173,6 +191,7 @@ fn load_node_files(loaded: &LoadedCluster) -> Result<BTreeMap<MemberName, NodeFi
 fn survey(
     loaded: &LoadedCluster,
     node_files: &BTreeMap<MemberName, NodeFiles>,
+    renewals: &[Renewal],
     accept_new: bool,
 ) -> Result<(BTreeMap<MemberName, SurveyedNode>, Assessment)> {
     let prompter = Arc::new(ask::TerminalPrompter);
@@ -182,7 +201,7 @@ fn survey(
     let mut surveys = observe::survey_all(
         &loaded.cluster,
         node_files,
-        open_vault(loaded).ok().as_deref(),
+        open_renewed_vault(loaded, renewals).ok().as_deref(),
         &connector,
         known.as_ref(),
     )

@@ -19,7 +19,7 @@ use crate::{
         user_files::read_text,
     },
     cluster::MemberName,
-    engine::Vault,
+    engine::{RunConfig, Vault},
     event::words::capitalize,
     pki::{Verdict, inspect_files},
     sanitize,
@@ -59,6 +59,21 @@ impl PendingEdits {
         let mut edits = self.lock();
         let (_, loaded) = self.read(&mut edits)?;
         edits.renewals.push(renewal::issue_all(&loaded, days)?);
+        Ok(())
+    }
+
+    /// Gives a run that applies the cluster file certificates with the file's extra names.
+    pub(super) fn add_extra_names(
+        &self,
+        loaded: &LoadedCluster,
+        config: &mut RunConfig,
+    ) -> Result<()> {
+        if config.applies_file()
+            && let Some(renewal) = renewal::add_extra_names(loaded, &config.vault)
+        {
+            self.lock().renewals.push(renewal);
+            config.vault = self.open_vault(loaded)?;
+        }
         Ok(())
     }
 

@@ -20,7 +20,7 @@ use super::{
     find::{LoadedCluster, find},
     lock_file,
     machines::{ensure_readable, ssh_connector, student},
-    renewal::Renewal,
+    renewal::{self, Renewal},
     terminal_table::terminal_table,
 };
 use crate::{
@@ -143,12 +143,22 @@ pub(crate) fn plain_connector(
 pub(crate) fn run_engine<W: Write>(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
-    config: RunConfig,
+    mut config: RunConfig,
     connector: Arc<SshConnector>,
     reporter: &mut Reporter<W>,
 ) -> Result<Ended> {
     let _lock = claim_cluster(loaded, &config)?;
     let mut log = create_log(&config)?;
+    let mut renewals = Vec::new();
+    if config.applies_file() {
+        renewals.extend(renewal::add_extra_names(loaded, &config.vault));
+    }
+    if !renewals.is_empty() {
+        config.vault = open_renewed_vault(loaded, &renewals)?;
+    }
+    if config.approved {
+        write_renewals(&renewals)?;
+    }
     let must_ask = config.is_mutating() && !config.approved;
     let mut danger = config.request.operation.snapshot().map(|_| Danger::Restore);
     let run = engine::start(config, connector).wrap_err("failed to start")?;
@@ -166,7 +176,8 @@ pub(crate) fn run_engine<W: Write>(
                 danger.get_or_insert(Danger::NewCa);
             }
             RunEvent::Ready if must_ask => {
-                result = result.and(confirm_start(global, loaded, danger, &run.commands));
+                let renewals = std::mem::take(&mut renewals);
+                result = result.and(confirm_start(global, loaded, danger, renewals, &run.commands));
             }
             RunEvent::RunEnded { ended: outcome } => {
                 ended = *outcome;
@@ -211,11 +222,13 @@ enum Danger {
     NewCa,
 }
 
-/// Asks for confirmation on a separate thread, so that Ctrl-C still stops the run.
+/// Asks for confirmation on a separate thread, so that Ctrl-C still stops the run. The `renewals`
+/// are written once the user agrees.
 fn confirm_start(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
     danger: Option<Danger>,
+    renewals: Vec<Renewal>,
     commands: &Sender<RunCommand>,
 ) -> Result<()> {
     let name = &loaded.cluster.name;
@@ -243,12 +256,21 @@ fn confirm_start(
     }
     let commands = commands.clone();
     thread::Builder::new().name("go".to_owned()).spawn(move || {
-        let go = ask::line(&text).is_some_and(|answer| answer.trim() == word);
+        let mut go = ask::line(&text).is_some_and(|answer| answer.trim() == word);
+        if go && let Err(error) = write_renewals(&renewals) {
+            let _ = writeln!(io::stderr(), "quorate: {error:#}");
+            go = false;
+        }
         let command = if go { RunCommand::Go } else { RunCommand::Stop { at_once: false } };
         // The send fails if the run has already ended.
         let _ = commands.send(command);
     })?;
     Ok(())
+}
+
+pub(crate) fn write_renewals(renewals: &[Renewal]) -> Result<()> {
+    let written = renewals.iter().try_for_each(|renewal| renewal.write().map(drop));
+    written.map_err(|error| refusal_error(format!("failed to write the certificates: {error}")))
 }
 
 /// The first Ctrl-C stops the run between two changes. A second one, SIGTERM or SIGHUP stops it

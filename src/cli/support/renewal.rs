@@ -11,15 +11,17 @@ use super::{artifacts::move_aside, find::LoadedCluster};
 use crate::{
     cli::error::refusal_error,
     cluster::MemberName,
+    engine::Vault,
     pki::{
-        Authority, Set,
+        Authority, Bundle, Set,
         client::Client,
-        gitignore,
+        extra_names, gitignore,
         missing::{OldCertificates, Wanted},
     },
 };
 
 pub(crate) const DEFAULT_DAYS: u32 = 365;
+const DAY_SECS: i64 = 24 * 60 * 60;
 
 /// New certificates and keys, so far only in memory.
 pub(crate) struct Renewal {
@@ -97,6 +99,26 @@ pub(crate) fn issue_for(loaded: &LoadedCluster, member: &MemberName) -> Result<R
     reissue(loaded, DEFAULT_DAYS, |path| path == certificate)
 }
 
+/// Reissues the members' certificates that lack one of the cluster file's extra names. `None` if
+/// none does, or if they cannot be issued on this computer; preflight then reports the names.
+pub(crate) fn add_extra_names(loaded: &LoadedCluster, vault: &Vault) -> Option<Renewal> {
+    let now = jiff::Timestamp::now().as_second();
+    let (mut lacking, mut days) = (Vec::new(), DEFAULT_DAYS);
+    for member in &loaded.cluster.members {
+        let (files, key) = vault.tls(&member.name)?;
+        if !extra_names::missing_in(files.cert.as_bytes(), &loaded.extra_names).is_empty() {
+            lacking.push(loaded.cluster.tls.cert_of(&member.name));
+            // A new name must not shorten a certificate's life.
+            let end = Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key).ok()?.ends()?;
+            days = days.max(u32::try_from((end - now) / DAY_SECS + 1).unwrap_or(0));
+        }
+    }
+    if lacking.is_empty() {
+        return None;
+    }
+    reissue(loaded, days, |path| lacking.iter().any(|own| own == path)).ok()
+}
+
 fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) -> Result<Renewal> {
     let (ca, client_ca) = (&loaded.cluster.tls.ca, loaded.etcd.client_ca.as_deref());
     let folder = ca.parent().unwrap_or(Path::new("."));
@@ -111,6 +133,7 @@ fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) 
     let [mut certificates, _] =
         wanted.there().ok_or_else(|| eyre!("they are not in the folder of their CA"))?;
     certificates.retain(|path| replaces(path));
-    let set = wanted.reissue(&OldCertificates::read(&certificates), now, days)?.set;
+    let set =
+        wanted.reissue(&OldCertificates::read(&certificates), &loaded.extra_names, now, days)?.set;
     Ok(Renewal { folder: folder.to_owned(), set })
 }

@@ -3,7 +3,7 @@
 use std::{path::Path, sync::Arc};
 
 use super::{FileError, parse_spec, port_warning, size_warnings, write::write_spec};
-use crate::cluster::{Cluster, Etcd};
+use crate::cluster::{Cluster, Etcd, application::Application, extra_name::ExtraName};
 
 /// Everything in `cluster.toml`. [`Cluster`] and [`Etcd`] are public and cannot gain fields, so a
 /// new key gets a field here.
@@ -12,13 +12,22 @@ pub struct Spec {
     pub cluster: Arc<Cluster>,
     /// The etcd release and settings, the client CA and the backup policy.
     pub etcd: Arc<Etcd>,
+    /// The application that the screen offers to connect.
+    pub used_for: Option<Application>,
+    /// Every member's certificate has these names, besides its own.
+    pub extra_names: Vec<ExtraName>,
 }
 
 impl Spec {
     /// All other keys get their defaults.
     #[must_use]
     pub fn new(cluster: Cluster, etcd: Etcd) -> Self {
-        Self { cluster: Arc::new(cluster), etcd: Arc::new(etcd) }
+        Self {
+            cluster: Arc::new(cluster),
+            etcd: Arc::new(etcd),
+            used_for: None,
+            extra_names: Vec::new(),
+        }
     }
 
     /// Parses a cluster file. Relative paths are resolved against `dir`, and `~/` against `home`.
@@ -51,12 +60,14 @@ mod tests {
     #[test]
     fn a_file_with_every_table_is_written_without_loss() {
         let text = "version = 1\nname = 'a'\ntoken = 't'\nssh = { user = 'ops' }\n\
-                    tls = { ca = 'ca', cert = 'cert', key = 'key', client_ca = 'clients' }\n\
+                    tls = { ca = 'ca', cert = 'cert', key = 'key', client_ca = 'clients', \
+                    extra_names = ['etcd.test', '::2'] }\nused_for = 'patroni'\n\
                     etcd = { version = '3.6.17', settings = { max-wals = 7 } }\n\
                     backup = { keep = 2 }\n\
                     members = [{ name = 'n1', address = '192.0.2.1', ssh_port = 2222 }]\n";
         let spec = Spec::parse(text, Path::new("/lab"), None).unwrap();
         assert_eq!(spec.etcd.client_ca.as_deref(), Some(Path::new("/lab/clients")));
+        assert_eq!((spec.used_for, spec.extra_names.len()), (Some(Application::Patroni), 2));
         assert_eq!(Spec::parse(&spec.to_toml(), Path::new("/other"), None), Ok(spec));
     }
 }

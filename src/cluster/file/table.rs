@@ -124,6 +124,19 @@ impl<'a> Table<'a> {
         self.typed(key, "text in quotes", |value| value.as_str().map(str::to_owned))
     }
 
+    /// Reads a list of strings, each with its own line. A missing key is an empty list.
+    pub(super) fn texts(&self, key: &'static str) -> Result<Vec<Located<String>>, FileError> {
+        let found =
+            self.typed(key, "a list of texts in quotes, such as [\"a\", \"b\"]", |value| {
+                let text = |item: &Spanned<DeValue<'_>>| {
+                    let value = item.get_ref().as_str()?.to_owned();
+                    Some(Located { value, line: line_at(self.text, &item.span()) })
+                };
+                value.as_array()?.iter().map(text).collect()
+            })?;
+        Ok(found.map(|found| found.value).unwrap_or_default())
+    }
+
     pub(super) fn integer(&self, key: &'static str) -> Result<Option<Located<i64>>, FileError> {
         self.typed(key, "a whole number", |value| {
             let number = value.as_integer()?;

@@ -22,7 +22,7 @@ pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
 
 pub(super) fn write_spec(spec: &Spec) -> String {
     // Without `..`, a new field does not compile until it is written too.
-    let Spec { cluster, etcd } = spec;
+    let Spec { cluster, etcd, used_for, extra_names } = spec;
     let mut lines = vec![
         "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
             .to_owned(),
@@ -30,12 +30,15 @@ pub(super) fn write_spec(spec: &Spec) -> String {
         line("name", cluster.name.as_str()),
         "# Must be different for each of your clusters; it is part of every ID.".to_owned(),
         line("token", cluster.token.as_str()),
+    ];
+    lines.extend(used_for.map(|application| line("used_for", application.id())));
+    lines.extend([
         String::new(),
         "# How to log in. Anything left out comes from ~/.ssh/config, the agent and ssh's \
          defaults."
             .to_owned(),
         "[ssh]".to_owned(),
-    ];
+    ]);
     lines.extend(login(&cluster.login, ""));
     lines.extend([
         String::new(),
@@ -45,6 +48,10 @@ pub(super) fn write_spec(spec: &Spec) -> String {
         path("cert", &cluster.tls.cert),
         path("key", &cluster.tls.key),
     ]);
+    if !extra_names.is_empty() {
+        let names: Vec<_> = extra_names.iter().map(ToString::to_string).collect();
+        lines.push(format!("extra_names = {}", Value::from(names)));
+    }
     lines.extend(etcd.client_ca.iter().flat_map(|ca| {
         let comment = "# Only certificates of this CA can connect as clients.";
         [comment.to_owned(), path("client_ca", ca)]

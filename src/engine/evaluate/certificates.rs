@@ -1,13 +1,16 @@
 //! Preflight checks of the certificates on this computer.
 
-use std::collections::BTreeMap;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+};
 
 use crate::{
     cluster::{Member, MemberName},
     engine::config::RunConfig,
     event::words::all,
     findings::{Diagnosis, found},
-    pki::{Bundle, Check, Need, Requirement, Verdict, inspect::BadBundle},
+    pki::{Bundle, Check, Need, Requirement, Verdict, extra_names, inspect::BadBundle},
     steps::SurveyedNode,
 };
 
@@ -49,7 +52,20 @@ pub(super) fn check(
         problem.finding("member", node, &owners)
     });
     let client = client_problems(config).into_iter();
-    members.chain(client.map(|problem| problem.finding("client", None, ""))).collect()
+    let client = client.map(|problem| problem.finding("client", None, ""));
+    members.chain(client).chain(missing_extra_names(config)).collect()
+}
+
+/// `up` adds the names by itself if it has the CA's key, so it gets here only without the key.
+fn missing_extra_names(config: &RunConfig) -> Option<Diagnosis> {
+    let (wanted, files) = (&config.vault.spec().extra_names, config.vault.node_files().values());
+    let missing = files.flat_map(|files| extra_names::missing_in(files.cert.as_bytes(), wanted));
+    let names: Vec<_> = missing.collect::<BTreeSet<_>>().iter().map(ToString::to_string).collect();
+    let key =
+        if config.applies_file() { "extra-names-missing/no-key" } else { "extra-names-missing" };
+    let values: [(_, &dyn Display); 2] =
+        [("names", &names.join(", ")), ("cluster", &config.cluster.name)];
+    (!names.is_empty()).then(|| found(key, None, &values))
 }
 
 fn member_problems(

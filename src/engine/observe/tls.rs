@@ -51,6 +51,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             has_same_cas: true,
             other_cas: BTreeSet::new(),
             other_names: BTreeSet::new(),
+            new_names: BTreeSet::new(),
             ca_change: None,
             certificate_change: None,
         };
@@ -92,6 +93,11 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
         has_same_cas: has_same_cas(files, facts),
         other_cas,
         other_names: &node_names - &names(&local_chain),
+        new_names: if chain.is_empty() {
+            BTreeSet::new()
+        } else {
+            &names(&local_chain) - &node_names
+        },
         ca_change: replacement(
             &[cas, node_client_cas],
             &[local_cas, local_client_cas],

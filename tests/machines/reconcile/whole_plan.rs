@@ -130,7 +130,9 @@ fn is_item_of(subject: &Subject, item: &str) -> bool {
     match subject {
         Subject::Setting { flag } => item == variable(flag),
         Subject::Ca | Subject::OldCa => item == "/etc/etcd/ca.pem",
-        Subject::Certificate => item.starts_with("/etc/etcd/kubernetes"),
+        Subject::Certificate | Subject::CertificateNames => {
+            item.starts_with("/etc/etcd/kubernetes")
+        }
         Subject::BackupTimer | Subject::BackupSetting { .. } => has(&["quorate-backup"]),
         Subject::DataDir => {
             item == "data" || has(&["ETCD_DATA_DIR", "/etcd.service", "quorate-backup"])

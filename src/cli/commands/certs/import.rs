@@ -27,7 +27,7 @@ use crate::{
     exit::Exit,
     pki::{
         Need, Set, gitignore,
-        request::request_for,
+        request::request_with_names,
         sort::{Column, File, Sorted},
     },
     plain::{ask::TerminalPrompter, lines::Paint},
@@ -109,7 +109,7 @@ pub(crate) fn request(target: &Target, into: Option<&Path>) -> Result<Exit> {
         None => next_request_dir(cluster_dir(&loaded)).map_err(usage_error)?,
     };
     let members: Vec<_> = loaded.cluster.members.iter().collect();
-    let set = request_for(loaded.cluster.name.as_str(), &members, &[])
+    let set = request_with_names(loaded.cluster.name.as_str(), &members, &loaded.extra_names, &[])
         .wrap_err("failed to create the requests")?;
     write(&set, &into)?;
     Ok(Exit::Success)

@@ -29,7 +29,8 @@ fn renewal_note(cx: &Context) -> Option<String> {
         && changed().all(|file| [layout::CERT, layout::KEY].contains(&file.path.as_str()))
         && cx.run.operation_kind() == OperationKind::Apply
         && differences.all(|difference| {
-            difference.subject == Subject::Certificate && difference.cost == Some(Cost::Nothing)
+            matches!(difference.subject, Subject::Certificate | Subject::CertificateNames)
+                && difference.cost == Some(Cost::Nothing)
         })
         && cx.run.changes.voters().iter().all(|voter| cx.run.changes.is_up(voter));
     let (day, _) = cx.certificate_expiry()?;
