@@ -1,7 +1,8 @@
 //! Reads a few keys from etcd's database, so that a snapshot can be judged without etcd's tools.
 //!
 //! The format is bbolt's (`internal/common/{meta,page}.go`): a B+tree of buckets, each a B+tree of
-//! keys. Every function returns `None` for a malformed file.
+//! keys. Its numbers have the byte order of the machine that wrote it. Every function returns `None`
+//! for a malformed file.
 
 mod check;
 
@@ -19,6 +20,7 @@ const MAX_VALUE_BYTES: u64 = 8192;
 
 pub(super) struct Database<'a> {
     file: &'a File,
+    order: ByteOrder,
     page_bytes: u64,
     root: Bucket,
     /// The size according to the meta page.
@@ -35,24 +37,54 @@ pub(super) struct Entry {
     value_bytes: u64,
 }
 
+#[derive(Clone, Copy)]
+enum ByteOrder {
+    Little,
+    /// Only s390x, among the architectures that etcd supports.
+    Big,
+}
+
+impl ByteOrder {
+    /// The order in which the file has bbolt's magic number.
+    fn of(file: &File) -> Option<Self> {
+        [Self::Little, Self::Big].into_iter().find(|order| order.read(file, 16, 4) == Some(MAGIC))
+    }
+
+    fn read(self, file: &File, offset: u64, len: u64) -> Option<u64> {
+        read(file, offset, len).map(|bytes| self.decode(&bytes))
+    }
+
+    fn field(self, bytes: &[u8], offset: usize, len: usize) -> Option<u64> {
+        Some(self.decode(bytes.get(offset..)?.get(..len)?))
+    }
+
+    fn decode(self, bytes: &[u8]) -> u64 {
+        let append = |sum: u64, byte: &u8| sum << 8 | u64::from(*byte);
+        match self {
+            Self::Little => bytes.iter().rev().fold(0, append),
+            Self::Big => bytes.iter().fold(0, append),
+        }
+    }
+}
+
 impl<'a> Database<'a> {
     pub(super) fn has_magic(file: &File) -> bool {
-        number(file, 16, 4) == Some(MAGIC)
+        ByteOrder::of(file).is_some()
     }
 
     /// Uses the newer of the two meta pages, or like bbolt the other one if that write was torn.
     pub(super) fn open(file: &'a File) -> Option<Self> {
-        let page_bytes =
-            number(file, 24, 4).filter(|bytes| Self::has_magic(file) && *bytes >= 512)?;
-        let metas = [0, page_bytes].into_iter().filter(|page| is_valid_meta(file, *page));
-        let meta = metas.max_by_key(|page| number(file, page + 64, 8))?;
-        let offset = |field: u64| number(file, meta + field, 8)?.checked_mul(page_bytes);
-        Some(Self { file, page_bytes, root: Bucket(offset(32)?), bytes: offset(56)? })
+        let order = ByteOrder::of(file)?;
+        let page_bytes = order.read(file, 24, 4).filter(|bytes| *bytes >= 512)?;
+        let metas = [0, page_bytes].into_iter().filter(|page| is_valid_meta(file, order, *page));
+        let meta = metas.max_by_key(|page| order.read(file, page + 64, 8))?;
+        let offset = |field: u64| order.read(file, meta + field, 8)?.checked_mul(page_bytes);
+        Some(Self { file, order, page_bytes, root: Bucket(offset(32)?), bytes: offset(56)? })
     }
 
     pub(super) fn bucket(&self, name: &str) -> Option<Bucket> {
         let offset = self.find(self.root, name)?.value_offset;
-        match number(self.file, offset, 8)? {
+        match self.number(offset, 8)? {
             // A small bucket's page follows its header.
             0 => Some(Bucket(offset + HEADER_BYTES)),
             page => page.checked_mul(self.page_bytes).map(Bucket),
@@ -82,13 +114,12 @@ impl<'a> Database<'a> {
             let Some(page) = pages.pop().filter(|_| entries.len() < limit) else {
                 return Some(entries);
             };
-            let kind = number(self.file, page.checked_add(8)?, 2)?;
-            let elements = (1..=number(self.file, page + 10, 2)?).map(|n| page + n * HEADER_BYTES);
+            let kind = self.number(page.checked_add(8)?, 2)?;
+            let elements = (1..=self.number(page + 10, 2)?).map(|n| page + n * HEADER_BYTES);
             match kind {
                 BRANCH_PAGE => {
                     for element in elements {
-                        pages
-                            .push(number(self.file, element + 8, 8)?.checked_mul(self.page_bytes)?);
+                        pages.push(self.number(element + 8, 8)?.checked_mul(self.page_bytes)?);
                     }
                 }
                 LEAF_PAGE => {
@@ -103,18 +134,22 @@ impl<'a> Database<'a> {
     }
 
     fn leaf_entry(&self, element: u64) -> Option<Entry> {
-        let field = |index: u64| number(self.file, element + 4 * index, 4);
+        let field = |index: u64| self.number(element + 4 * index, 4);
         let (key_offset, key_bytes) = (element + field(1)?, field(2)?);
         let key = read(self.file, key_offset, key_bytes)?;
         Some(Entry { key, value_offset: key_offset + key_bytes, value_bytes: field(3)? })
     }
+
+    fn number(&self, offset: u64, len: u64) -> Option<u64> {
+        self.order.read(self.file, offset, len)
+    }
 }
 
 /// A meta page ends with the 64-bit FNV-1a hash of its 56 bytes of fields.
-fn is_valid_meta(file: &File, page: u64) -> bool {
+fn is_valid_meta(file: &File, order: ByteOrder, page: u64) -> bool {
     let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01B3);
     read(file, page + HEADER_BYTES, 56).is_some_and(|fields| {
-        number(file, page + 72, 8) == Some(fields.iter().fold(0xCBF2_9CE4_8422_2325, step))
+        order.read(file, page + 72, 8) == Some(fields.iter().fold(0xCBF2_9CE4_8422_2325, step))
     })
 }
 
@@ -122,9 +157,4 @@ fn read(file: &File, offset: u64, len: u64) -> Option<Vec<u8>> {
     let mut bytes = vec![0; usize::try_from(len).ok().filter(|_| len <= MAX_VALUE_BYTES)?];
     file.read_exact_at(&mut bytes, offset).ok()?;
     Some(bytes)
-}
-
-/// Reads a little-endian number of `len` bytes.
-fn number(file: &File, offset: u64, len: u64) -> Option<u64> {
-    Some(read(file, offset, len)?.iter().rev().fold(0, |sum, byte| sum << 8 | u64::from(*byte)))
 }

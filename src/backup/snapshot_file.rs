@@ -188,6 +188,18 @@ mod tests {
         assert_eq!(names, ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"]);
     }
 
+    /// From Debian's etcd 3.4.23 for s390x. Its keys fill a tree with a branch page.
+    #[test]
+    fn a_big_endian_snapshot_and_its_database_open() {
+        let bytes = fs::read(Path::new(SAMPLE).with_file_name("s390x.db")).unwrap();
+        for bytes in [&bytes[..], &bytes[..bytes.len() - CHECKSUM_BYTES]] {
+            let content = open_bytes(bytes).unwrap().content;
+            let members: Vec<_> = content.members.iter().map(|m| (m.id, m.name.as_str())).collect();
+            assert_eq!(members, [(MemberId(0x8e9e_05c5_2164_694d), "s390x")]);
+            assert_eq!(content.revision, 8);
+        }
+    }
+
     #[test]
     fn other_files_are_named() {
         let good = fs::read(SAMPLE).unwrap();

@@ -3,7 +3,7 @@
 
 use std::os::unix::fs::FileExt;
 
-use super::{BRANCH_PAGE, Database, LEAF_PAGE};
+use super::{BRANCH_PAGE, ByteOrder, Database, LEAF_PAGE};
 
 /// As [`super::HEADER_BYTES`].
 const HEADER: usize = 16;
@@ -32,7 +32,8 @@ impl Database<'_> {
         let mut pending = vec![Subtree::root(self.root.0 / self.page_bytes)];
         while let Some(subtree) = pending.pop() {
             let node = self.read_node(subtree.page, &mut is_used);
-            node.and_then(|node| check_node(&node, &subtree, &mut pending)).ok_or(subtree.page)?;
+            node.and_then(|node| check_node(self.order, &node, &subtree, &mut pending))
+                .ok_or(subtree.page)?;
         }
         Ok(())
     }
@@ -41,7 +42,10 @@ impl Database<'_> {
     fn read_node(&self, page: u64, is_used: &mut [bool]) -> Option<Vec<u8>> {
         let offset = page.checked_mul(self.page_bytes).filter(|_| page > 1)?;
         let header = super::read(self.file, offset, HEADER as u64)?;
-        let pages = 1 + field(&header, 12, 4).filter(|_| field(&header, 0, 8) == Some(page))?;
+        let pages = 1 + self
+            .order
+            .field(&header, 12, 4)
+            .filter(|_| self.order.field(&header, 0, 8) == Some(page))?;
         let own = is_used.get_mut(usize::try_from(page).ok()?..)?;
         let own = own.get_mut(..usize::try_from(pages).ok()?).filter(|own| !own.contains(&true))?;
         own.fill(true);
@@ -53,12 +57,17 @@ impl Database<'_> {
 }
 
 /// Checks that the elements fit into the node and are sorted, and adds the pages below it to `pending`.
-fn check_node(node: &[u8], subtree: &Subtree, pending: &mut Vec<Subtree>) -> Option<()> {
-    let kind = field(node, 8, 2).filter(|kind| [BRANCH_PAGE, LEAF_PAGE].contains(kind))?;
+fn check_node(
+    order: ByteOrder,
+    node: &[u8],
+    subtree: &Subtree,
+    pending: &mut Vec<Subtree>,
+) -> Option<()> {
+    let kind = order.field(node, 8, 2).filter(|kind| [BRANCH_PAGE, LEAF_PAGE].contains(kind))?;
     let mut end_key = subtree.end_key.as_deref();
-    for index in (1..=usize::try_from(field(node, 10, 2)?).ok()?).rev() {
+    for index in (1..=usize::try_from(order.field(node, 10, 2)?).ok()?).rev() {
         let element = node.get(index * HEADER..)?;
-        let size = |offset| usize::try_from(field(element, offset, 4)?).ok();
+        let size = |offset| usize::try_from(order.field(element, offset, 4)?).ok();
         let key_field = if kind == LEAF_PAGE { 4 } else { 0 };
         let (key, rest) =
             element.get(size(key_field)?..)?.split_at_checked(size(key_field + 4)?)?;
@@ -67,12 +76,12 @@ fn check_node(node: &[u8], subtree: &Subtree, pending: &mut Vec<Subtree>) -> Opt
         }
         if kind == BRANCH_PAGE {
             let (first_key, end_key) = (key.to_vec(), end_key.map(<[u8]>::to_vec));
-            pending.push(Subtree { page: field(element, 8, 8)?, first_key, end_key });
+            pending.push(Subtree { page: order.field(element, 8, 8)?, first_key, end_key });
         } else {
             let value = rest.get(..size(12)?)?;
-            if field(element, 0, 4)? & BUCKET_ELEMENT != 0 {
-                match field(value, 0, 8)? {
-                    0 => check_inline_bucket(value.get(HEADER..)?)?,
+            if order.field(element, 0, 4)? & BUCKET_ELEMENT != 0 {
+                match order.field(value, 0, 8)? {
+                    0 => check_inline_bucket(order, value.get(HEADER..)?)?,
                     page => pending.push(Subtree::root(page)),
                 }
             }
@@ -83,15 +92,9 @@ fn check_node(node: &[u8], subtree: &Subtree, pending: &mut Vec<Subtree>) -> Opt
 }
 
 /// A small bucket is a single leaf inside its parent's value, and contains no buckets.
-fn check_inline_bucket(node: &[u8]) -> Option<()> {
-    let mut elements = 1..=usize::try_from(field(node, 10, 2)?).ok()?;
-    let is_flat = field(node, 8, 2)? == LEAF_PAGE
-        && elements.all(|index| field(node, index * HEADER, 4) == Some(0));
-    is_flat.then(|| check_node(node, &Subtree::root(0), &mut Vec::new()))?
-}
-
-/// Reads a little-endian number of `len` bytes.
-fn field(bytes: &[u8], offset: usize, len: usize) -> Option<u64> {
-    let bytes = bytes.get(offset..)?.get(..len)?;
-    Some(bytes.iter().rev().fold(0, |sum, byte| sum << 8 | u64::from(*byte)))
+fn check_inline_bucket(order: ByteOrder, node: &[u8]) -> Option<()> {
+    let mut elements = 1..=usize::try_from(order.field(node, 10, 2)?).ok()?;
+    let is_flat = order.field(node, 8, 2)? == LEAF_PAGE
+        && elements.all(|index| order.field(node, index * HEADER, 4) == Some(0));
+    is_flat.then(|| check_node(order, node, &Subtree::root(0), &mut Vec::new()))?
 }
