@@ -158,6 +158,22 @@ fn the_pair_that_the_client_port_accepts_is_copied() {
 }
 
 #[test]
+fn on_arm64_only_an_etcd_that_needs_its_override_cannot_be_taken_over() {
+    for (minor, is_package, is_refused) in [(4, false, true), (4, true, false), (5, false, false)] {
+        let version = Some(EtcdVersion::new(3, minor, 23));
+        let found = import(|_, node| {
+            set(node, "ETCD_UNSUPPORTED_ARCH", "arm64");
+            let facts = &mut node.survey.as_mut().unwrap().facts;
+            facts.arch = "aarch64".to_owned();
+            facts.installed = version.filter(|_| is_package);
+            facts.running.as_mut().unwrap().version = version;
+        });
+        let obstacle = found.unwrap().obstacle.map(|why| why.contains("ETCD_UNSUPPORTED_ARCH"));
+        assert_eq!(obstacle, is_refused.then_some(true), "3.{minor}, package: {is_package}");
+    }
+}
+
+#[test]
 fn what_quorate_cannot_manage_is_imported_with_the_reason() {
     type Edit = fn(u64, &mut Node);
     let cases: [(Edit, &str); 6] = [

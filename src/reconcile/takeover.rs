@@ -153,6 +153,8 @@ pub(super) fn unit_obstacle(facts: &Facts) -> Option<String> {
             "it runs in a container"
         } else if let Some(part) = process.unreadable.first() {
             return Some(format!("{part} in its configuration would be lost"));
+        } else if needs_unsupported_arch(facts, process) {
+            "its etcd runs only with ETCD_UNSUPPORTED_ARCH; upgrade it to 3.5 first"
         } else if process.is_on("ETCD_ENABLE_LOG_ROTATION") {
             "it rotates its own log file, which quorate's unit would not let it do"
         } else if log_files(process).any(|path| !is_plain_path(path)) {
@@ -162,6 +164,15 @@ pub(super) fn unit_obstacle(facts: &Facts) -> Option<String> {
         };
         Some(why.to_owned())
     })
+}
+
+/// Before 3.5, upstream's etcd exits on arm64 without this variable. Debian's package does not.
+fn needs_unsupported_arch(facts: &Facts, process: &Process) -> bool {
+    let version = facts.running.as_ref().and_then(|etcd| etcd.version);
+    process.setting("ETCD_UNSUPPORTED_ARCH").is_some()
+        && facts.arch == "aarch64"
+        && facts.installed.is_none()
+        && version.is_some_and(|version| version.minor < 5)
 }
 
 /// Asks once for all members that would be taken over, and lists what each would lose.

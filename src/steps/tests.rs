@@ -1,8 +1,10 @@
 //! Tasks and inputs for surveys that were recorded on real machines.
 
-use super::{NodeContext, NodeFiles, NodeInputs, configure::env_file, install};
+use std::sync::Arc;
+
+use super::{NodeContext, NodeFiles, NodeInputs, SurveyedNode, configure::env_file, install};
 use crate::{
-    cluster::{Cluster, file::tests::lab},
+    cluster::{Cluster, Etcd, file::tests::lab},
     survey::{Facts, facts::Data},
 };
 
@@ -33,10 +35,34 @@ fn a_running_member_matches_only_its_own_cluster() {
 #[test]
 fn an_interrupted_install_is_repaired_first() {
     let facts = &Facts::parse(include_str!("../survey/samples/survey-interrupted.txt"), 0).unwrap();
-    let files = &NodeFiles::placeholder("/lab/key.pem".into(), std::sync::Arc::default());
+    let files = &NodeFiles::placeholder("/lab/key.pem".into(), Arc::default());
     let (cluster, inputs) = (&lab(), &NodeInputs::default());
     let node = NodeContext { cluster, member: &cluster.members[0], files, facts, inputs };
     let tasks = install::tasks(&node);
     let names: Vec<_> = tasks.iter().map(|task| task.id.name.as_str()).collect();
     assert_eq!(names, ["after-boot", "hold-back", "mend", "packages", "release"]);
+}
+
+#[test]
+fn preflight_refuses_a_release_that_would_exit_on_the_nodes_architecture() {
+    let fresh = Facts::parse(include_str!("../survey/samples/survey-fresh.txt"), 0).unwrap();
+    let cluster = lab();
+    let name = &cluster.members[0].name;
+    for (arch, version, expected) in [
+        ("aarch64", Some("3.4.37"), &["release-too-old"][..]),
+        ("s390x", Some("3.4.37"), &["release-too-old"]),
+        ("aarch64", Some("3.5.0"), &[]),
+        ("aarch64", None, &[]),
+        ("x86_64", Some("3.4.37"), &[]),
+    ] {
+        let etcd =
+            Arc::new(Etcd { version: version.map(|v| v.parse().unwrap()), ..Etcd::default() });
+        let files = NodeFiles::placeholder("/lab/key.pem".into(), Arc::clone(&etcd));
+        let facts = Facts { arch: arch.to_owned(), ..fresh.clone() };
+        let node = SurveyedNode { facts, inputs: NodeInputs { etcd, ..NodeInputs::default() } };
+        let (files, surveys) = ([(name.clone(), files)].into(), [(name.clone(), node)].into());
+        let found = install::tarball::findings(&cluster, &files, &surveys);
+        let ids: Vec<_> = found.iter().map(crate::findings::Diagnosis::id).collect();
+        assert_eq!(ids, expected, "{version:?} on {arch}");
+    }
 }

@@ -35,6 +35,15 @@ fn check_archive(
     let Some((arch, _)) = ARCHITECTURES.iter().find(|(_, uname)| *uname == facts.arch) else {
         return Some(found("no-release-for-machine", Some(name), &[("arch", &facts.arch)]));
     };
+    // etcd's `checkSupportArch` makes it exit. A node's own programs may have been built without that.
+    let is_refused = version.minor < 5 && matches!(*arch, "arm64" | "s390x");
+    if is_refused && facts.own_release() != Some(version) {
+        return Some(found(
+            "release-too-old",
+            Some(name),
+            &[("version", &version), ("arch", arch)],
+        ));
+    }
     if let Some(path) = &facts.obstacles.read_only_release {
         return Some(found("release-folder/read-only", Some(name), &[("path", path)]));
     }
