@@ -12,7 +12,11 @@ pub use self::node::NodeError;
 use crate::{
     backup::{self, Backup, BackupError, Nodes},
     cluster::{MemberName, quorum},
-    engine::{Vault, observe},
+    engine::{
+        Vault,
+        node_locks::{LostLock, NodeLocks},
+        observe,
+    },
     reconcile::tls_switch::NodeStep,
     steps::{NodeContext, SurveyedNode},
 };
@@ -33,6 +37,8 @@ pub enum SwitchError {
     Node(#[from] NodeError),
     #[error(transparent)]
     Backup(#[from] BackupError),
+    #[error(transparent)]
+    Lock(#[from] LostLock),
 }
 
 /// Which cluster runs after a failure.
@@ -46,6 +52,7 @@ pub enum Survivor {
 pub struct TlsSwitch<'a> {
     access: &'a Nodes,
     nodes: Vec<Node<'a>>,
+    locks: &'a NodeLocks,
     /// An earlier run may have started the new cluster, too.
     may_have_started: bool,
 }
@@ -56,11 +63,12 @@ impl<'a> TlsSwitch<'a> {
         access: &'a Nodes,
         vault: &'a Vault,
         surveys: &'a BTreeMap<MemberName, SurveyedNode>,
+        locks: &'a NodeLocks,
     ) -> Self {
         let contexts = NodeContext::all(&access.cluster, vault.node_files(), surveys);
         let nodes = contexts.map(|context| Node::new(context, vault, &*access.connector)).collect();
         let may_have_started = surveys.values().any(|node| node.facts.in_tls_switch);
-        Self { access, nodes, may_have_started }
+        Self { access, nodes, locks, may_have_started }
     }
 
     /// Runs the stages before the outage, and returns the backup in `dir`.
@@ -69,6 +77,7 @@ impl<'a> TlsSwitch<'a> {
     /// If a node cannot be prepared, or no backup can be saved. The old cluster still serves.
     pub fn prepare(&mut self, dir: &Path, report: &dyn Fn(Stage)) -> Result<Backup, SwitchError> {
         report(Stage::Prepare);
+        self.locks.ensure_held()?;
         self.each(Node::prepare).into_iter().collect::<Result<(), _>>()?;
         report(Stage::BackUp);
         Ok(backup::take(self.access, dir, &mut |_, _| {})?)
@@ -80,7 +89,7 @@ impl<'a> TlsSwitch<'a> {
     /// If any member fails. Call [`Self::settle`] then.
     pub fn switch(&mut self, dir: &Path, report: &dyn Fn(Stage)) -> Result<Backup, SwitchError> {
         report(Stage::Stop);
-        let revisions = self.run_all(NodeStep::StopOld)?;
+        let revisions = self.advance(NodeStep::StopOld)?;
         report(Stage::Restore);
         // Whichever member acknowledged a write has applied it, and all writes before it.
         let nodes = self.nodes.iter_mut().zip(revisions);
@@ -88,11 +97,11 @@ impl<'a> TlsSwitch<'a> {
         let (newest, _) = newest.ok_or(BackupError::NoData)?;
         let path = newest.run(NodeStep::SaveData)?;
         let last = backup::fetch(self.access, newest.member(), &path, dir, &mut |_, _| {})?;
-        self.run_all(NodeStep::Stage(&backup::open(&last.path)?))?;
-        self.run_all(NodeStep::Exchange)?;
+        self.advance(NodeStep::Stage(&backup::open(&last.path)?))?;
+        self.advance(NodeStep::Exchange)?;
         report(Stage::Start);
         self.may_have_started = true;
-        self.run_all(NodeStep::StartNew)?;
+        self.advance(NodeStep::StartNew)?;
         Ok(last)
     }
 
@@ -120,6 +129,13 @@ impl<'a> TlsSwitch<'a> {
         self.run_all(NodeStep::KeepNew).map(drop)
     }
 
+    /// Runs a step only while all nodes are locked. [`Self::settle`] and [`Self::finish`] run even
+    /// without a lock, because members would otherwise stay down.
+    fn advance(&mut self, step: NodeStep<'_>) -> Result<Vec<String>, SwitchError> {
+        self.locks.ensure_held()?;
+        Ok(self.run_all(step)?)
+    }
+
     /// Returns each node's output. A failure on one node does not stop the others.
     fn run_all(&mut self, step: NodeStep<'_>) -> Result<Vec<String>, NodeError> {
         self.each(|node| node.run(step)).into_iter().collect()
@@ -133,5 +149,54 @@ impl<'a> TlsSwitch<'a> {
         results
             .map(|(result, node)| result.unwrap_or_else(|| Err(node.error(&"internal error"))))
             .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{
+        sync::{
+            Arc,
+            atomic::{AtomicBool, Ordering},
+        },
+        thread,
+        time::{Duration, Instant},
+    };
+
+    use super::*;
+    use crate::{
+        engine::tests::fake_host::{Behavior, FakeConnector, config},
+        ssh::HostError,
+    };
+
+    #[test]
+    fn a_failed_renewal_stops_the_move_to_tls() {
+        let dir = tempfile::tempdir().unwrap();
+        let config = config(dir.path());
+        for is_connected in [true, false] {
+            let is_broken = Arc::new(AtomicBool::new(false));
+            let fails = Arc::clone(&is_broken);
+            let behavior: Behavior = Arc::new(move |node, _| {
+                let lost = HostError::Lost { reason: "cut".to_owned() };
+                let answer = if is_connected { Ok(1) } else { Err(lost) };
+                (node.as_str() == "icc-etcd-2" && fails.load(Ordering::SeqCst)).then_some(answer)
+            });
+            let connector = Arc::new(FakeConnector(behavior, Arc::default()));
+            let interval = Duration::from_millis(1);
+            let locks = NodeLocks::with_interval(&config, &*connector, interval).unwrap();
+            locks.ensure_held().unwrap();
+
+            is_broken.store(true, Ordering::SeqCst);
+            let deadline = Instant::now() + Duration::from_secs(30);
+            while locks.ensure_held().is_ok() && Instant::now() < deadline {
+                thread::sleep(interval);
+            }
+            let cluster = Arc::clone(&config.cluster);
+            let access = Nodes { cluster, etcd: Arc::default(), locked: None, connector };
+            let surveys = [].into();
+            let mut switch = TlsSwitch::new(&access, &config.vault, &surveys, &locks);
+            let error = switch.switch(dir.path(), &|_| {}).err().unwrap().to_string();
+            assert!(error.starts_with("the lock on icc-etcd-2 was lost: "), "{error}");
+        }
     }
 }

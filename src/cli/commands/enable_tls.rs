@@ -113,7 +113,7 @@ pub(crate) fn enable_tls(global: &GlobalArgs, args: &EnableTlsArgs) -> Result<Ex
         let reason = "nothing was changed: another run has just changed the cluster; try again";
         return Err(refusal_error(reason.to_owned()));
     }
-    let mut switch = TlsSwitch::new(&access, &config.vault, &overview.surveys);
+    let mut switch = TlsSwitch::new(&access, &config.vault, &overview.surveys, &node_locks);
     if state == State::Plain {
         require_none(&before_tls_switch(&config, &overview))?;
         run(global, &loaded, &config, &access, &mut switch)?;

@@ -1,15 +1,15 @@
 //! Locks a node before it is changed. If another run has locked it, this one waits a while, and then
 //! fails.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::{Worker, not_connected};
 use crate::{
-    engine::{config::RunConfig, diagnose::failures, job::JobResult, node_locks},
+    engine::{config::RunConfig, job::JobResult, node_locks},
     event::RunEvent,
     script::Script,
     ssh::{Call, HostError, ScriptOutput},
-    steps::node_lock::{Holder, LOCK_TIMEOUT, NodeLock, RETRY_INTERVAL, parse_holder},
+    steps::node_lock::{Holder, LOCK_TIMEOUT, NodeLock, RETRY_INTERVAL},
 };
 
 /// Two runs that start together may each lock some nodes. The earlier one waits longer, and wins.
@@ -36,13 +36,13 @@ impl LockState {
     pub(super) fn script_for_survey(&self) -> Option<Script> {
         (self.required && !self.held).then(|| self.lock.acquire())
     }
+}
 
-    fn timeout_for(&self, holder: &Holder) -> Duration {
-        match holder {
-            Holder { disconnected: true, .. } => INTERRUPTED_RUN_TIMEOUT,
-            Holder { owner: by, .. } if self.lock.run < by.run => EARLIER_RUN_TIMEOUT,
-            Holder { .. } => LOCK_TIMEOUT,
-        }
+fn timeout_for(lock: &NodeLock, holder: &Holder) -> Duration {
+    match holder {
+        Holder { disconnected: true, .. } => INTERRUPTED_RUN_TIMEOUT,
+        Holder { owner: by, .. } if lock.run < by.run => EARLIER_RUN_TIMEOUT,
+        Holder { .. } => LOCK_TIMEOUT,
     }
 }
 
@@ -90,19 +90,9 @@ impl Worker {
         &mut self,
         first: &ScriptOutput,
     ) -> Result<Option<JobResult>, HostError> {
-        let started_at = Instant::now();
-        let mut output = first.clone();
+        let (node, lock) = (self.member.name.clone(), self.lock.lock.clone());
         let mut announced = None;
-        while output.status != 0 {
-            let Some(holder) = parse_holder(&output.stdout) else {
-                let reason = output.stderr.lines().last().unwrap_or("it says nothing").to_owned();
-                let finding = failures::lock_failed(&self.member.name, &reason);
-                return Ok(Some(JobResult::LockConflict(Box::new(finding))));
-            };
-            if started_at.elapsed() >= self.lock.timeout_for(&holder) {
-                let finding = node_locks::conflict(&self.member.name, &holder);
-                return Ok(Some(JobResult::LockConflict(Box::new(finding))));
-            }
+        let retry = |holder: &Holder| {
             let NodeLock { user, host, .. } = &holder.owner;
             let program =
                 holder.program.iter().map(|name| format!("; its {name} is still running"));
@@ -114,10 +104,11 @@ impl Worker {
             if self.cancel.sleep(RETRY_INTERVAL) {
                 return Err(HostError::Cancelled);
             }
-            let take = self.lock.lock.acquire();
-            output = self.run(&[&take], &mut |_, _, _| {})?.pop().ok_or_else(not_connected)?;
-        }
-        self.lock.held = true;
-        Ok(None)
+            self.run(&[&lock.acquire()], &mut |_, _, _| {})?.pop().ok_or_else(not_connected)
+        };
+        let timeout = |holder: &Holder| timeout_for(&lock, holder);
+        let conflict = node_locks::wait_for_lock(&node, first.clone(), timeout, retry)?;
+        self.lock.held = conflict.is_none();
+        Ok(conflict.map(|finding| JobResult::LockConflict(Box::new(finding))))
     }
 }
