@@ -101,7 +101,7 @@ impl RunProgress {
             ManualMode::Probe => reconcile::tasks(step, context),
             _ => manual::tasks(step, context, mode == ManualMode::Assist),
         });
-        let tasks = tasks.unwrap_or_default();
+        let Some(tasks) = tasks else { return Vec::new() };
         let command = |task: &Task| Some((task.id.name.clone(), task.command.clone()?));
         let checklist =
             Detail::Checklist { commands: tasks.iter().filter_map(command).collect(), mode };
