@@ -51,14 +51,15 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let latest = records.iter().rfind(is_conclusive).or(records.last());
     let (Some(first), Some(latest)) = (runs.first(), latest) else { return String::new() };
     let effort = effort::measure(&runs);
+    let help_uses = help::uses(&records);
     let mut out = render_header(&first.started, &runs, latest);
-    out.push_str(&render_summary(&runs, &records, &effort));
+    out.push_str(&render_summary(&runs, &records, &effort, help_uses.len()));
     let is_up = matches!(latest.state.ended, Some(Ended::Well | Ended::WithFindings));
     let _ = write!(out, "## Result\n\n{} ", if is_up { '✓' } else { '✗' });
     out.push_str(&render_result(latest));
     out.push_str(&work::render_steps(&records, &effort));
     out.push_str(&predictions::render(&runs));
-    out.push_str(&help::render(&records));
+    out.push_str(&help::render(help_uses));
     out.push_str(&work::render_exercises(&runs));
     out.push_str(&work::render_changes(&runs));
     out.extend(runs.iter().map(|run| drill::render_drills(&run.events)));
@@ -114,9 +115,17 @@ fn format_start(started: &RunStarted) -> String {
 }
 
 /// What a teacher looks at first. An operator's report has none of it.
-fn render_summary(runs: &[Run], records: &[RunRecord], effort: &Effort) -> String {
-    let cells =
-        [work::summary(records, effort), predictions::summary(runs), help::summary(runs, records)];
+fn render_summary(
+    runs: &[Run],
+    records: &[RunRecord],
+    effort: &Effort,
+    help_uses: usize,
+) -> String {
+    let cells = [
+        work::summary(records, effort),
+        predictions::summary(runs),
+        help::summary(runs, help_uses),
+    ];
     if cells.iter().all(Option::is_none) {
         return "\n".to_owned();
     }

@@ -289,9 +289,9 @@ fn progress_and_help_outlast_the_session_until_the_lab_starts_over() {
     let reset = Lab::new(&in_use(AGREES).replace(r#""intent":"check""#, r#""intent":"reset""#));
     let after_reset = [first.log.clone(), reset.log].concat();
     for (log, earlier) in [(HEALTHY.to_owned(), first.log), (in_use(HEALTHY), after_reset)] {
-        let mut anew = Lab::resume(&log, &earlier);
-        anew.choose(ClusterAction::Exercises);
-        anew.assert_shows(&[&progress(0), "▸ · Store and watch"], &["✓", "steps done"]);
+        let mut resumed = Lab::resume(&log, &earlier);
+        resumed.choose(ClusterAction::Exercises);
+        resumed.assert_shows(&[&progress(0), "▸ · Store and watch"], &["✓", "steps done"]);
     }
 }
 
@@ -509,6 +509,7 @@ fn the_shell_checks_the_fault_and_a_fix_by_hand_is_acknowledged_and_reported() {
     let report = report::markdown(&lab.log, Detail::Summary);
     let row = "| Mistype a setting | icc-etcd-5 | the answer, 2 commands | by hand, after 9.0 s |";
     assert!(report.contains(row), "{report}");
+    assert!(!report.contains("typed with F3"), "the row above has counted it: {report}");
     assert_eq!(Lab::resume(&in_use(AGREES), &lab.log).model.live.history.len(), 1);
     assert!(exit_summary::lines(&lab.model).concat().contains("Done in 8 s."));
 }
