@@ -9,7 +9,7 @@ use std::{
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use super::up;
+use super::up::{self, ConsentArgs};
 use crate::{
     backup::{self, Nodes},
     cli::{
@@ -22,7 +22,7 @@ use crate::{
             user_files::parse_path,
         },
     },
-    cluster::{ClusterId, MemberName},
+    cluster::MemberName,
     exit::Exit,
     plain::lines::Paint,
     script::quote,
@@ -30,6 +30,12 @@ use crate::{
 };
 
 #[derive(Debug, Args)]
+#[command(mut_arg("move_aside", |arg| arg.help(
+    "Move aside another cluster's data on this node; can be repeated"
+)))]
+#[command(mut_arg("adopt", |arg| arg.help(
+    "Replace the existing cluster with this ID, which was not set up from the cluster file"
+)))]
 pub(crate) struct RestoreArgs {
     /// A snapshot or a copy of `member/snap/db` on this computer, or `NODE:/PATH` for one on a node
     pub file: String,
@@ -44,35 +50,24 @@ pub(crate) struct RestoreArgs {
     /// Restore without this member, whose machine is off; can be repeated
     #[arg(long, value_name = "NODE")]
     pub gone: Vec<MemberName>,
-    /// Move aside another cluster's data on this node; can be repeated
-    #[arg(long, value_name = "NODE")]
-    pub move_aside: Vec<MemberName>,
-    /// Replace the existing cluster with this ID, which was not set up from the cluster file
-    #[arg(long, value_name = "ID")]
-    pub adopt: Option<ClusterId>,
-    /// Apply this file even though another copy of it has changed the cluster since
-    #[arg(long)]
-    pub accept_older_file: bool,
+    #[command(flatten)]
+    pub consents: ConsentArgs,
     /// Accept the host keys of new machines, but never a changed key
     #[arg(long)]
     pub accept_new_host_keys: bool,
 }
 
 pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
-    let consents = Consents {
-        gone: args.gone.iter().map(ToString::to_string).collect(),
-        move_aside: args.move_aside.iter().cloned().collect(),
-        adopt: args.adopt,
-        accept_older_file: args.accept_older_file,
-        remove: Vec::new(),
-    };
+    let gone = args.gone.iter().map(ToString::to_string).collect();
+    let mut consents = Consents { gone, ..Consents::default() };
+    args.consents.add_to(&mut consents);
     check_argument_order(args)?;
     let loaded = up::load(global, &args.target, &consents)?;
     let name = &loaded.cluster.name;
     if let Some(answer) = args.confirm.as_ref().filter(|answer| *answer != name.as_str()) {
         return Err(refusal_error(format!("{answer:?} is not {name}; nothing was changed")));
     }
-    for node in args.gone.iter().chain(&args.move_aside) {
+    for node in args.gone.iter().chain(&args.consents.move_aside) {
         loaded.member(node)?;
     }
     let connector = Arc::new(plain_connector(global, &loaded, args.accept_new_host_keys));

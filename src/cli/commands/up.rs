@@ -31,21 +31,36 @@ pub(crate) struct UpArgs {
     /// Run only if this is still the plan; `quorate plan` shows its ID
     #[arg(long, value_name = "ID")]
     pub plan: Option<String>,
+    #[command(flatten)]
+    pub consents: ConsentArgs,
+    /// Remove this member, which is not in the cluster file; can be repeated
+    // The help lists it right after `--move-aside`.
+    #[arg(long, value_name = "NAME|ID", display_order = 1)]
+    pub remove: Vec<String>,
+    /// Accept the host keys of new machines, but never a changed key
+    #[arg(long)]
+    pub accept_new_host_keys: bool,
+}
+
+// The consents of `up`, `recover` and `restore`. A doc comment would replace each command's summary.
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct ConsentArgs {
     /// Move aside whatever is in the way on this node; can be repeated
     #[arg(long, value_name = "NODE")]
     pub move_aside: Vec<MemberName>,
-    /// Remove this member, which is not in the cluster file; can be repeated
-    #[arg(long, value_name = "NAME|ID")]
-    pub remove: Vec<String>,
     /// Look after the existing cluster with this ID, which was not set up from the cluster file
     #[arg(long, value_name = "ID")]
     pub adopt: Option<ClusterId>,
     /// Apply this file even though another copy of it has changed the cluster since
     #[arg(long)]
     pub accept_older_file: bool,
-    /// Accept the host keys of new machines, but never a changed key
-    #[arg(long)]
-    pub accept_new_host_keys: bool,
+}
+
+impl ConsentArgs {
+    pub(super) fn add_to(&self, consents: &mut Consents) {
+        consents.move_aside.extend(self.move_aside.iter().cloned());
+        (consents.adopt, consents.accept_older_file) = (self.adopt, self.accept_older_file);
+    }
 }
 
 #[derive(Debug, Args)]
@@ -60,21 +75,17 @@ pub(crate) struct ReplaceArgs {
 }
 
 #[derive(Debug, Args)]
+#[command(mut_arg("adopt", |arg| arg.help(
+    "Recover the existing cluster with this ID, which was not set up from the cluster file"
+)))]
 pub(crate) struct RecoverArgs {
     #[command(flatten)]
     pub target: Target,
     /// Continue without this member, whose machine is off for good; can be repeated
     #[arg(long, value_name = "NAME|ID")]
     pub gone: Vec<String>,
-    /// Move aside whatever is in the way on this node; can be repeated
-    #[arg(long, value_name = "NODE")]
-    pub move_aside: Vec<MemberName>,
-    /// Recover the existing cluster with this ID, which was not set up from the cluster file
-    #[arg(long, value_name = "ID")]
-    pub adopt: Option<ClusterId>,
-    /// Apply this file even though another copy of it has changed the cluster since
-    #[arg(long)]
-    pub accept_older_file: bool,
+    #[command(flatten)]
+    pub consents: ConsentArgs,
 }
 
 #[derive(Debug, Args)]
@@ -89,9 +100,8 @@ pub(crate) struct DefragArgs {
 /// Runs `up`, or one of its variants.
 pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, mut request: Request) -> Result<Exit> {
     let consents = &mut request.consents;
-    consents.move_aside.extend(args.move_aside.iter().cloned());
+    args.consents.add_to(consents);
     consents.remove.clone_from(&args.remove);
-    (consents.adopt, consents.accept_older_file) = (args.adopt, args.accept_older_file);
     let loaded = load(global, &args.target, consents)?;
     let (loaded, mut config) = configure(loaded, request)?;
     config.reviewed = args.plan.as_ref().map(|plan_id| {
@@ -162,11 +172,11 @@ pub(crate) fn replace(global: &GlobalArgs, args: ReplaceArgs) -> Result<Exit> {
 
 pub(crate) fn recover(
     global: &GlobalArgs,
-    RecoverArgs { target, gone, move_aside, adopt, accept_older_file }: RecoverArgs,
+    RecoverArgs { target, gone, consents }: RecoverArgs,
 ) -> Result<Exit> {
     up(
         global,
-        &UpArgs { target, move_aside, adopt, accept_older_file, ..UpArgs::default() },
+        &UpArgs { target, consents, ..UpArgs::default() },
         Request {
             operation: Operation::Recover,
             consents: Consents { gone, ..Consents::default() },
