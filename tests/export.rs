@@ -233,7 +233,7 @@ fn a_hundred_thousand_events_are_filmed_in_seconds() {
 fn the_readmes_picture_is_that_of_the_recorded_run() {
     let (_dir, made) = exported("demo", "quorate.svg", &["--animate", "--at", "verify"]);
     let kept = read(&root().join("assets/demo/quorate.svg"));
-    assert!(kept == read(&made), "make it anew: CONTRIBUTING.md says how");
+    assert!(kept == read(&made), "generate it again; see CONTRIBUTING.md");
     assert!(read(&root().join("README.md")).contains("](assets/demo/quorate.svg)"));
     assert!(kept.contains("Drill: stop the leader") && kept.contains("A client keeps writing."));
     // Without the animation, the first variant of each row is visible.

@@ -89,7 +89,7 @@ pub(crate) fn query_on_node(
     }
 }
 
-/// Without `client-cert-auth`, a certificate is no user, and etcd denies even a health check.
+/// Without `client-cert-auth`, etcd takes no user from a certificate, and denies even a health check.
 fn needs_password(running: &RunningEtcd, process: &Process) -> bool {
     running.access == Access::Denied && !process.is_on("ETCD_CLIENT_CERT_AUTH")
 }
