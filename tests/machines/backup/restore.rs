@@ -268,7 +268,8 @@ pub(crate) fn every_obstacle_is_refused_before_a_member_stops(lab: &Lab) {
 }
 
 fn newer_snapshot(dir: &Path) -> Vec<u8> {
-    let archive = releases().join(format!("v{VERSION}/etcd-v{VERSION}-linux-amd64.tar.gz"));
+    let arch = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+    let archive = releases().join(format!("v{VERSION}/etcd-v{VERSION}-linux-{arch}.tar.gz"));
     let script =
         format!("tar -xzf \"$1\" -C \"$2\" --strip-components 1; PATH=$2:$PATH\n{OTHER_SNAPSHOT}");
     let output = Command::new("sh").args(["-c", &script, "sh"]).args([&archive, dir]).output();
