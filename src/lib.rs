@@ -31,6 +31,7 @@ pub mod import;
 pub mod pki;
 pub mod plain;
 pub mod plan;
+pub mod platform;
 #[expect(clippy::disallowed_methods, reason = "manages local containers")]
 pub mod practice;
 pub mod reconcile;

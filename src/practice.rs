@@ -26,7 +26,7 @@ mod tools;
 use std::{fs, net::Ipv4Addr, path::PathBuf, thread};
 
 pub use self::{
-    check::{Check, MACHINES_LABEL, Verdict, check, privileged_commands},
+    check::{Check, MACHINES_LABEL, Verdict, check, check_platform, privileged_commands},
     error::Error,
     mode::{Mode, default_dir, ensure_manageable, existing_dir, other_owner},
     namespace::in_namespace,

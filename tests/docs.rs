@@ -373,6 +373,56 @@ fn no_module_knows_another_than_the_map_says() {
     }
 }
 
+/// The parts of rustix that quorate uses, and that macOS has too. Add a name only after
+/// `scripts/release` has compiled it.
+const PORTABLE_RUSTIX: &str = "
+    AGAIN Access AddressFamily CLOEXEC EXIST Errno FdFlags FlockOperation IN INPROGRESS INTR KILL
+    LOOP LocalModes Mode NOENT NONBLOCK OFlags OUT OptionalActions PEEK Pid PollFd PollFlags RDONLY
+    RecvAncillaryBuffer RecvAncillaryMessage RecvFlags STOP SendAncillaryBuffer SendAncillaryMessage
+    SendFlags Shutdown Signal SocketType TERM Termios Timespec WOULDBLOCK WRITE_OK access cmsg_space
+    connect empty event fcntl_setfd flock from_raw_mode fs geteuid getpid getuid io ioctl_fionbio
+    ioctl_fionread kill_process net open poll process recv recvmsg retry_on_intr send sendmsg
+    set_socket_keepalive set_socket_recv_buffer_size set_socket_send_buffer_size set_tcp_keepcnt
+    set_tcp_keepidle set_tcp_keepintvl set_tcp_nodelay shutdown socket sockopt statvfs stdin stdio
+    system tcgetattr tcsetattr termios umask uname";
+
+/// The words in each path or `use` tree of rustix, and the names of the flags that are used.
+fn rustix_names(code: &str) -> BTreeSet<&str> {
+    let is_word = |c: char| c.is_alphanumeric() || c == '_';
+    let parents = "rustix sockopt Errno Signal FdFlags OFlags PollFlags RecvFlags SendFlags";
+    let mut paths = Vec::new();
+    for parent in parents.split(' ').map(|parent| format!("{parent}::")) {
+        for rest in code.split(&parent).skip(1) {
+            let end = rest.find(|c| !is_word(c) && c != ':').unwrap();
+            let is_tree = rest[end..].starts_with('{');
+            paths.push(&rest[..if is_tree { rest.find(';').unwrap() } else { end }]);
+        }
+    }
+    paths
+        .into_iter()
+        .flat_map(|path| path.split(|c| !is_word(c)))
+        .filter(|word| !word.is_empty())
+        .collect()
+}
+
+/// This stands in for a build for macOS, which would need another standard library and a C compiler.
+#[test]
+fn only_the_platform_module_uses_what_macos_lacks() {
+    let portable: BTreeSet<_> = PORTABLE_RUSTIX.split_whitespace().collect();
+    let posix = ("platform::posix".to_owned(), text("src/platform/posix.rs"));
+    let others = modules().into_iter().filter(|(name, _)| name != "platform");
+    let mut used = BTreeSet::new();
+    for (module, code) in others.chain([posix]) {
+        for linux_only in ["target_os", "os::linux", "libc::"] {
+            assert!(!code.contains(linux_only), "{module} has {linux_only}");
+        }
+        used.extend(rustix_names(&code).into_iter().map(|name| (name.to_owned(), module.clone())));
+    }
+    assert!(used.len() > 50, "only {} names were found", used.len());
+    used.retain(|(name, _)| !portable.contains(name.as_str()));
+    assert!(used.is_empty(), "move these into `platform`, unless macOS has them: {used:?}");
+}
+
 /// A page opens another one by returning an effect, and knows only what all pages share.
 #[test]
 fn no_page_knows_another() {

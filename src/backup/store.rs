@@ -7,7 +7,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use rustix::fs::{Advice, fadvise};
 use tempfile::NamedTempFile;
 
 use super::{
@@ -17,7 +16,8 @@ use super::{
     snapshot_file,
 };
 use crate::{
-    atomic_file, cluster::Digest, pki::gitignore, steps::backup::snapshot::SnapshotContent,
+    atomic_file, cluster::Digest, pki::gitignore, platform,
+    steps::backup::snapshot::SnapshotContent,
 };
 
 const PARTIAL_PREFIX: &str = ".quorate-partial-";
@@ -66,8 +66,7 @@ impl PartialFile {
         let before = self.bytes;
         self.bytes += bytes.len() as u64;
         if before / WRITEBACK_BYTES != self.bytes / WRITEBACK_BYTES {
-            // This starts the writes that the final sync would wait for, and frees the finished pages.
-            let _ = fadvise(self.file.get_ref(), 0, None, Advice::DontNeed);
+            platform::CURRENT.start_writeback(self.file.get_ref().as_file());
         }
         self.verifier
             .write_all(bytes)

@@ -2,7 +2,7 @@
 
 use std::{env, io, path::PathBuf};
 
-use directories::ProjectDirs;
+use directories::BaseDirs;
 
 /// The environment variable that overrides the state directory.
 pub const STATE_DIR_ENV: &str = "QUORATE_STATE";
@@ -15,8 +15,10 @@ pub fn state_dir() -> io::Result<PathBuf> {
     if let Some(dir) = env::var_os(STATE_DIR_ENV).filter(|dir| !dir.is_empty()) {
         return Ok(dir.into());
     }
-    let dirs = ProjectDirs::from("", "", "quorate");
-    dirs.and_then(|dirs| dirs.state_dir().map(ToOwned::to_owned)).ok_or_else(|| {
+    let dirs = BaseDirs::new().ok_or_else(|| {
         io::Error::other(format!("no home directory found; set {STATE_DIR_ENV} to a folder"))
-    })
+    })?;
+    // A system without a state directory of its own, such as macOS, gets XDG's default.
+    let default = dirs.home_dir().join(".local/state");
+    Ok(dirs.state_dir().unwrap_or(&default).join("quorate"))
 }

@@ -154,14 +154,8 @@ mod tests {
     fn pipes_devices_and_huge_files_are_rejected() {
         let dir = tempfile::tempdir().unwrap();
         let path_of = |name: &str| dir.path().join(name);
-        rustix::fs::mknodat(
-            rustix::fs::CWD,
-            path_of("pipe"),
-            rustix::fs::FileType::Fifo,
-            Mode::RUSR | Mode::WUSR,
-            0,
-        )
-        .unwrap();
+        let mkfifo = std::process::Command::new("mkfifo").arg(path_of("pipe")).status();
+        assert!(mkfifo.unwrap().success());
         File::create(path_of("huge")).unwrap().set_len(3 << 30).unwrap();
         fs::write(path_of("fine"), "x").unwrap();
         let error_for = |path: &Path| read(path).unwrap_err().to_string();

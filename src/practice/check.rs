@@ -5,7 +5,11 @@ use std::{fs, path::Path};
 
 use super::{Mode, Options, command, lab_dir::LabDir, namespace, network, tools};
 pub use crate::pki::Verdict;
-use crate::{cluster::Release, sanitize};
+use crate::{
+    cluster::Release,
+    platform::{self, Platform},
+    sanitize,
+};
 
 /// The disk space for an image and five machines with etcd installed.
 const MIN_FREE_MB: u64 = 900;
@@ -35,6 +39,9 @@ pub const MACHINES_LABEL: &str = "machines";
 /// Runs all checks on this computer.
 #[must_use]
 pub fn check(options: &Options) -> Vec<Check> {
+    if let Some(unsupported) = check_platform(platform::CURRENT) {
+        return vec![unsupported];
+    }
     let lab_dir = LabDir::open(&options.dir);
     let settings = lab_dir.as_ref().and_then(LabDir::settings);
     let release = options.release.or(settings.as_ref().map(|s| s.release)).unwrap_or_default();
@@ -84,6 +91,15 @@ pub fn check(options: &Options) -> Vec<Check> {
     }
     checks.extend(machines);
     checks
+}
+
+/// Fails where no machines can run at all, which makes the other checks pointless.
+#[must_use]
+pub fn check_platform(platform: &dyn Platform) -> Option<Check> {
+    let remedy = "run quorate inside one Linux virtual machine, with Debian or Ubuntu; it has room \
+                  for all practice machines";
+    let unsupported = || problem("system", Verdict::Wrong, "practice machines need Linux", remedy);
+    platform.containers().is_none().then(unsupported)
 }
 
 /// Tries what the machines will need of the kernel. Inside the namespace, that has been done.
@@ -196,8 +212,9 @@ fn check_disk_space(dir: &Path, built: bool) -> Check {
 }
 
 fn check_file_system(mode: Mode, dir: &Path) -> Check {
-    let kind = rustix::fs::statfs(existing_ancestor(dir)).map(|s| s.f_type).unwrap_or_default();
-    match unsupported_file_system(kind) {
+    let kind =
+        platform::containers().and_then(|linux| linux.file_system_type(existing_ancestor(dir)));
+    match kind.ok().and_then(unsupported_file_system) {
         None => ok("folder", format!("{} can be used for the machines' disks", dir.display())),
         Some(name) => problem(
             "folder",

@@ -4,9 +4,8 @@ pub(super) mod holder;
 
 use std::net::Ipv4Addr;
 
-use rustix::net::{AddressFamily, SocketFlags, SocketType, netdevice, socket_with};
-
 use super::{command, error::Error, lab_dir::LabDir};
+use crate::platform;
 
 pub(super) fn bridge_name(lab_dir: &LabDir) -> String {
     format!("qrt-{}", lab_dir.tag())
@@ -49,11 +48,8 @@ pub(super) fn remove_link(name: &str) -> Result<(), Error> {
     ip(&["link", "delete", name]).or_else(|e| if exists(name) { Err(e) } else { Ok(()) })
 }
 
-/// Asks through a socket, because /sys/class/net shows the network in which /sys was mounted.
 pub(super) fn exists(link: &str) -> bool {
-    socket_with(AddressFamily::INET, SocketType::DGRAM, SocketFlags::CLOEXEC, None)
-        .and_then(|socket| netdevice::name_to_index(socket, link))
-        .is_ok()
+    platform::containers().is_ok_and(|linux| linux.has_interface(link))
 }
 
 fn ip(args: &[&str]) -> Result<(), Error> {

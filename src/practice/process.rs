@@ -5,17 +5,18 @@
 
 use std::{
     fs,
-    os::fd::OwnedFd,
+    os::fd::{AsFd, OwnedFd},
     path::Path,
     time::{Duration, Instant},
 };
 
 use rustix::{
     event::{PollFd, PollFlags, Timespec, poll},
-    process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal},
+    process::{Pid, Signal},
 };
 
 use super::{error::Error, mounts};
+use crate::platform;
 
 /// The `$0` that identifies a supervisor shell.
 pub(super) const SUPERVISOR_NAME: &str = "quorate-practice-keeper";
@@ -57,7 +58,7 @@ pub(super) fn all(dir: &Path) -> Vec<Process> {
 
 fn open(pid: i32, dir: &Path, own_namespace: Option<&Path>) -> Option<Process> {
     classify(pid, dir, own_namespace)?;
-    let pidfd = pidfd_open(Pid::from_raw(pid)?, PidfdFlags::empty()).ok()?;
+    let pidfd = platform::containers().ok()?.open_process(Pid::from_raw(pid)?).ok()?;
     // Check again: the PID could have been reused before the pidfd was opened.
     let role = classify(pid, dir, own_namespace)?;
     Some(Process { pid, role, pidfd })
@@ -109,13 +110,18 @@ impl Process {
     /// Sends SIGTERM, which nspawn turns into a graceful shutdown (systemd-nspawn(1),
     /// `--kill-signal=`).
     pub(super) fn terminate(&self) {
-        // The process may have exited already.
-        let _ = pidfd_send_signal(&self.pidfd, Signal::TERM);
+        self.signal(Signal::TERM);
     }
 
     /// Sends SIGKILL.
     pub(super) fn kill(&self) {
-        let _ = pidfd_send_signal(&self.pidfd, Signal::KILL);
+        self.signal(Signal::KILL);
+    }
+
+    fn signal(&self, signal: Signal) {
+        // The process may have exited already.
+        let _ = platform::containers()
+            .and_then(|linux| linux.signal_process(self.pidfd.as_fd(), signal));
     }
 
     /// Returns whether the process exited within `timeout`.

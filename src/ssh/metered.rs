@@ -4,18 +4,15 @@
 //! So it gets one end of a socket pair instead of the network socket. One chunk is relayed between
 //! calls, which keeps timeouts and cancellation working whatever the server sends.
 
-use std::{
-    cell::RefCell,
-    io,
-    ops::Range,
-    os::{fd::OwnedFd, unix::net::UnixStream},
-};
+use std::{cell::RefCell, io, ops::Range, os::fd::OwnedFd};
 
 use rustix::{
     event::{PollFd, PollFlags},
-    io::Errno,
+    io::{Errno, ioctl_fionbio},
     net::{RecvFlags, SendFlags, Shutdown, recv, send, shutdown},
 };
+
+use crate::platform;
 
 /// About a millisecond of work for libssh2.
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -54,9 +51,13 @@ pub(super) struct Flooded;
 impl MeteredSocket {
     /// Wraps a connected socket, and also returns the descriptor to pass to libssh2.
     pub(super) fn new(network: OwnedFd) -> io::Result<(Self, OwnedFd)> {
-        let (relay_end, libssh2_end) = UnixStream::pair()?;
+        let (relay_end, libssh2_end) = platform::CURRENT.socket_pair()?;
         let for_libssh2 = libssh2_end.try_clone()?.into();
         let (relay_end, libssh2_end) = (relay_end.into(), libssh2_end.into());
+        // `MSG_DONTWAIT` would not do: macOS ignores it when sending.
+        for socket in [&network, &relay_end, &libssh2_end] {
+            ioctl_fionbio(socket, true)?;
+        }
         Ok((Self { network, relay_end, libssh2_end, flow: RefCell::default() }, for_libssh2))
     }
 
@@ -99,12 +100,12 @@ impl MeteredSocket {
 
     /// Copies the next bytes that libssh2 will read, without consuming them.
     pub(super) fn peek(&self, buffer: &mut [u8]) -> usize {
-        recv(&self.libssh2_end, buffer, RecvFlags::PEEK | RecvFlags::DONTWAIT).map_or(0, |(n, _)| n)
+        recv(&self.libssh2_end, buffer, RecvFlags::PEEK).map_or(0, |(n, _)| n)
     }
 
     /// Whether the server has disconnected, and all of its data has been read.
     pub(super) fn is_closed(&self) -> bool {
-        let next = |fd| recv(fd, &mut [0; 1], RecvFlags::PEEK | RecvFlags::DONTWAIT);
+        let next = |fd| recv(fd, &mut [0; 1], RecvFlags::PEEK);
         match next(&self.libssh2_end) {
             Ok((n, _)) => n == 0,
             Err(Errno::AGAIN) => match next(&self.network) {
@@ -152,7 +153,7 @@ impl RelayBuffer {
     fn relay(&mut self, from: &OwnedFd, to: &OwnedFd) -> RelayResult {
         let mut result = RelayResult::default();
         if self.is_empty() {
-            match recv(from, &mut *self.buffer, RecvFlags::DONTWAIT) {
+            match recv(from, &mut *self.buffer, RecvFlags::empty()) {
                 Ok((_, 0)) => result.eof = true,
                 Ok((_, n)) => (result.read, self.pending) = (n, 0..n),
                 Err(Errno::AGAIN | Errno::INTR) => {}
@@ -160,7 +161,7 @@ impl RelayBuffer {
             }
         }
         if let Some(bytes) = self.buffer.get(self.pending.clone()).filter(|b| !b.is_empty()) {
-            match send(to, bytes, SendFlags::DONTWAIT | SendFlags::NOSIGNAL) {
+            match send(to, bytes, SendFlags::empty()) {
                 Ok(n) => {
                     self.pending.start += n;
                     result.moved = n > 0;

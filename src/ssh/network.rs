@@ -10,7 +10,7 @@ use std::{
     mem::MaybeUninit,
     net::{SocketAddr, TcpStream},
     os::{
-        fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd},
+        fd::{AsFd, BorrowedFd, OwnedFd},
         unix::net::{UnixListener, UnixStream},
     },
     path::{Path, PathBuf},
@@ -20,12 +20,13 @@ use std::{
 use rustix::{
     event::{PollFd, PollFlags, Timespec, poll},
     net::{
-        AddressFamily, RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SendAncillaryBuffer,
-        SendAncillaryMessage, SendFlags, SocketFlags, SocketType,
+        AddressFamily, RecvAncillaryBuffer, RecvAncillaryMessage, SendAncillaryBuffer,
+        SendAncillaryMessage, SendFlags,
     },
 };
 
 use super::Cancel;
+use crate::platform;
 
 const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The time allowed for each side of a request for a socket.
@@ -118,7 +119,7 @@ pub fn pass_socket(channel: BorrowedFd<'_>, socket: BorrowedFd<'_>) -> io::Resul
     let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
     let mut control = SendAncillaryBuffer::new(&mut space);
     control.push(SendAncillaryMessage::ScmRights(&sockets));
-    rustix::net::sendmsg(channel, &[IoSlice::new(&[0])], &mut control, SendFlags::NOSIGNAL)?;
+    rustix::net::sendmsg(channel, &[IoSlice::new(&[0])], &mut control, SendFlags::empty())?;
     Ok(())
 }
 
@@ -128,8 +129,8 @@ fn request_socket(server: &Path, version: u8) -> io::Result<OwnedFd> {
     server.write_all(&[version])?;
     let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
     let mut control = RecvAncillaryBuffer::new(&mut space);
+    let flags = platform::containers()?.close_on_exec_flag();
     rustix::io::retry_on_intr(|| {
-        let flags = RecvFlags::CMSG_CLOEXEC;
         rustix::net::recvmsg(&server, &mut [IoSliceMut::new(&mut [0])], &mut control, flags)
     })?;
     let socket = control.drain().find_map(|message| match message {
@@ -141,7 +142,7 @@ fn request_socket(server: &Path, version: u8) -> io::Result<OwnedFd> {
 
 fn tcp_socket(version: u8) -> io::Result<OwnedFd> {
     let family = if version == 4 { AddressFamily::INET } else { AddressFamily::INET6 };
-    Ok(rustix::net::socket_with(family, SocketType::STREAM, SocketFlags::CLOEXEC, None)?)
+    platform::CURRENT.tcp_socket(family)
 }
 
 /// Reaches `path` through its open directory, because a socket's path is limited to 107 bytes
@@ -149,7 +150,7 @@ fn tcp_socket(version: u8) -> io::Result<OwnedFd> {
 fn with_short_path<T>(path: &Path, open: impl FnOnce(PathBuf) -> io::Result<T>) -> io::Result<T> {
     let (dir, name) = path.parent().zip(path.file_name()).ok_or(ErrorKind::InvalidInput)?;
     let dir = File::open(dir)?;
-    open(Path::new(&format!("/proc/self/fd/{}", dir.as_raw_fd())).join(name))
+    open(platform::containers()?.descriptor_path(&dir).join(name))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use std::{
     io::{self, ErrorKind},
     net::{SocketAddr, TcpStream, ToSocketAddrs},
-    os::{fd::OwnedFd, unix::net::UnixStream},
+    os::fd::OwnedFd,
     process::{Child, Command, Stdio},
     time::Duration,
 };
@@ -11,6 +11,7 @@ use std::{
 use rustix::net::sockopt;
 
 use super::{Cancel, connect::ConnectError, network::Network};
+use crate::platform;
 
 /// Allows for three name servers, each tried twice for 5 s (resolv.conf(5)).
 const DNS_TIMEOUT: Duration = Duration::from_secs(30);
@@ -62,20 +63,19 @@ fn connect(
         _ => ConnectError::Unreachable { address, reason: e.to_string() },
     };
     let socket = network.connect(address, CONNECT_TIMEOUT, cancel).map_err(connect_error)?;
-    socket.set_nonblocking(true).map_err(connect_error)?;
-    set_tcp_options(&socket).map_err(|e| connect_error(e.into()))?;
+    set_tcp_options(&socket).map_err(connect_error)?;
     Ok(socket.into())
 }
 
 /// Disables Nagle's algorithm (12 times faster), and enables keepalives. They detect a dead peer in
 /// about 9 s, but tolerate a 5 s outage (tcp(7)).
-fn set_tcp_options(socket: &TcpStream) -> rustix::io::Result<()> {
+fn set_tcp_options(socket: &TcpStream) -> io::Result<()> {
     sockopt::set_tcp_nodelay(socket, true)?;
     sockopt::set_socket_keepalive(socket, true)?;
     sockopt::set_tcp_keepidle(socket, Duration::from_secs(3))?;
     sockopt::set_tcp_keepintvl(socket, Duration::from_secs(2))?;
     sockopt::set_tcp_keepcnt(socket, 3)?;
-    sockopt::set_tcp_user_timeout(socket, 8000)
+    platform::CURRENT.set_tcp_user_timeout(socket, Duration::from_secs(8))
 }
 
 /// A running proxy command, killed and reaped when dropped.
@@ -92,7 +92,7 @@ impl Drop for Proxy {
 /// Starts the user's `ProxyCommand` as ssh does: a shell runs it with `exec`.
 pub(super) fn proxy(command: &str) -> Result<(OwnedFd, Proxy), ConnectError> {
     let local = |e: io::Error| ConnectError::Local(format!("start the proxy command: {e}"));
-    let (ours, theirs) = UnixStream::pair().map_err(local)?;
+    let (ours, theirs) = platform::CURRENT.socket_pair().map_err(local)?;
     let child = Command::new("sh")
         .arg("-c")
         .arg(format!("exec {command}"))

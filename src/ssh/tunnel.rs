@@ -18,7 +18,7 @@ use super::{
     HostError, script_runner,
     session::{SshSession, WaitError, reason},
 };
-use crate::sanitize;
+use crate::{platform, sanitize};
 
 /// Asks the node's sshd to connect to `host`:`port`.
 pub(super) fn open(
@@ -175,7 +175,7 @@ impl Drop for Tunnel<'_> {
 /// Spawns a thread that owns a jump host's session, and relays another session through it. The
 /// thread exits when either side closes.
 pub(super) fn relay(session: SshSession, channel: Channel) -> io::Result<OwnedFd> {
-    let (ours, theirs) = UnixStream::pair()?;
+    let (ours, theirs) = platform::CURRENT.socket_pair()?;
     theirs.set_nonblocking(true)?;
     thread::Builder::new().name("jump".to_owned()).spawn(move || {
         // On success or failure, the inner session sees a closed connection.

@@ -2,15 +2,18 @@
 
 use std::{
     io::{self, PipeReader, PipeWriter},
+    os::fd::AsFd,
     sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel},
     thread,
     time::Duration,
 };
 
 use crossterm::event::{self, Event};
-use rustix::event::{PollFd, PollFlags, poll};
 
-use crate::screen::Msg;
+use crate::{
+    platform::{self, Wakeup},
+    screen::Msg,
+};
 
 /// How long to wait for the input thread. It exits immediately, unless crossterm is spinning on a
 /// closed terminal (crossterm #793), in which case the program is exiting anyway.
@@ -52,24 +55,18 @@ impl Drop for Input {
 
 /// Sends input until the terminal hangs up or the screen is closed.
 ///
-/// Waits with its own `poll`, because crossterm's wait spins forever once the terminal is gone.
+/// Does not wait in crossterm, which spins forever once the terminal is gone.
 /// Resizes arrive as a signal, so there are no needless wake-ups.
 fn forward(messages: &SyncSender<Msg>, stop_rx: &PipeReader) -> io::Result<()> {
-    let stdin = rustix::stdio::stdin();
     loop {
-        let mut fds = [PollFd::new(&stdin, PollFlags::IN), PollFd::new(stop_rx, PollFlags::IN)];
-        match poll(&mut fds, None) {
-            Ok(_) | Err(rustix::io::Errno::INTR) => {}
-            Err(error) => return Err(error.into()),
-        }
-        let [keys, stop] = &fds;
-        if !stop.revents().is_empty() {
-            return Ok(());
-        }
-        if keys.revents().intersects(PollFlags::HUP | PollFlags::ERR | PollFlags::NVAL) {
-            // The send fails only if the program is already exiting.
-            drop(messages.send(Msg::Terminate));
-            return Ok(());
+        match platform::CURRENT.wait_for_input(io::stdin().as_fd(), stop_rx.as_fd())? {
+            Wakeup::Input => {}
+            Wakeup::Stop => return Ok(()),
+            Wakeup::HangUp => {
+                // The send fails only if the program is already exiting.
+                drop(messages.send(Msg::Terminate));
+                return Ok(());
+            }
         }
         while event::poll(MIN_POLL_TIMEOUT)? {
             if let Some(msg) = translate(event::read()?)

@@ -3,6 +3,7 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Etcd, EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
+    platform,
     practice::{self, Check, Verdict},
     screen::{
         Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, Model, Msg, OpenedFrom,
@@ -188,6 +189,16 @@ fn the_wizard() {
     snapshot("welcome-install", model);
     snapshot("nodes", nodes());
     snapshot("etcd", etcd());
+}
+
+#[test]
+fn without_linux_welcome_names_a_virtual_machine_and_starts_no_practice() {
+    assert_eq!(practice::check_platform(platform::CURRENT), None);
+    let mut model = welcome();
+    let checks = Vec::from_iter(practice::check_platform(&platform::Posix));
+    update(&mut model, Msg::Done(JobResult::HostChecked(checks)));
+    assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
+    snapshot("welcome-macos", model);
 }
 
 /// The Building page with a guess typed in, and after the build has failed.
@@ -490,7 +501,7 @@ fn answers_outlive_the_wizard() {
     assert_eq!(again.page, PageId::Etcd);
     assert_eq!(Draft::from_context(&again), Some(draft));
     let tried = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
-    assert_eq!(tried, 5, "every row is tried anew");
+    assert_eq!(tried, 5, "every row is tried again");
 }
 
 /// Release 0.1 stored answers under their on-screen labels.

@@ -22,13 +22,14 @@ use crate::{
         support::{
             find::CLUSTER_FILE,
             machines::{
-                BuildEvent, ensure_startable, print_note, privileged_command, resolve_source,
-                start_error, start_machines, start_with_progress,
+                BuildEvent, ensure_startable, print_note, privileged_command, refuse_if_blocked,
+                resolve_source, start_error, start_machines, start_with_progress,
             },
         },
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
     exit::Exit,
+    platform,
     practice::{self, Mode, Options, State},
     ssh::{
         Cancel,
@@ -109,6 +110,7 @@ pub(crate) enum PracticeCommand {
 }
 
 pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit> {
+    refuse_if_blocked(practice::check_platform(platform::CURRENT).as_slice())?;
     let starts = matches!(args.verb, None | Some(PracticeCommand::Up { .. }));
     let options = options(&args.options, starts)?;
     // Without a folder, there is nothing to stop or delete, and no namespace may be available.

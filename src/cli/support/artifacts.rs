@@ -9,7 +9,7 @@ use super::{
     find::{CLUSTER_FILE, LoadedCluster},
     user_files::read_text,
 };
-use crate::{atomic_file, export::report, history::run_log_reader, record::Record};
+use crate::{atomic_file, export::report, history::run_log_reader, platform, record::Record};
 
 pub(crate) fn plan_file_name(plan_id: &str) -> String {
     format!("plan-{plan_id}.txt")
@@ -110,12 +110,10 @@ fn save_bundle_in(parent: &Path, name: &str, log: &Path) -> Result<PathBuf, Stri
 
 /// Describes the quorate version, operating system and architecture.
 fn versions() -> String {
-    let os = fs::read_to_string("/etc/os-release").unwrap_or_default();
-    let os = os.lines().find_map(|line| line.strip_prefix("PRETTY_NAME=")).unwrap_or("unknown");
     format!(
         "quorate {}\nthis computer: {}, {}\n",
         env!("CARGO_PKG_VERSION"),
-        os.trim_matches('"'),
+        platform::CURRENT.description(),
         std::env::consts::ARCH
     )
 }

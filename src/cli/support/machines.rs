@@ -204,7 +204,7 @@ pub(crate) fn ensure_startable(options: &Options) -> Result<()> {
 }
 
 /// Lists every failed check, so that one request to an administrator is enough.
-fn refuse_if_blocked(checks: &[Check]) -> Result<()> {
+pub(crate) fn refuse_if_blocked(checks: &[Check]) -> Result<()> {
     let failed = checks.iter().filter(|check| check.verdict == Verdict::Wrong);
     let lines: String = failed
         .map(|check| format!("{}: {}; {}\n", check.label, check.message, check.remedy))

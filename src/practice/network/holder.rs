@@ -5,18 +5,19 @@ use std::{
     env,
     fs::File,
     io::{BufRead, BufReader, Read},
-    os::{fd::AsFd, unix::net::UnixStream},
+    os::unix::net::UnixStream,
     path::{Path, PathBuf},
     process::Stdio,
 };
 
-use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
-
-use crate::practice::{
-    command,
-    error::{Error, PathContext},
-    lab_dir::{LabDir, remove},
-    process::{self, HOLDER_COMMAND, Process, Role},
+use crate::{
+    platform,
+    practice::{
+        command,
+        error::{Error, PathContext},
+        lab_dir::{LabDir, remove},
+        process::{self, HOLDER_COMMAND, Process, Role},
+    },
 };
 
 /// The Unix socket on which the holder hands out sockets of the machines' network.
@@ -47,7 +48,9 @@ pub(super) fn enter(lab_dir: &LabDir) -> Result<(), Error> {
     };
     let path = Path::new("/proc").join(pid).join("ns/net");
     let namespace = File::open(&path).with_path(&path)?;
-    move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network)).with_path(&path)
+    platform::containers()
+        .and_then(|linux| linux.enter_network_namespace(&namespace))
+        .with_path(&path)
 }
 
 /// Returns the holder's process ID, once it listens.
