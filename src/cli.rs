@@ -18,7 +18,7 @@ pub use self::error::exit_code_for;
 use self::{
     args::{GlobalArgs, Target},
     commands::{
-        backup, certs, check, completions, enable_tls, explain, export, import, kubernetes, man,
+        backup, certs, check, completions, connect, enable_tls, explain, export, import, man,
         members, plan, practice, replay, reset, restore, shell, status, up,
     },
 };
@@ -96,8 +96,12 @@ enum Command {
     /// Create or check certificates
     #[command(subcommand)]
     Certs(certs::CertsCommand),
-    /// Write what Kubernetes needs to use the cluster: certificates and settings
-    Kubernetes(kubernetes::KubernetesArgs),
+    /// Give an application its certificate and settings, and test them on every member
+    ///
+    /// Run it again to renew the certificate in its last 30 days, or after the members have changed.
+    Connect(connect::ConnectArgs),
+    /// The same as `connect kubernetes --offline`
+    Kubernetes(connect::KubernetesArgs),
     /// Save a run as a recording, web page, picture or transcript
     Export(export::ExportArgs),
     /// Replay a run; connects to no machine
@@ -139,7 +143,8 @@ pub fn run(cli: Cli) -> Result<Exit> {
         Command::Plan(args) => ignore_broken_pipe(plan::plan(&global, &args)),
         Command::Practice(args) => practice::practice(&global, &args),
         Command::Certs(args) => ignore_broken_pipe(certs::certs(&global, &args)),
-        Command::Kubernetes(args) => ignore_broken_pipe(kubernetes::kubernetes(&global, &args)),
+        Command::Connect(args) => ignore_broken_pipe(connect::connect(&global, args)),
+        Command::Kubernetes(args) => ignore_broken_pipe(connect::kubernetes(&global, args)),
         Command::Shell(args) => shell::shell(&global, &args),
         Command::Replay(args) => ignore_broken_pipe(replay::replay(&global, &args)),
         Command::Demo(pace) => ignore_broken_pipe(replay::demo(&global, &pace)),

@@ -2,6 +2,7 @@
 
 pub mod chapters;
 pub mod cluster_lock;
+pub mod connections;
 pub mod draft;
 pub mod exercises;
 pub mod find;

@@ -16,6 +16,7 @@ pub mod backup;
 #[expect(clippy::disallowed_methods, reason = "uses files, the environment and stdio")]
 pub mod cli;
 pub mod cluster;
+pub mod connect;
 pub mod diagnose;
 pub mod enable_tls;
 #[expect(clippy::disallowed_methods, reason = "spawns threads and times their work")]

@@ -6,6 +6,7 @@
 pub mod ca;
 pub mod client;
 mod cost;
+pub(crate) mod credentials;
 pub mod describe;
 mod embedded;
 mod expired;

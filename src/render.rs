@@ -1,6 +1,5 @@
-//! Renders a plan or a cluster for use elsewhere: as text, as a shell script, or for Puppet or kubeadm.
+//! Renders a plan or a cluster for use elsewhere: as text, as a shell script, or for Puppet.
 
-pub mod kubeadm;
 pub mod plan_text;
 pub mod puppet;
 pub mod shell_script;

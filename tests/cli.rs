@@ -197,6 +197,136 @@ fn an_expired_api_server_certificate_is_renewed_for_the_same_user() {
     assert_eq!(describe::subject(&certificate(&dir, "apiserver-etcd-client.crt")), "api");
 }
 
+/// Runs `connect` without a request to the sample's addresses, and returns what it has printed.
+fn connect(dir: &TempDir, args: &str, code: i32) -> String {
+    let run = quorate(dir, &format!("connect {args} --offline")).assert().code(code);
+    let output = run.get_output();
+    String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
+}
+
+fn file_names(dir: &TempDir, folder: &str) -> Vec<String> {
+    let files = fs::read_dir(dir.path().join(folder)).unwrap();
+    let mut names: Vec<_> =
+        files.map(|file| file.unwrap().file_name().into_string().unwrap()).collect();
+    names.sort();
+    names
+}
+
+#[test]
+fn each_application_gets_a_certificate_of_its_own_that_its_protocol_accepts() {
+    let dir = cluster_folder();
+    for (kind, stem, subject) in [
+        ("kubernetes", "apiserver", "kube-apiserver-etcd-client"),
+        ("patroni", "patroni", "OU=patroni-etcd-client"),
+        ("apisix", "apisix", "OU=apisix-etcd-client"),
+        ("prometheus", "prometheus", "OU=prometheus-etcd-client"),
+        ("etcdctl", "etcdctl", "etcdctl"),
+    ] {
+        connect(&dir, kind, 0);
+        let path = format!("{kind}/{stem}-etcd-client");
+        assert_eq!(describe::subject(&certificate(&dir, &format!("{path}.crt"))), subject);
+        let key = fs::metadata(dir.path().join(format!("{path}.key"))).unwrap();
+        assert_eq!(key.permissions().mode() & 0o777, 0o600);
+        let files = file_names(&dir, kind);
+        assert!(connect(&dir, kind, 0).contains("are up to date"));
+        assert_eq!(file_names(&dir, kind), files);
+    }
+    assert!(connect(&dir, "k3s", 4).contains("Kubernetes is connected too"));
+}
+
+#[test]
+fn kubernetes_is_connect_kubernetes_offline() {
+    let dir = cluster_folder();
+    quorate(&dir, "kubernetes").assert().success();
+    assert!(connect(&dir, "kubernetes", 0).contains("are up to date"));
+    let flags = fs::read_to_string(dir.path().join("kubernetes/kube-apiserver.flags")).unwrap();
+    assert!(flags.starts_with("--etcd-servers=https://141.22.30.32:2379,https://141"), "{flags}");
+    assert!(flags.contains("\n--etcd-cafile=/etc/kubernetes/pki/etcd/ca.crt\n"), "{flags}");
+}
+
+#[test]
+fn connecting_again_keeps_the_folder_and_follows_the_cluster() {
+    let dir = cluster_folder();
+    let current = || certificate(&dir, "pg/patroni-etcd-client.crt");
+    let settings = || fs::read_to_string(dir.path().join("pg/patroni-etcd.yml")).unwrap();
+    assert!(
+        connect(&dir, "patroni --into pg --install-dir /srv/tls --days 3", 4)
+            .contains("expires in")
+    );
+    assert!(connect(&dir, "patroni", 0).contains("Renewed"));
+    let renewed = current();
+
+    let file = dir.path().join("cluster.toml");
+    fs::write(&file, fs::read_to_string(&file).unwrap().replace("141.22.30.36", "192.0.2.36"))
+        .unwrap();
+    assert!(connect(&dir, "patroni", 0).contains("The old files are kept: patroni-etcd.yml."));
+    assert!(settings().contains("192.0.2.36:2379") && settings().contains("/srv/tls/ca.crt"));
+    assert_eq!(current(), renewed);
+    connect(&dir, "patroni --renew", 0);
+    assert_ne!(current(), renewed);
+
+    let before = current();
+    quorate(&dir, "certs issue --new-ca --into new").assert().success();
+    for name in ["ca.pem", "ca-key.pem"] {
+        fs::rename(dir.path().join("new").join(name), dir.path().join(name)).unwrap();
+    }
+    assert!(connect(&dir, "patroni", 0).contains("Renewed"));
+    assert_ne!(current(), before);
+}
+
+#[test]
+fn the_folder_of_another_computer_is_not_created() {
+    let dir = cluster_folder();
+    connect(&dir, "patroni --into home/jo/../al/pg", 0);
+    assert_eq!(file_names(&dir, "home"), ["al"]);
+    fs::remove_dir_all(dir.path().join("home")).unwrap();
+    assert!(connect(&dir, "patroni", 0).contains("instead of the one in"));
+    assert!(dir.path().join("patroni/ca.crt").exists() && !dir.path().join("home").exists());
+}
+
+#[test]
+fn a_name_tells_two_applications_apart() {
+    let dir = cluster_folder();
+    connect(&dir, "apisix", 0);
+    assert!(
+        connect(&dir, "apisix --name edge --into apisix", 3).contains("has the files of APISIX")
+    );
+    connect(&dir, "apisix --name edge", 0);
+    let [first, second] = ["apisix", "apisix-edge"]
+        .map(|folder| certificate(&dir, &format!("{folder}/apisix-etcd-client.crt")));
+    assert_ne!(first, second);
+    let settings = fs::read_to_string(dir.path().join("apisix-edge/apisix-etcd.yaml")).unwrap();
+    assert!(
+        settings.contains("prefix: /apisix-edge\n") && settings.contains("sni: \"localhost\""),
+        "{settings}"
+    );
+
+    connect(&dir, "apisix --forget", 0);
+    assert!(connect(&dir, "apisix --forget", 2).contains("connected applications: APISIX (edge)"));
+}
+
+#[test]
+fn a_refused_connection_leaves_no_file() {
+    let (dir, other) = (cluster_folder(), cluster_folder());
+    let foreign = dir.path().join("foreign");
+    connect(&other, &format!("patroni --into {}", foreign.display()), 0);
+    let before = (file_names(&dir, "."), file_names(&dir, "foreign"));
+    assert!(
+        connect(&dir, "patroni --into foreign", 3).contains("patroni-etcd-client.crt exists, but")
+    );
+    assert!(connect(&dir, "patroni --into ca.pem", 2).contains("is a file"));
+    assert!(connect(&dir, "patroni --install-dir certs", 2).contains("absolute path"));
+    assert_eq!((file_names(&dir, "."), file_names(&dir, "foreign")), before);
+
+    fs::remove_file(dir.path().join("ca-key.pem")).unwrap();
+    let refusal = connect(&dir, "patroni", 3);
+    assert!(
+        refusal.contains("ca-key.pem") && refusal.contains("without a common name"),
+        "{refusal}"
+    );
+    assert!(!dir.path().join("patroni").exists() && !dir.path().join("cluster.clients").exists());
+}
+
 #[test]
 fn a_report_saved_in_windows_1252_is_verified() {
     let dir = TempDir::new().unwrap();

@@ -130,6 +130,7 @@ fn every_command_in_the_table_is_understood() {
         let first = row.split('`').nth(1).unwrap();
         let words = first.split(' ').map(|word| match word {
             "[CLUSTER]" => "practice",
+            "KIND" => "patroni",
             "NODE" => "icc-etcd-1",
             "[FINDING]" => "clock-drift",
             "SHELL" => "fish",

@@ -27,6 +27,12 @@ mod machines {
         pub(crate) mod schedule;
     }
 
+    pub(crate) mod connect {
+        pub(crate) mod clients;
+        pub(crate) mod patroni;
+        pub(crate) mod prometheus;
+    }
+
     pub(crate) mod health {
         pub(crate) mod check;
         pub(crate) mod data;
@@ -88,6 +94,7 @@ mod machines {
     }
 
     pub(crate) mod support {
+        pub(crate) mod application;
         pub(crate) mod background;
         pub(crate) mod backup;
         pub(crate) mod client;

@@ -12,6 +12,8 @@ mod by_hand;
 mod certificates;
 #[path = "screens/changes.rs"]
 mod changes;
+#[path = "screens/connect.rs"]
+mod connect;
 #[path = "screens/damage.rs"]
 mod damage;
 #[path = "screens/dashboard.rs"]

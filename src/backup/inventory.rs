@@ -14,7 +14,7 @@ use crate::{
     steps::backup::{
         save, schedule,
         snapshot::Alarm,
-        status::{BackupEntry, BackupStatus, Scope},
+        status::{BackupEntry, BackupStatus, NodeSchedule, Scope},
     },
     survey::records::TimerState,
 };
@@ -42,7 +42,11 @@ fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupSt
         match result {
             Ok((name, files, timer)) => {
                 let backups = BackupEntry::parse_list(name, &files);
-                let warning = match TimerState::parse(&timer) {
+                let timer = TimerState::parse(&timer);
+                if nodes.etcd.backup.is_some() {
+                    status.schedules.push(NodeSchedule::new(name, timer.as_ref(), backups.first()));
+                }
+                let warning = match timer {
                     Some(timer) => timer.warning(name, now),
                     None => nodes.etcd.backup.as_ref().map(|_| TimerState::missing(name)),
                 };
@@ -93,7 +97,7 @@ fn local(
         }
     }
     let warnings = backups.first().and_then(BackupEntry::damage_warning).into_iter().collect();
-    BackupStatus { backups, warnings, unreachable: Vec::new() }
+    BackupStatus { backups, warnings, ..BackupStatus::default() }
 }
 
 #[cfg(test)]

@@ -199,6 +199,7 @@ fn run_once(
     let zone = jiff::tz::TimeZone::system();
     let model = Model::from(Context {
         signer,
+        used_for: loaded.used_for,
         opens_drill,
         mode,
         request,

@@ -2,6 +2,8 @@
 
 pub(super) mod artifacts;
 pub(super) mod backups;
+pub(super) mod client_expiry;
+pub(super) mod connecting;
 pub(super) mod find;
 pub(super) mod importing;
 pub(super) mod known_clusters;

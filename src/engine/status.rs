@@ -1,6 +1,8 @@
 //! Polls all members in parallel on their client ports, which needs a certificate but no login. SSH
 //! is the fallback, and is also used to find out why a member is down.
 
+pub mod client_test;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,

@@ -4,13 +4,10 @@
 use std::path::{Path, PathBuf};
 
 use super::{
-    Authority, BadAuthority, Bundle, Check, Pair, Set, Verdict,
-    ca::unreadable,
-    describe,
-    files::read,
-    pem::{self, normalize},
+    BadAuthority, Set,
+    credentials::{Renewal, Request},
 };
-use crate::cluster::{Cluster, Secret};
+use crate::cluster::Cluster;
 
 /// A client that gets its own certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,93 +73,19 @@ pub fn for_api_server(
     now_unix: i64,
     days: u32,
 ) -> Result<Set, BadAuthority> {
-    let name = Client::ApiServer.file();
-    let content = |path: &Path| read(path).map_err(|source| unreadable(path.to_owned(), source));
-    let ca = normalize(&content(&cluster.tls.ca)?);
-    let signer = client_ca.unwrap_or(&cluster.tls.ca);
-    let accepted = content(signer)?;
-    let there = [".crt", ".key"].map(|end| into.join(format!("{name}{end}")));
-    let pair = match pair(&accepted, &there, now_unix) {
-        Some(Ok(pair)) => pair,
-        Some(Err(says)) => {
-            let [path, _] = there;
-            return Err(BadAuthority::BadPair { path, says });
-        }
-        None => match pair(&accepted, &Client::ApiServer.pair(cluster), now_unix) {
-            Some(Ok(pair)) => pair,
-            _ => Authority::read(signer, now_unix)?.issue_client(
-                Client::ApiServer.common_name(),
-                now_unix,
-                days,
-            )?,
-        },
+    let client = Client::ApiServer;
+    let request = Request {
+        ca: &cluster.tls.ca,
+        client_ca,
+        folder: into,
+        stem: client.file(),
+        common_name: Some(client.common_name()),
+        spare: Some(client.pair(cluster)),
+        renewal: Renewal::Never,
+        now_unix,
+        days,
     };
-    Ok(Set {
-        public: vec![("ca.crt".to_owned(), ca), (format!("{name}.crt"), pair.cert_pem)],
-        private: vec![(format!("{name}.key"), pair.key_pem)],
-    })
-}
-
-/// An API server's certificate that has expired, or expires soon.
-pub(crate) struct Expiry {
-    /// The date, as a clause.
-    pub(crate) message: String,
-    /// A certificate and key that last longer, under the same file names.
-    pub(crate) replacement: Option<Set>,
-}
-
-/// Checks the pair in `into`. `None` if it is fine, missing, or has a fault other than its dates.
-pub(crate) fn api_server_expiry(
-    cluster: &Cluster,
-    client_ca: Option<&Path>,
-    into: &Path,
-    now_unix: i64,
-    days: u32,
-) -> Option<Expiry> {
-    let signer = client_ca.unwrap_or(&cluster.tls.ca);
-    let ca = read(signer).ok()?;
-    let faults = |pair: &Pair| {
-        let mut rows =
-            Bundle::read(&ca, &pair.cert_pem, &pair.key_pem).ok()?.inspect_client(now_unix);
-        rows.retain(|row| match row.check {
-            Check::Dates => row.verdict != Verdict::Ok,
-            _ => row.verdict == Verdict::Wrong,
-        });
-        Some(rows)
-    };
-    let [cert, key] = [".crt", ".key"].map(|end| format!("{}{end}", Client::ApiServer.file()));
-    let old = read_pair(&[into.join(&cert), into.join(&key)])?;
-    let message = match faults(&old)?.as_slice() {
-        [only] if only.check == Check::Dates => only.says.clone(),
-        _ => return None,
-    };
-    let lasts = |pair: &Pair| faults(pair).is_some_and(|rows| rows.is_empty());
-    let issue = || {
-        let name = describe::common_name(pem::certificates(&old.cert_pem).ok()?.first()?);
-        let name = name.as_deref().unwrap_or(Client::ApiServer.common_name());
-        Authority::read(signer, now_unix).ok()?.issue_client(name, now_unix, days).ok()
-    };
-    let beside_ca = read_pair(&Client::ApiServer.pair(cluster)).filter(lasts);
-    let replacement = beside_ca.or_else(|| issue().filter(lasts)).map(|pair| Set {
-        public: vec![(cert, pair.cert_pem)],
-        private: vec![(key, pair.key_pem)],
-    });
-    Some(Expiry { message, replacement })
-}
-
-fn read_pair([cert, key]: &[PathBuf; 2]) -> Option<Pair> {
-    Some(Pair { cert_pem: read(cert).ok()?, key_pem: Secret::new(read(key).ok()?) })
-}
-
-/// Reads a client's two files; `None` if one is not there. What is wrong with them is a clause.
-fn pair(ca: &[u8], paths: &[PathBuf; 2], now_unix: i64) -> Option<Result<Pair, String>> {
-    let pair = read_pair(paths)?;
-    let rows = match Bundle::read(ca, &pair.cert_pem, &pair.key_pem) {
-        Ok(bundle) => bundle.inspect_client(now_unix),
-        Err(error) => return Some(Err(error.to_string())),
-    };
-    let wrong = rows.into_iter().find(|row| row.verdict == Verdict::Wrong);
-    Some(wrong.map_or(Ok(pair), |row| Err(row.says)))
+    request.obtain().map(|credentials| credentials.into_set(client.file()))
 }
 
 #[cfg(test)]
@@ -172,7 +95,7 @@ mod tests {
     use super::*;
     use crate::{
         cluster::file::tests::lab,
-        pki::{Pairs, issue_for, pem},
+        pki::{Authority, Pairs, issue_for, pem},
     };
 
     const NOW: i64 = 1_795_000_000;

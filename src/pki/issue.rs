@@ -66,7 +66,7 @@ impl Authority {
     /// If OpenSSL fails, for example on a common name longer than 64 characters.
     pub fn new(common_name: &str, now: i64, days: u32) -> Result<Self, IssueError> {
         let key = new_key()?;
-        let name = x509_name(common_name)?;
+        let name = x509_name(Nid::COMMONNAME, common_name)?;
         let mut cert = base_builder(&name, &key, now, &*expiry(now, days)?)?;
         cert.set_issuer_name(&name)?;
         cert.append_extension(BasicConstraints::new().critical().ca().pathlen(0).build()?)?;
@@ -119,7 +119,14 @@ impl Authority {
         now: i64,
         days: u32,
     ) -> Result<Vec<u8>, IssueError> {
-        self.certify(subject, key, member_usage()?, now, days)
+        self.certify(
+            &x509_name(Nid::COMMONNAME, &subject.common_name)?,
+            subject,
+            key,
+            member_usage()?,
+            now,
+            days,
+        )
     }
 
     /// Issues a key and a client-only certificate, for which etcd needs no alternative names.
@@ -131,6 +138,19 @@ impl Authority {
         self.sign(&subject, ExtendedKeyUsage::new().client_auth().build()?, now, days)
     }
 
+    /// Like [`Self::issue_client`], without a common name. The subject has only the `unit`.
+    pub(crate) fn issue_anonymous(
+        &self,
+        unit: &str,
+        now: i64,
+        days: u32,
+    ) -> Result<Pair, IssueError> {
+        let (key, usage) = (new_key()?, ExtendedKeyUsage::new().client_auth().build()?);
+        let name = x509_name(Nid::ORGANIZATIONALUNITNAME, &format!("{unit:.64}"))?;
+        let cert_pem = self.certify(&name, &Subject::default(), &key, usage, now, days)?;
+        Ok(Pair { cert_pem, key_pem: Secret::new(key.private_key_to_pem_pkcs8()?) })
+    }
+
     fn sign(
         &self,
         subject: &Subject,
@@ -139,12 +159,14 @@ impl Authority {
         days: u32,
     ) -> Result<Pair, IssueError> {
         let key = new_key()?;
-        let cert_pem = self.certify(subject, &key, usage, now, days)?;
+        let name = x509_name(Nid::COMMONNAME, &subject.common_name)?;
+        let cert_pem = self.certify(&name, subject, &key, usage, now, days)?;
         Ok(Pair { cert_pem, key_pem: Secret::new(key.private_key_to_pem_pkcs8()?) })
     }
 
     fn certify<T: HasPublic>(
         &self,
+        name: &X509Name,
         subject: &Subject,
         key: &PKeyRef<T>,
         usage: X509Extension,
@@ -154,7 +176,7 @@ impl Authority {
         let requested_end = expiry(now, days)?;
         let ca_end = self.cert.not_after();
         let end = if *requested_end > *ca_end { ca_end } else { &requested_end };
-        let mut cert = base_builder(&x509_name(&subject.common_name)?, key, now, end)?;
+        let mut cert = base_builder(name, key, now, end)?;
         cert.set_issuer_name(self.cert.subject_name())?;
         cert.append_extension(BasicConstraints::new().critical().build()?)?;
         cert.append_extension(KeyUsage::new().critical().digital_signature().build()?)?;
@@ -212,9 +234,9 @@ fn new_key() -> Result<PKey<Private>, ErrorStack> {
     PKey::from_ec_key(EcKey::generate(&group)?)
 }
 
-fn x509_name(common_name: &str) -> Result<X509Name, ErrorStack> {
+fn x509_name(field: Nid, text: &str) -> Result<X509Name, ErrorStack> {
     let mut name = X509Name::builder()?;
-    name.append_entry_by_nid(Nid::COMMONNAME, common_name)?;
+    name.append_entry_by_nid(field, text)?;
     Ok(name.build())
 }
 

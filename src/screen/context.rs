@@ -20,6 +20,7 @@ use super::{
 use crate::{
     cluster::EtcdVersion,
     event::{Ended, Intent, Step, state::NodeState},
+    spec::Application,
     ssh::host_keys::EntryLocation,
     steps::Request,
     student::Student,
@@ -136,8 +137,8 @@ pub enum Overlay {
     Checks,
     /// The changes to the selected node's files.
     Diffs,
-    /// Instructions for connecting Kubernetes.
-    Kubernetes,
+    /// The result of connecting an application.
+    Connection,
 }
 
 /// State that all pages share.
@@ -200,6 +201,8 @@ pub struct Context {
     pub student: Option<Student>,
     /// The drill opens once this run has found the cluster healthy.
     pub opens_drill: bool,
+    /// The application that the cluster file names.
+    pub used_for: Option<Application>,
     /// The issuer of the members' certificates.
     pub signer: Option<String>,
     /// What this run was asked to do, or else the next one, after [`Exit::Requested`](super::Exit).

@@ -20,6 +20,7 @@ use super::{
 };
 use crate::{
     cluster::{Address, Cluster, MemberName},
+    connect::{Client, Connection, outcome::Outcome},
     practice::Check,
     script::Script,
     status::Status,
@@ -81,6 +82,10 @@ pub enum Job {
     Backup(BackupJob),
     /// Read or change local files; responds with [`JobResult::Edit`].
     Edit(EditJob),
+    /// Read which applications have their files; responds with [`JobResult::ConnectionsListed`].
+    ListConnections,
+    /// Test and write an application's files; responds with [`JobResult::Connected`].
+    Connect(Client),
     /// Write a report of this run; responds with [`JobResult::ReportWritten`].
     Report,
 }
@@ -138,6 +143,10 @@ pub enum JobResult {
     RepairChecked(Outlook),
     Backup(Box<BackupReport>),
     Edit(EditReport),
+    /// The error is a lower-case clause.
+    ConnectionsListed(Result<Vec<Connection>, String>),
+    /// The error is a lower-case clause, and can have more lines.
+    Connected(Result<Box<Outcome>, String>),
     /// The path of the saved report.
     ReportWritten(Result<PathBuf, String>),
 }
@@ -163,8 +172,6 @@ pub enum Artifact {
     },
     /// A support bundle.
     Bundle,
-    /// The files that Kubernetes needs to connect to the cluster.
-    Kubernetes,
     /// New certificates, which are written once their plan starts.
     Certificates,
 }

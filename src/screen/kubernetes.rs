@@ -1,7 +1,16 @@
 //! Messages about whether kubeadm accepts an etcd version.
 
 use super::Context;
-use crate::cluster::{EtcdVersion, kubeadm};
+use crate::{
+    cluster::{EtcdVersion, kubeadm},
+    spec::Application,
+};
+
+/// Whether the cluster may be for kubeadm: its file names no other application.
+#[must_use]
+pub(crate) fn may_be_used(cx: &Context) -> bool {
+    cx.used_for.is_none_or(|application| application == Application::Kubernetes)
+}
 
 /// A short compatibility note; the sidebar shows kubeadm's full error.
 #[must_use]
@@ -13,6 +22,12 @@ pub(crate) fn verdict(cx: &Context, version: EtcdVersion) -> String {
     } else {
         format!("kubeadm would refuse etcd {version}; w shows why")
     }
+}
+
+/// The cluster's etcd version, if kubeadm refuses it.
+#[must_use]
+pub(crate) fn refused(cx: &Context) -> Option<EtcdVersion> {
+    cx.version().filter(|version| !kubeadm::accepts(*version))
 }
 
 /// kubeadm's error for an etcd version that it refuses, for the sidebar.

@@ -75,8 +75,14 @@ impl State {
 /// Whether the current page shows the status.
 fn is_visible(cx: &Context) -> bool {
     let has_source = cx.capabilities.refresh || cx.live.is_recorded;
-    let pages =
-        [PageId::Cluster, PageId::Changes, PageId::Backups, PageId::Edit, PageId::Exercises];
+    let pages = [
+        PageId::Cluster,
+        PageId::Changes,
+        PageId::Backups,
+        PageId::Connect,
+        PageId::Edit,
+        PageId::Exercises,
+    ];
     // A drill watches the members itself.
     let awaits_drill = cx.page == PageId::Drill && !is_drilling(cx);
     let is_open = pages.contains(&cx.page) || awaits_drill || cx.live.shell.is_some();

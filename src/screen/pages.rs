@@ -7,6 +7,7 @@ pub mod by_hand;
 pub mod certificates;
 pub mod changes;
 pub mod cluster;
+pub mod connect;
 pub mod drill;
 pub mod edit;
 pub mod etcd;
@@ -73,6 +74,8 @@ pages! {
     Changes in changes,
     /// The backups, to save, rehearse or restore one.
     Backups in backups,
+    /// The applications, to give one its certificate and settings.
+    Connect in connect,
     /// The questions of a change, and its edit to the cluster file.
     Edit in edit,
     /// Finds a running cluster, and saves its files.

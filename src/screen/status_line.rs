@@ -32,9 +32,7 @@ pub fn status_line(model: &Model) -> String {
         Some(Overlay::Diffs) => {
             return "Certificates and keys are shown only by name and checksum.".to_owned();
         }
-        Some(Overlay::Kubernetes) => {
-            return "`quorate kubernetes` does the same, and prints this text.".to_owned();
-        }
+        Some(Overlay::Connection) => return model.pages.connect.result_line(model),
         Some(Overlay::Why | Overlay::Table | Overlay::Script) | None => {}
     }
     if let Some(replay) = &model.replay {

@@ -175,9 +175,8 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
         JobResult::ArtifactSaved { artifact: Artifact::Plan { .. }, result } => {
             return pages.review.on_saved(cx, result);
         }
-        JobResult::ArtifactSaved { artifact: Artifact::Kubernetes, result } => {
-            pages.cluster.on_kubernetes_saved(cx, result);
-        }
+        JobResult::ConnectionsListed(result) => pages.connect.on_listed(cx, result),
+        JobResult::Connected(result) => pages.connect.on_connected(cx, result),
         JobResult::ArtifactSaved { artifact: Artifact::Certificates, result } => {
             return pages::cluster::on_renewed(cx, result);
         }

@@ -84,8 +84,8 @@ fn draw_overlay(model: &Model, overlay: Overlay, theme: &Theme, writer: RowWrite
             pages::by_hand::view::draw_checks(&model.pages.by_hand, model, theme, writer);
         }
         Overlay::Script => script::draw(model, theme, writer),
-        Overlay::Kubernetes => {
-            pages::cluster::view::draw_kubernetes_help(&model.pages.cluster, model, theme, writer);
+        Overlay::Connection => {
+            pages::connect::view::draw_result(&model.pages.connect, model, theme, writer);
         }
         Overlay::Table => member_table::draw(model, theme, writer),
     }

@@ -40,6 +40,7 @@ pub(crate) fn tests() -> Vec<Test> {
         import(),
         plan_rules(),
         backup(),
+        connect(),
         campaign::rounds(),
         faults(),
         tui(),
@@ -303,6 +304,18 @@ fn safety() -> Vec<Test> {
         refusal::a_machine_without_etcd_in_apt_is_refused => bare(3),
         refusal::a_machine_that_is_off_is_refused => installed(3),
         secret::promise_6_no_key_is_seen_by_others_at_any_moment => bare(3).gate(),
+    }
+}
+
+fn connect() -> Vec<Test> {
+    tests! { connect:
+        patroni::it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_a_restore => cluster(3).machines(5),
+        prometheus::it_scrapes_all_members_and_alerts_when_one_stops => cluster(3).machines(5),
+        prometheus::every_alert_fires_on_its_condition_and_not_before => nothing(),
+        clients::etcdctl_works_from_its_file_and_a_down_member_leaves_no_folder => cluster(3).gate(),
+        clients::an_extra_name_is_in_the_plan_and_served_without_a_restart => cluster(3),
+        clients::with_authentication_each_kind_is_told_what_it_still_needs => cluster(3),
+        clients::behind_a_firewall_the_test_goes_over_ssh => cluster(3),
     }
 }
 

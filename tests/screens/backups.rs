@@ -40,6 +40,7 @@ fn listing() -> BackupStatus {
     let failed =
         TimerState::parse("200000 failed /var/backups/etcd has 3 MB free").expect("a state");
     BackupStatus {
+        schedules: Vec::new(),
         backups: vec![
             entry(
                 "89000 212000000 /var/backups/etcd/practice_icc-etcd-2_20261225T030000Z_scheduled.db",

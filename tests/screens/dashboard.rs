@@ -223,8 +223,7 @@ fn after_the_loss_of_all_data_backups_shows_the_outage_and_selects_the_newest_re
     let node = "icc-etcd-2".parse().expect("a name");
     let backups = ["900 5 /new.db", "100 5 /old.db"]
         .map(|line| BackupEntry::parse(&node, line).expect("a backup"));
-    let status =
-        BackupStatus { backups: backups.into(), warnings: Vec::new(), unreachable: Vec::new() };
+    let status = BackupStatus { backups: backups.into(), ..BackupStatus::default() };
     scene.finish(JobResult::Backup(Box::new(BackupReport::Listed { status, now_unix: 1_000 })));
     scene.poll("xxxxx");
     assert_eq!(scene.model.page, PageId::Backups);

@@ -7,10 +7,7 @@ use quorate::{
     cluster::{Cluster, Release, file},
     event::{Observation, RunEvent, Step},
     record::Record,
-    render::{
-        kubeadm::instructions,
-        plan_text::{Basis, PlanText},
-    },
+    render::plan_text::{Basis, PlanText},
     screen::{
         Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, update,
         widgets::exit_summary,
@@ -184,29 +181,6 @@ fn members_that_run_are_not_said_to_be_started() {
     let runs_on = |n| HEALTHY.replacen("\"there\":[]", "\"there\":[\"etcd runs\"]", n);
     assert!(text(&runs_on(4)).contains("will start on icc-etcd-5; running on the others"));
     assert!(text(&runs_on(2)).contains("will start on three members; running on the others"));
-}
-
-/// The destination of each Kubernetes file stays fully visible until the user closes the overlay.
-#[test]
-fn the_result_hands_the_cluster_over_to_kubernetes() {
-    let mut model = super::model_at(super::AGREES, u64::MAX);
-    model.capabilities.save = true;
-    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Job(Job::SaveArtifact(keep @ Artifact::Kubernetes))] = effects.as_slice() else {
-        panic!("no files")
-    };
-    let directions = instructions(&cluster(), Path::new("/home/ops/icc-etcd/kubernetes"));
-    let kept = |how| Msg::Done(JobResult::ArtifactSaved { artifact: keep.clone(), result: how });
-    update(&mut model, kept(Ok(directions)));
-    let shown = ui_text(&model);
-    for file in ["ca.crt", "apiserver-etcd-client.crt", "apiserver-etcd-client.key"] {
-        assert!(shown.contains(&format!("  {file} ")), "{shown}");
-    }
-    super::snapshot("result-kubernetes", model);
-
-    let mut model = super::model_at(super::AGREES, u64::MAX);
-    update(&mut model, kept(Err("no client certificate: there is no ca-key.pem".to_owned())));
-    assert!(ui_text(&model).contains("Not connected: no client certificate: there is no ca-key"));
 }
 
 /// A running cluster gets its changes listed instead of the steps.

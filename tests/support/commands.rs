@@ -73,6 +73,7 @@ pub(crate) fn lines(block: &str) -> Vec<Line> {
                 | "practice" | "backup" | "restore" | "defrag" | "status",
                 ..,
             ] => Needs::Machines,
+            ["quorate", "connect", ..] if !has("--offline") && !has("--forget") => Needs::Machines,
             ["quorate", "plan", ..] if has("--live") => Needs::Machines,
             ["quorate", ..] => Needs::Nothing,
             _ => Needs::Clone,

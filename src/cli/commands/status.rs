@@ -17,7 +17,7 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         support::{
-            backups,
+            backups, client_expiry,
             find::LoadedCluster,
             known_clusters,
             launch::{load_cluster, open_vault, plain_connector},
@@ -71,20 +71,27 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     let backups = backups.map_err(|_| eyre!("internal error in listing backups; report it"))?;
     let now = jiff::Timestamp::now();
     if args.prometheus {
+        // The cluster's health matters more than an unreadable list of its clients.
+        let clients = client_expiry::list(&loaded)
+            .or_else(|error| writeln!(io::stderr(), "quorate: {error}").map(|()| Vec::new()))?;
         let timing = prometheus::Timing {
             now: now.as_second(),
             certificate_end: certificate_end(&loaded)?,
-            last_backup: backups.last_good().map(|backup| backup.taken_unix),
+            client_certificates: clients
+                .into_iter()
+                .map(|client| (client.label, client.end_unix))
+                .collect(),
         };
-        let metrics = prometheus::format(&loaded.cluster.name, &status, timing);
+        let metrics = prometheus::format(&loaded.cluster.name, &status, &backups, &timing);
         io::stdout().write_all(metrics.as_bytes())?;
         return Ok(Exit::Success);
     }
     let space = status.nearly_full().map(|used| nearly_full_finding(&loaded.cluster.name, used));
-    let warnings = unfinished.iter().chain(&space).map(Diagnosis::finding);
+    let certificates = known_clusters::certificate_warning(&loaded, now);
+    let clients = client_expiry::warnings(&loaded, now.as_second(), certificates.is_some());
+    let warnings = unfinished.iter().chain(&space).chain(&clients).map(Diagnosis::finding);
     let warnings: Vec<_> =
         warnings.map(|found| format!("{} {}", found.says, found.remedy)).collect();
-    let certificates = known_clusters::certificate_warning(&loaded, now);
     let mut message = status.headline();
     if off {
         message = format!(

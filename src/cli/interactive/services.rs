@@ -8,16 +8,18 @@ use std::{
 use super::{backups, edits::PendingEdits, exercises::PracticeMachines};
 use crate::{
     cli::{
-        commands::{export, kubernetes, replay},
-        support::{artifacts, find::LoadedCluster, launch::run_config, renewal},
+        commands::{export, replay},
+        support::{artifacts, connecting, find::LoadedCluster, launch::run_config, renewal},
     },
+    connect::{Client, outcome::Outcome},
     engine::{
         self, RunCommand, Vault,
         connector::ssh::SshConnector,
         status::{LogIn, StatusReader, log_in},
     },
     event::Intent,
-    history::run_log_reader::RunLogReader,
+    history::{connections, run_log_reader::RunLogReader},
+    sanitize,
     screen::{Artifact, Job, JobProgress, JobResult, ReplaySource, live::outlook::Outlook},
     ssh::Cancel,
     tui::{ReplayOptions, Service, Services, ShellOpener},
@@ -78,6 +80,20 @@ impl RunServices {
         Ok(Outlook::of(&view))
     }
 
+    /// A new client's folder goes into the cluster's own.
+    fn connect(&self, client: Client) -> color_eyre::Result<Box<Outcome>> {
+        let request = connecting::Request {
+            client,
+            into: None,
+            parent: &artifacts::artifact_dir(&self.loaded)?,
+            install_dir: None,
+            days: renewal::DEFAULT_DAYS,
+            renews: false,
+            ssh: Some(self.connector.non_interactive()),
+        };
+        connecting::connect(&self.loaded, request).map(Box::new)
+    }
+
     /// Returns the artifact's path. The error is a lower-case clause.
     fn save_artifact(&self, artifact: &Artifact) -> Result<String, String> {
         let loaded = &self.loaded;
@@ -93,9 +109,6 @@ impl RunServices {
                 .renew(renewal::DEFAULT_DAYS)
                 .map(|()| String::new())
                 .map_err(|error| format!("{error:#}")),
-            Artifact::Kubernetes => {
-                kubernetes::save_for_tui(loaded).map_err(|error| format!("{error:#}"))
-            }
         }
     }
 }
@@ -137,6 +150,12 @@ impl Services for RunServices {
                 JobResult::Backup(Box::new(report))
             }
             Job::Edit(job) => JobResult::Edit(self.edits.run(job)),
+            Job::ListConnections => JobResult::ConnectionsListed(
+                connections::read(&self.loaded.file).map_err(|error| error.to_string()),
+            ),
+            Job::Connect(client) => JobResult::Connected(
+                self.connect(client).map_err(|error| sanitize::text(&format!("{error:#}"))),
+            ),
             Job::Report => JobResult::ReportWritten(
                 export::save_report(&self.log)
                     .map_err(|error| format!("Cannot write the report: {error}.")),

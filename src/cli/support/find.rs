@@ -95,6 +95,17 @@ impl LoadedCluster {
         (default_dir.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
     }
 
+    /// An argument that finds this cluster from any folder.
+    pub(crate) fn argument(&self) -> String {
+        let name = self.cluster.name.as_str();
+        let is_known = known::file_of(name).is_some_and(|file| file == self.file);
+        if is_known && self.custom_practice_dir().is_none() {
+            name.to_owned()
+        } else {
+            self.file.display().to_string()
+        }
+    }
+
     /// Drops the members that `--gone` names.
     pub(crate) fn leave_out(&mut self, gone: &[String]) -> Result<()> {
         let members = &mut Arc::make_mut(&mut self.spec.cluster).members;

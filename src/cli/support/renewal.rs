@@ -38,6 +38,11 @@ pub(crate) struct RenewedFiles {
 }
 
 impl Renewal {
+    /// The files of `set` that `folder` lacks, or has with other content.
+    pub(crate) fn of(folder: &Path, set: Set) -> Self {
+        Self { folder: folder.to_owned(), set: set.missing_in(folder) }
+    }
+
     /// The new content of the file at `path`.
     pub(crate) fn content(&self, path: &Path) -> Option<&[u8]> {
         self.set.content_at(&self.folder, path)
@@ -71,6 +76,11 @@ impl Renewal {
 }
 
 impl RenewedFiles {
+    /// The dated names of the old files.
+    pub(crate) fn moved_aside(&self) -> Vec<PathBuf> {
+        self.renamed.iter().map(|(dated, _)| dated.clone()).collect()
+    }
+
     /// Deletes the new files, which must not be in use yet, and restores the old ones.
     pub(crate) fn roll_back(&self) {
         let removed = self.written.iter().map(fs::remove_file);

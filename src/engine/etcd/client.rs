@@ -247,8 +247,7 @@ impl EtcdClient<'_> {
                 self.query_without_gateway(with_metrics)
             }
             Err(error) if error.is_gateway_unavailable() || error.is_permission_denied() => {
-                let auth_enabled =
-                    error.is_permission_denied() || error.to_string().contains("CommonName");
+                let auth_enabled = error.is_permission_denied() || error.refuses_common_name();
                 Ok(MemberDetails { auth_enabled, ..self.query_without_gateway(with_metrics)? })
             }
             Err(error) if self.needs_old_certificate(&error) => {

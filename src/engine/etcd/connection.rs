@@ -46,7 +46,7 @@ impl<'h> EtcdConnection<'h> {
     }
 
     /// Reads the next response as plain text, whatever its HTTP status.
-    pub(super) fn receive_text(&mut self) -> Result<String, RequestError> {
+    pub(crate) fn receive_text(&mut self) -> Result<String, RequestError> {
         Ok(String::from_utf8_lossy(&self.0.read_response()?.body).into_owned())
     }
 

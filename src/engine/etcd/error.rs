@@ -59,11 +59,16 @@ impl RequestError {
     /// Whether the JSON gateway is unavailable. It may be disabled, and since etcd 3.4 it rejects
     /// certificates with a common name when authentication is on. It also fails if etcd's server
     /// certificate is not valid for a client, because it connects with that.
-    pub(super) fn is_gateway_unavailable(&self) -> bool {
+    pub(crate) fn is_gateway_unavailable(&self) -> bool {
         let Self::Unusable(message) = self else { return *self == Self::NoCa };
         message.starts_with("HTTP 404")
-            || message.contains("CommonName of client")
+            || self.refuses_common_name()
             || message.starts_with("HTTP 503") && !message.contains("etcdserver:")
+    }
+
+    /// Whether the gateway has rejected the certificate, which shows that authentication is on.
+    pub(crate) fn refuses_common_name(&self) -> bool {
+        matches!(self, Self::Unusable(message) if message.contains("CommonName of client"))
     }
 }
 

@@ -41,8 +41,6 @@ pub struct Cluster {
     pub choice: usize,
     /// The pointer is in the member table.
     pub in_table: bool,
-    /// The instructions for connecting Kubernetes, or an error message.
-    pub kubernetes: String,
     /// Used instead of `choice` while the page shows a failed run.
     pub failure: FailurePanel,
 }
@@ -115,12 +113,6 @@ impl Cluster {
             self.choice = index.unwrap_or_default();
         }
         self.choice = self.choice.min(choices(cx).len().saturating_sub(1));
-    }
-
-    /// Shows where the files for Kubernetes are, or the full error.
-    pub(crate) fn on_kubernetes_saved(&mut self, cx: &mut Context, result: Result<String, String>) {
-        self.kubernetes = result.unwrap_or_else(|error| format!("Not connected: {error}."));
-        (cx.overlay, cx.scroll_offset) = (Some(Overlay::Kubernetes), 0);
     }
 }
 
@@ -234,8 +226,8 @@ impl Page for Cluster {
                 Some(ClusterAction::Replay) => {
                     return vec![Effect::OpenReplay(ReplaySource::CurrentRun)];
                 }
-                Some(ClusterAction::Kubernetes) => {
-                    return vec![Effect::Job(Job::SaveArtifact(Artifact::Kubernetes))];
+                Some(ClusterAction::Connect) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Connect))];
                 }
                 Some(ClusterAction::Remove) => {
                     return vec![Effect::Open(Destination::Edit(EditKind::RemoveMember))];
@@ -266,7 +258,7 @@ impl Page for Cluster {
         if shows_failure(cx) {
             sidebar::paragraphs(writer, &failure::view::ticket_text(&self.failure, cx), skip);
         } else {
-            view::draw_sidebar(self, cx, theme, writer, skip);
+            view::draw_sidebar(cx, theme, writer, skip);
         }
     }
 

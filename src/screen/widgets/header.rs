@@ -152,7 +152,12 @@ fn activity(model: &Model) -> Option<String> {
 fn is_about_cluster(model: &Model) -> bool {
     matches!(
         model.page,
-        PageId::Cluster | PageId::Changes | PageId::Backups | PageId::Edit | PageId::Exercises
+        PageId::Cluster
+            | PageId::Changes
+            | PageId::Backups
+            | PageId::Connect
+            | PageId::Edit
+            | PageId::Exercises
     ) || model.live.shell.is_some()
 }
 

@@ -141,6 +141,31 @@ pub struct BackupStatus {
     pub warnings: Vec<Diagnosis>,
     /// Nodes that could not be asked, with the reason.
     pub unreachable: Vec<(MemberName, String)>,
+    /// The nodes that have answered, if the cluster file has a schedule.
+    pub schedules: Vec<NodeSchedule>,
+}
+
+/// How a node's scheduled backups are doing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeSchedule {
+    pub node: MemberName,
+    /// When the next backup is due; `None` if the node has no timer.
+    pub due_unix: Option<i64>,
+    /// The last backup has failed or is damaged, or there is no timer.
+    pub has_failed: bool,
+}
+
+impl NodeSchedule {
+    #[must_use]
+    pub fn new(
+        node: &MemberName,
+        timer: Option<&TimerState>,
+        newest: Option<&BackupEntry>,
+    ) -> Self {
+        let has_failed = timer.is_none_or(|timer| timer.failure.is_some())
+            || newest.is_some_and(|backup| backup.damaged);
+        Self { node: node.clone(), due_unix: timer.map(|timer| timer.due_unix), has_failed }
+    }
 }
 
 impl BackupStatus {
@@ -197,8 +222,8 @@ mod tests {
             "9000 5 /b/c_before-recover.db\n8000 5 /b/d.db\ndamaged\n0 5 /b/e.db\nearlier\n";
         let status = BackupStatus {
             backups: BackupEntry::parse_list(&node, lines),
-            warnings: Vec::new(),
             unreachable: vec![(node, String::new())],
+            ..BackupStatus::default()
         };
         assert_eq!(
             status.headline(10_800),

@@ -20,9 +20,11 @@ pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
             if matches!(words.as_slice(), ["practice", ..]) {
                 continue;
             }
+            let into = lab.state().join(format!("files-{ran}")).display().to_string();
             for at in 1..words.len() {
                 words[at] = match (words[at - 1], words[at]) {
                     ("--plan", _) => &number,
+                    ("--into", _) => &into,
                     ("--confirm", _) => "practice",
                     ("restore", _) => backup.stdout.trim_end(),
                     (_, "practice" | "icc-etcd" | "icc-etcd/") => &file,

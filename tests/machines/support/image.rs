@@ -52,6 +52,13 @@ echo 'facts : { blocklist : ["EC2", "az_metadata", "gce", "cloud"] }' >"$2.new/e
 mv -T "$2.new" "$2"
 "#;
 
+/// Writes a tar archive `$1` with the packages `$2` of release `$3`, and all that they depend on.
+const FETCH_PACKAGES: &str = r#"set -e
+mmdebstrap --variant=extract --include="$2" --skip=essential/unlink \
+  --extract-hook="tar -cf '$1.new' -C \"\$1\"/var/cache/apt/archives ." "$3" /dev/null
+mv "$1.new" "$1"
+"#;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Content {
     Debian,
@@ -95,4 +102,21 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
     fs::copy(dir.join(MARKER), lab_dir.join(MARKER)).expect("the marker");
     fs::create_dir(lab_dir.join("image")).expect("a folder for images");
     symlink(source, lab_dir.join(&image)).expect("a link to the image");
+}
+
+/// Opens a tar archive of Debian packages with their dependencies, which is fetched first if necessary.
+pub(crate) fn packages(release: Release, names: &[&str]) -> File {
+    let archive = Path::new(CACHE).join(format!("{release}-{}.tar", names.join("-")));
+    let lock = File::create(archive.with_extension("lock")).expect("a lock file");
+    lock.lock().expect("the archive's lock");
+    if !archive.exists() {
+        let mut fetch = Command::new("sh");
+        fetch
+            .args(["-c", FETCH_PACKAGES, "sh"])
+            .arg(&archive)
+            .args([&names.join(","), release.code_name()]);
+        let output = fetch.output().expect("sh");
+        assert!(output.status.success(), "{output:?}");
+    }
+    File::open(archive).expect("the packages")
 }

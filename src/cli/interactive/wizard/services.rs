@@ -65,6 +65,8 @@ impl Services for WizardServices {
             | Job::CheckRepair
             | Job::Backup(_)
             | Job::Edit(_)
+            | Job::ListConnections
+            | Job::Connect(_)
             | Job::Report => return None,
         })
     }

@@ -44,8 +44,8 @@ pub enum ClusterAction {
     InjectFault,
     /// Replay this run.
     Replay,
-    /// Create what Kubernetes needs to use the cluster.
-    Kubernetes,
+    /// Give an application its certificate and settings.
+    Connect,
     /// Remove a member that is not in the cluster file.
     Remove,
     /// Open the menu of changes.
@@ -78,7 +78,10 @@ impl ClusterAction {
             Self::Report => "Report".to_owned(),
             Self::InjectFault => "Break something".to_owned(),
             Self::Replay => "Replay".to_owned(),
-            Self::Kubernetes => "Connect Kubernetes".to_owned(),
+            Self::Connect => cx.used_for.map_or_else(
+                || "Connect".to_owned(),
+                |application| format!("Connect {application}"),
+            ),
             Self::Remove => {
                 let name = unlisted_members(cx).first().map(selector).unwrap_or_default();
                 format!("Remove {name}")
@@ -109,14 +112,7 @@ impl ClusterAction {
                 "Cause a fault on the practice machines, then find it and repair it."
             }
             Self::Replay => "Watch this run again. No machine is contacted.",
-            Self::Kubernetes => match cx.version().filter(|version| !kubeadm::accepts(*version)) {
-                Some(version) => {
-                    return format!(
-                        "Create a client certificate. kubeadm refuses etcd {version}; w shows why."
-                    );
-                }
-                None => "Create a client certificate for Kubernetes, and show what to do with it.",
-            },
+            Self::Connect => "Give an application or Prometheus its certificate and settings.",
             Self::Remove => "This member is not in the cluster file. The plan comes first.",
             Self::Change => {
                 "Add or remove members, upgrade etcd, change settings or renew certificates."
@@ -143,7 +139,7 @@ impl ClusterAction {
             Self::Report => "report",
             Self::InjectFault => "break it",
             Self::Replay => "replay",
-            Self::Kubernetes => "connect",
+            Self::Connect => "connect",
             Self::Remove => "remove",
             Self::Change => "changes",
             Self::CheckAgain => "check again",
@@ -194,7 +190,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (can.rerun && cx.run.repair() != Repair::Nothing && cx.succeeded(), Action::Repair),
         (can.edit && !unlisted_members(cx).is_empty(), Action::Remove),
         (should_offer_renewal(cx), Action::Renew),
-        (can_connect && is_for_kubernetes(cx), Action::Kubernetes),
+        (can_connect && connects_first(cx), Action::Connect),
         (is_practice && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
         (can_break, Action::Exercises),
         (can_break, Action::InjectFault),
@@ -204,7 +200,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (can.archive, Action::Report),
         (!is_practice && can_drill(cx), Action::Drill),
         (can.archive, Action::Replay),
-        (can_connect && !is_for_kubernetes(cx), Action::Kubernetes),
+        (can_connect && !connects_first(cx), Action::Connect),
         (is_practice && can.rerun, Action::StartOver),
         (true, Action::Leave),
     ];
@@ -249,9 +245,9 @@ pub(super) fn should_offer_renewal(cx: &Context) -> bool {
     soon && cx.capabilities.renew && cx.capabilities.rerun
 }
 
-/// Whether Kubernetes is probably the next step. Practice clusters are for learning.
-fn is_for_kubernetes(cx: &Context) -> bool {
-    !cx.practice() && cx.version().is_some_and(kubeadm::accepts)
+/// Whether an application is probably the next step. Practice clusters are for learning.
+fn connects_first(cx: &Context) -> bool {
+    cx.used_for.is_some() || !cx.practice() && cx.version().is_some_and(kubeadm::accepts)
 }
 
 /// Whether the members have come back since this run found them down.

@@ -8,13 +8,14 @@ use ratatui::{
 };
 
 use super::{
-    Cluster, ClusterAction,
+    Cluster,
     charts::{self, Chart},
     choices, headline, manual_work_summary, problem,
 };
 use crate::{
+    connect::Client,
     screen::{
-        Context, backups, kubernetes,
+        Context, backups,
         live::{self, journal::MIN_ROWS_FOR_PANEL},
         widgets::{
             cluster_panel, facts,
@@ -29,6 +30,7 @@ use crate::{
             warnings,
         },
     },
+    spec::Application,
     view::cluster::ClusterHealth,
 };
 
@@ -286,25 +288,22 @@ fn current_warnings(cx: &Context) -> Vec<String> {
 
 /// Commands to try next, each after its purpose.
 fn commands(cx: &Context) -> [(&'static str, String); 3] {
-    let cluster = cx.cluster_arg();
+    let (cluster, application) = (cx.cluster_arg(), cx.used_for.unwrap_or(Application::Etcdctl));
     [
         ("On any node, as root:", "etcdctl member list -w table".to_owned()),
         (
             "Save a backup, and prove that it restores:",
             format!("quorate backup {cluster} --rehearse"),
         ),
-        ("Create a client certificate for Kubernetes:", format!("quorate kubernetes {cluster}")),
+        (
+            "Give an application its certificate and settings:",
+            Client::from(application).command(&cluster),
+        ),
     ]
 }
 
 /// The sidebar: the problem or the warnings in full, and commands to try.
-pub(super) fn draw_sidebar(
-    page: &Cluster,
-    cx: &Context,
-    theme: &Theme,
-    writer: &mut RowWriter<'_>,
-    skip: usize,
-) {
+pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
     let problem = problem::lines(cx, theme, writer.width());
     let mut lines: Vec<_> = problem.iter().map(ToString::to_string).collect();
     lines.extend((!problem.is_empty()).then(String::new));
@@ -312,28 +311,5 @@ pub(super) fn draw_sidebar(
     for (purpose, command) in commands(cx) {
         lines.extend([purpose.to_owned(), format!("  {command}"), String::new()]);
     }
-    let is_asked = choices(cx).get(page.choice) == Some(&ClusterAction::Kubernetes);
-    lines.extend(kubernetes::refusal(cx.version().filter(|_| is_asked)));
     sidebar::paragraphs(writer, &lines, skip);
-}
-
-/// Draws the instructions for connecting Kubernetes. Indented lines are file names and commands, so
-/// they are wrapped as code.
-pub(crate) fn draw_kubernetes_help(
-    page: &Cluster,
-    cx: &Context,
-    theme: &Theme,
-    mut writer: RowWriter<'_>,
-) {
-    let mut writer = Panel::new("Connect Kubernetes").active(true).fill(theme, &mut writer, 0);
-    let available = writer.width();
-    let lines = page.kubernetes.lines().flat_map(|line| match line {
-        "" => vec![String::new()],
-        _ if line.starts_with(' ') => text::wrap_code(line, available),
-        _ => text::wrap(line, available, "", ""),
-    });
-    for line in lines.skip(cx.scroll_offset) {
-        writer.line(line);
-    }
-    writer.overflow_hint(theme.more("PgDn"));
 }

@@ -1,0 +1,94 @@
+//! Debian's Patroni and Postgres, with the files of `quorate connect`.
+
+use serde_json::Value;
+
+use crate::machines::support::{
+    application::{Files, SPARE, await_script, install_packages},
+    backup::Backup,
+    lab::Lab,
+    releases::{PREVIOUS, VERSION},
+    scenario::{N1, Scenario},
+};
+
+const UNIT: &str = "test-patroni";
+
+/// Everything but etcd. The timeouts are Patroni's defaults.
+const START: &str = r"cat >/etc/patroni/conf/own.yml <<'EOF'
+scope: demo
+name: db1
+restapi: {listen: '127.0.0.1:8008', connect_address: 'db1:8008'}
+bootstrap: {dcs: {ttl: 30}}
+postgresql:
+  listen: '127.0.0.1:5433'
+  connect_address: 'db1:5433'
+  data_dir: /var/lib/postgresql/demo
+  bin_dir: /usr/lib/postgresql/15/bin
+  pg_hba: ['local all all trust', 'host all all 127.0.0.1/32 trust', 'host replication all 127.0.0.1/32 trust']
+  authentication: {superuser: {username: postgres}, replication: {username: replicator}}
+EOF
+systemd-run --unit test-patroni --uid postgres patroni /etc/patroni/conf
+";
+
+const PSQL: &str = "psql -h 127.0.0.1 -p 5433 -U postgres -At -v ON_ERROR_STOP=1";
+
+/// The lock's value, lease and revision. The last two change if it is lost and taken again.
+fn lock(lab: &Lab) -> Value {
+    let json = lab.run_on(N1, "etcdctl get /service/demo/leader -w json\n");
+    let response: Value = serde_json::from_str(&json).expect("JSON");
+    response["kvs"][0].clone()
+}
+
+/// Changes a setting in etcd, and waits until Patroni has applied it and Postgres takes a write.
+fn await_leader_with(cluster: &Scenario<'_>, megabytes: usize) {
+    let config =
+        format!(r#"{{"ttl":30,"postgresql":{{"parameters":{{"work_mem":"{megabytes}MB"}}}}}}"#);
+    cluster.lab().run_on(N1, &format!("etcdctl put /service/demo/config '{config}'\n"));
+    let script = format!(
+        "set -e; test \"$({PSQL} -c 'show work_mem')\" = {megabytes}MB\n\
+         {PSQL} -c 'insert into writes values ({megabytes})'\n"
+    );
+    await_script(cluster, UNIT, &script);
+}
+
+pub(crate) fn it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_a_restore(
+    lab: &Lab,
+) {
+    let (mut cluster, files) = (Scenario::prepared(lab), Files::new("patroni"));
+    let run = files.connect(&cluster, &[]);
+    run.assert_exit(0).assert_prints("all three members served a read");
+    install_packages(lab, &["patroni", "python3-etcd", "postgresql"]);
+    let settings = files.copy_script("patroni-etcd.yml", "/etc/patroni/conf", "postgres");
+    lab.run_on(
+        SPARE,
+        &format!("set -e\n{}{settings}{START}", files.install_script(&run.stdout, "postgres")),
+    );
+    await_script(
+        &cluster,
+        UNIT,
+        &format!("journalctl -u {UNIT} | grep -q 'the leader with the lock'\n"),
+    );
+    lab.run_on(SPARE, &format!("{PSQL} -c 'create table writes (n int)'\n"));
+    let held = lock(lab);
+    assert_eq!(held["value"], "ZGIx", "db1 in Base64: {held}");
+    let start_time =
+        || lab.run_on(SPARE, &format!("{PSQL} -c 'select pg_postmaster_start_time()'\n"));
+    let started = start_time();
+
+    for (index, (command, version)) in
+        [("restart", None), ("up", Some(PREVIOUS)), ("up", Some(VERSION))].into_iter().enumerate()
+    {
+        cluster.version = version;
+        cluster.run(&[command]).assert_exit(0);
+        await_leader_with(&cluster, 10 + index);
+        assert_eq!(lock(lab), held, "after {command} to {version:?}");
+        assert_eq!(start_time(), started, "PostgreSQL was demoted");
+    }
+    cluster.assert_version(VERSION);
+
+    let backup = Backup::take(&cluster, &[]);
+    await_leader_with(&cluster, 20);
+    cluster.run(&backup.restore_command()).assert_exit(0);
+    await_leader_with(&cluster, 21);
+    assert_eq!(lock(lab)["value"], held["value"]);
+    assert_eq!(lab.run_on(SPARE, &format!("{PSQL} -c 'select count(*) from writes'\n")), "5");
+}

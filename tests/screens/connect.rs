@@ -1,0 +1,162 @@
+//! The Connect page: choosing an application, naming a second one, and the result.
+
+use std::path::Path;
+
+use crossterm::event::KeyCode;
+use quorate::{
+    cluster::{EtcdVersion, MemberName},
+    connect::{
+        Client, Connection,
+        outcome::{Answer, CertificateChange, Outcome, Proof, Route},
+        settings::Settings,
+    },
+    screen::{Effect, Job, JobResult, Model, Msg, PageId, update},
+    spec::Application,
+};
+
+use super::{AGREES, key, model_at, snapshot, ui_text, words};
+
+const DAY: i64 = 24 * 60 * 60;
+
+fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
+    update(model, Msg::Key(code.into()))
+}
+
+fn started(model: &Model) -> i64 {
+    let at = &model.run.started.as_ref().expect("a run").at;
+    at.parse::<jiff::Timestamp>().expect("a time").as_second()
+}
+
+fn connection(model: &Model, client: Client, days: i64) -> Connection {
+    let folder = Path::new("/home/ops/icc-etcd").join(client.label());
+    Connection {
+        client,
+        folder,
+        install_dir: None,
+        expires_unix: started(model) + days * DAY + 3600,
+    }
+}
+
+/// The page of a cluster for Patroni, which has Prometheus and another Patroni already.
+pub(super) fn page() -> Model {
+    let mut model = model_at(AGREES, u64::MAX);
+    (model.capabilities.save, model.used_for) = (true, Some(Application::Patroni));
+    assert!(ui_text(&model).contains("Connect Patroni"), "{}", ui_text(&model));
+    let effects = press(&mut model, KeyCode::Enter);
+    assert!(matches!(effects[..], [Effect::Job(Job::ListConnections)]));
+    let billing = Client { kind: Application::Patroni, name: "billing".parse().ok() };
+    let known = vec![
+        connection(&model, Application::Prometheus.into(), 200),
+        connection(&model, billing, 12),
+    ];
+    update(&mut model, Msg::Done(JobResult::ConnectionsListed(Ok(known))));
+    model
+}
+
+pub(super) fn naming() -> Model {
+    let mut model = page();
+    key(&mut model, KeyCode::Right);
+    "queue".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
+    model
+}
+
+/// Presses Enter, and returns the client that the page asks for.
+fn submit(model: &mut Model) -> Client {
+    let effects = press(model, KeyCode::Enter);
+    let client = effects.into_iter().find_map(|effect| match effect {
+        Effect::Job(Job::Connect(client)) => Some(client),
+        _ => None,
+    });
+    client.expect("a job")
+}
+
+fn succeed(model: &mut Model, client: &Client) {
+    let (connection, version) =
+        (connection(model, client.clone(), 365), EtcdVersion::new(3, 6, 17));
+    let members: Vec<MemberName> =
+        model.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    let settings = Settings {
+        client,
+        cluster: &"icc-etcd".parse().expect("a name"),
+        members: Vec::new(),
+        server_name: None,
+        version: Some(version),
+        folder: &connection.folder,
+        install_dir: None,
+    };
+    let answers = members.into_iter().map(|member| Answer { member, version, needs_user: false });
+    let outcome = Outcome {
+        instructions: settings.instructions("icc-etcd"),
+        connection,
+        certificate: CertificateChange::Issued,
+        is_due: false,
+        user: None,
+        written: Vec::new(),
+        moved_aside: Vec::new(),
+        proof: Some(Proof { answers: answers.collect(), route: Route::Direct }),
+        version: Some(version),
+        compacts: true,
+        earlier: Vec::new(),
+        unrecorded: None,
+        now_unix: started(model),
+    };
+    update(model, Msg::Done(JobResult::Connected(Ok(Box::new(outcome)))));
+}
+
+#[test]
+fn the_result_page_offers_the_application_that_the_cluster_is_for() {
+    snapshot("connect", page());
+    let mut model = page();
+    let client = submit(&mut model);
+    assert_eq!(client, Application::Patroni.into());
+    assert!(press(&mut model, KeyCode::Enter).is_empty(), "one job at a time");
+    succeed(&mut model, &client);
+    snapshot("connect-patroni", model);
+}
+
+#[test]
+fn every_application_shows_where_its_files_go() {
+    let mut model = page();
+    (0..2).for_each(|_| key(&mut model, KeyCode::Up));
+    for _ in 0..=Application::ALL.len() {
+        let client = submit(&mut model);
+        succeed(&mut model, &client);
+        let file = match client.kind {
+            Application::Etcdctl => "/etcdctl.env".to_owned(),
+            _ => format!("  {}.key  /", client.file_stem()),
+        };
+        assert!(ui_text(&model).contains(&file), "{}", ui_text(&model));
+        key(&mut model, KeyCode::Esc);
+        key(&mut model, KeyCode::Down);
+    }
+    assert_eq!(ui_text(&model).matches("expires in 365 days").count(), 7, "{}", ui_text(&model));
+    key(&mut model, KeyCode::Esc);
+    assert_eq!(model.page, PageId::Cluster);
+}
+
+#[test]
+fn a_second_application_needs_a_valid_name() {
+    snapshot("connect-name", naming());
+    let mut model = naming();
+    key(&mut model, KeyCode::Char('_'));
+    assert!(press(&mut model, KeyCode::Enter).is_empty());
+    assert!(ui_text(&model).contains("The name contains '_'"), "{}", ui_text(&model));
+    key(&mut model, KeyCode::Backspace);
+    assert_eq!(submit(&mut model).label(), "patroni-queue");
+}
+
+#[test]
+fn a_refusal_is_shown_in_full_and_connects_nothing() {
+    let mut model = page();
+    submit(&mut model);
+    let error =
+        "nothing was written: 1 of 5 members did not serve Patroni\n  icc-etcd-2: timed out";
+    update(&mut model, Msg::Done(JobResult::Connected(Err(error.to_owned()))));
+    for part in
+        ["Nothing was written: 1 of 5 members", "icc-etcd-2: timed out", "quorate connect patroni"]
+    {
+        assert!(words(&ui_text(&model)).contains(part), "{}", ui_text(&model));
+    }
+    key(&mut model, KeyCode::Esc);
+    assert_eq!(ui_text(&model).matches("its certificate expires").count(), 2);
+}
