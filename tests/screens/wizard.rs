@@ -11,7 +11,7 @@ use quorate::{
         answers::{
             certificates,
             draft::Draft,
-            etcd::{Answers, BACKUPS, PURPOSE, SaveError},
+            etcd::{Answers, BACKUPS, PURPOSE, SaveError, purpose},
             nodes::{LoginResult, LoginStage, SshRoute},
         },
         pages::welcome::{ClusterSummary, MenuItem},
@@ -417,6 +417,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
         let [Effect::Job(Job::Save { answers: made, .. })] = effects.as_slice() else {
             panic!("{}", ui_text(model))
         };
+        assert_eq!(made.used_for, purpose::current(&model.etcd));
         model.etcd.form.focus = PURPOSE;
         let mut etcd = made.etcd.clone();
         assert_eq!(etcd.backup.take(), Some(BackupPolicy::default()), "backups are proposed");
@@ -424,7 +425,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     };
     assert_eq!(answered(&mut model), kubeadm::etcd(kubeadm::RECOMMENDED));
     snapshot("etcd-purpose", at_purpose());
-    key(&mut model, KeyCode::Right);
+    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
     let mut package = Etcd::default();
     package.settings.insert("auto-compaction-retention".to_owned(), "1h".to_owned());
     assert_eq!(answered(&mut model), package);
@@ -437,15 +438,17 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
             login: logged_in("sudo", 9, Some(facts(0))),
         }),
     );
-    key(&mut lab, KeyCode::Right);
+    (0..4).for_each(|_| key(&mut lab, KeyCode::Right));
     snapshot("etcd-lab", lab);
 
     // The choice right of the lab's package is a custom version. Esc reverts it.
+    key(&mut model, KeyCode::Down);
     key(&mut model, KeyCode::Right);
     assert!(ui_text(&model).contains("Type a version"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Esc);
     assert_eq!(answered(&mut model), package);
     // Typing a digit also starts a custom version, but typing a letter does not.
+    key(&mut model, KeyCode::Down);
     key(&mut model, KeyCode::Char('k'));
     assert!(!model.typing());
     "3.6".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
@@ -458,6 +461,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     "https://mirror/{version}".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     snapshot("etcd-source", {
         let mut model = at_purpose();
+        key(&mut model, KeyCode::Down);
         "3.5.36".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
         for code in [KeyCode::Enter, KeyCode::Down] {
             key(&mut model, code);

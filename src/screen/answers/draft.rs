@@ -4,7 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{certificates, etcd::PURPOSE, nodes::COLUMNS};
+use super::{
+    certificates,
+    etcd::{PURPOSE, VERSION, purpose, version},
+    nodes::COLUMNS,
+};
 use crate::{
     cluster::MemberName,
     screen::{
@@ -12,14 +16,17 @@ use crate::{
         input::form::{Field, Form},
         navigation::wizard::{self, PAGES, go_to},
     },
+    spec::Application,
 };
 
 /// The etcd page's fields, in order: the key in a saved draft, and the key that 0.1 used.
-const ETCD_KEYS: [(&str, &str); 7] = [
+const ETCD_KEYS: [(&str, &str); 8] = [
     ("name", "Name"),
     ("folder", "Saved in"),
     ("token", "Token"),
     ("data_dir", "Data directory"),
+    ("used_for", "used_for"),
+    // The version, which once stood for the purpose too.
     ("purpose", "purpose"),
     ("source", "source"),
     ("backups", "backups"),
@@ -39,7 +46,7 @@ pub struct Draft {
     pub user: String,
     /// The certificate folder; empty if none was given.
     pub certificates: String,
-    /// The etcd page's fields: name, folder, token, `data_dir`, purpose, source, backups.
+    /// The etcd page's fields: name, folder, token, `data_dir`, `used_for`, purpose, source, backups.
     pub etcd: BTreeMap<String, String>,
 }
 
@@ -59,7 +66,8 @@ impl Draft {
             (text(0), text(1))
         });
         // Fields that 0.1 did not have are saved only if they were changed.
-        let defaults = cx.etcd.defaults().form;
+        let mut defaults = cx.etcd.defaults().form;
+        defaults.set(PURPOSE, implied_purpose(&cx.etcd.form));
         let is_saved =
             |index: usize, field: &Field| index < PURPOSE || field.text() != defaults.text(index);
         let fields = cx.etcd.form.fields.iter().enumerate();
@@ -95,6 +103,10 @@ impl Draft {
                 field.set(text);
             }
         }
+        if self.etcd_field(PURPOSE).is_none() {
+            let purpose = implied_purpose(&cx.etcd.form);
+            cx.etcd.form.set(PURPOSE, purpose);
+        }
         let fields = self
             .rows
             .iter()
@@ -118,10 +130,54 @@ impl Draft {
     }
 }
 
+/// The purpose of a draft that names none: older wizards offered only Kubernetes or a version.
+fn implied_purpose(form: &Form) -> &'static str {
+    if form.text(VERSION) == version::RECOMMENDED {
+        Application::Kubernetes.id()
+    } else {
+        purpose::OTHER
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::screen::{Job, Model, answers::certificates::source};
+
+    #[test]
+    fn an_older_draft_keeps_its_version_and_compaction() {
+        for (choice, version, compacts) in [
+            ("kubernetes", Some("3.6.17"), false),
+            ("lab", None, true),
+            ("3.5.36", Some("3.5.36"), true),
+        ] {
+            let draft = Draft {
+                etcd: [("purpose".to_owned(), choice.to_owned())].into(),
+                ..Draft::default()
+            };
+            let mut restored = Model::default();
+            draft.restore(&mut restored);
+            let etcd = restored.etcd.etcd().unwrap();
+            assert_eq!(etcd.version.map(|version| version.to_string()).as_deref(), version);
+            assert_eq!(etcd.settings.contains_key("auto-compaction-retention"), compacts);
+        }
+    }
+
+    #[test]
+    fn every_purpose_is_restored_with_every_version() {
+        for purpose in ["kubernetes", "patroni", purpose::OTHER] {
+            for version in [version::RECOMMENDED, version::PACKAGE, "3.5.36"] {
+                let (mut model, mut restored) = (Model::default(), Model::default());
+                model.etcd.form.set(PURPOSE, purpose);
+                model.etcd.form.set(VERSION, version);
+                Draft::capture(&model, 0).restore(&mut restored);
+                assert_eq!(
+                    [PURPOSE, VERSION].map(|field| restored.etcd.form.text(field)),
+                    [purpose, version]
+                );
+            }
+        }
+    }
 
     #[test]
     fn a_restored_certificate_folder_is_read_again_and_never_ignored() {

@@ -3,12 +3,13 @@
 
 mod machines;
 pub mod purpose;
+pub mod version;
 
 use std::path::PathBuf;
 
 pub use self::{
     machines::{Machine, SurveyState, SurveySummary, machines, notes},
-    purpose::Purpose,
+    version::VersionChoice,
 };
 use super::{
     certificates::{self, Source},
@@ -25,9 +26,11 @@ use crate::{
         input::form::{Field, Form},
         pages::welcome::MenuItem,
     },
+    spec::Application,
+    steps::verify::history::AUTO_COMPACTION,
 };
 
-/// The cluster's name. This constant and the next six are indexes into [`State::form`].
+/// The cluster's name. This constant and the next seven are indexes into [`State::form`].
 pub const NAME: usize = 0;
 /// The folder for the cluster file.
 pub const FOLDER: usize = 1;
@@ -35,16 +38,18 @@ pub const FOLDER: usize = 1;
 pub const TOKEN: usize = 2;
 /// The data directory on the nodes.
 pub const DATA: usize = 3;
-/// The cluster's [`Purpose`].
+/// The application that the cluster is for.
 pub const PURPOSE: usize = 4;
+/// The [`VersionChoice`].
+pub const VERSION: usize = 5;
 /// The mirror URL or local folder of the etcd release.
-pub const SOURCE: usize = 5;
+pub const SOURCE: usize = 6;
 /// The backup schedule; empty for none.
-pub const BACKUPS: usize = 6;
+pub const BACKUPS: usize = 7;
 
 #[derive(Clone, Debug)]
 pub struct State {
-    /// Name, folder, token, data directory, purpose, source, backup schedule.
+    /// Name, folder, token, data directory, purpose, version, source, backup schedule.
     pub form: Form,
     /// Part of the default token, so that it differs from an older cluster's with the same name.
     year: Option<i16>,
@@ -57,7 +62,8 @@ impl Default for State {
             Field::path("Saved in", "./icc-etcd"),
             Field::new("Token", "icc-etcd"),
             Field::new("Data directory", DATA_DIR),
-            Field::new("Used for", purpose::KUBERNETES),
+            Field::new("Used for", Application::Kubernetes.id()),
+            Field::new("Version", version::RECOMMENDED),
             Field::path("Release from", ""),
             Field::new("Backups", &BackupPolicy::default().schedule),
         ];
@@ -90,7 +96,12 @@ impl State {
                 Some(BackupPolicy { schedule: schedule.to_owned(), ..BackupPolicy::default() })
             }
         };
-        Ok(cluster::Etcd { backup, ..purpose::etcd(self)? })
+        let mut etcd = cluster::Etcd { backup, ..version::etcd(self)? };
+        if !purpose::current(self).is_some_and(Application::is_kubernetes) {
+            let (flag, value) = AUTO_COMPACTION;
+            etcd.settings.insert(flag.to_owned(), value.to_owned());
+        }
+        Ok(etcd)
     }
 
     /// Returns the default state, keeping the year in the proposed token.
@@ -123,6 +134,7 @@ pub struct Answers {
     pub cluster: Cluster,
     /// The etcd version and its source; a source folder is as typed.
     pub etcd: cluster::Etcd,
+    pub used_for: Option<Application>,
     /// The folder for the cluster file, as typed.
     pub folder: String,
     pub source: Source,
@@ -194,7 +206,8 @@ pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
         cluster(cx).and_then(|cluster| Ok((cluster, cx.etcd.etcd()?, certificates::source(cx)?)));
     match answers {
         Ok((cluster, etcd, source)) => {
-            let answers = Box::new(Answers { cluster, etcd, folder, source });
+            let used_for = purpose::current(&cx.etcd);
+            let answers = Box::new(Answers { cluster, etcd, used_for, folder, source });
             vec![Effect::Job(Job::Save { answers, move_aside: false })]
         }
         Err(message) => {
@@ -244,8 +257,8 @@ pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> V
         }
         // The survey looks for existing data in this directory, so it has to run again.
         DATA => nodes::retry_logins(cx),
-        PURPOSE => {
-            purpose::restore_if_empty(&mut cx.etcd, before);
+        VERSION => {
+            version::restore_if_empty(&mut cx.etcd, before);
             Vec::new()
         }
         _ => Vec::new(),

@@ -1,4 +1,4 @@
-//! The page for etcd's settings: name, token, folder, data directory, version and backups.
+//! The page for etcd's settings: name, token, folder, data directory, purpose, version and backups.
 
 pub(crate) mod view;
 
@@ -11,8 +11,8 @@ use crate::{
         BottomPane, Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
             etcd::{
-                BACKUPS, FOLDER, PURPOSE, Purpose, cluster, on_field_edited, purpose,
-                save_moving_aside,
+                BACKUPS, FOLDER, PURPOSE, VERSION, VersionChoice, cluster, on_field_edited,
+                purpose, save_moving_aside, version,
             },
             nodes,
         },
@@ -28,6 +28,11 @@ use crate::{
 #[derive(Debug, Default)]
 pub struct Etcd;
 
+/// Whether Left and Right choose in the selected row.
+fn is_choosing(cx: &Context) -> bool {
+    purpose::is_choosing(cx) || version::is_choosing(cx)
+}
+
 impl Page for Etcd {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let form = &cx.etcd.form;
@@ -38,9 +43,12 @@ impl Page for Etcd {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
-        let label = match purpose::current(&cx.etcd) {
+        let label = match version::current(&cx.etcd) {
             _ if form.on_button() => "continue",
-            Ok(Purpose::Kubernetes | Purpose::Lab) if purpose::is_choosing(cx) => "keep",
+            _ if purpose::is_choosing(cx) => "keep",
+            Ok(VersionChoice::Recommended | VersionChoice::Package) if version::is_choosing(cx) => {
+                "keep"
+            }
             _ => "edit",
         };
         let mut key_hints = vec![
@@ -52,7 +60,7 @@ impl Page for Etcd {
             KeyHint::new(&[Command::Back], "back"),
             KeyHint::new(&[Command::Quit], "quit"),
         ];
-        if purpose::is_choosing(cx) {
+        if is_choosing(cx) {
             key_hints.insert(1, KeyHint::new(&[Command::Left, Command::Right], "choose"));
         }
         key_hints
@@ -60,7 +68,7 @@ impl Page for Etcd {
 
     fn status_line(&self, cx: &Context) -> String {
         let form = &cx.etcd.form;
-        if form.editing() && form.focus == PURPOSE {
+        if form.editing() && form.focus == VERSION {
             return "Type a version, such as 3.6.17.".to_owned();
         }
         let answers = cluster(cx).and_then(|cluster| Ok((cluster, cx.etcd.etcd()?)));
@@ -73,7 +81,8 @@ impl Page for Etcd {
                 || "No scheduled backups. `quorate backup` saves one on request.".to_owned(),
                 |policy| format!("Each node keeps its last {} in {}.", policy.keep, policy.dir),
             ),
-            Ok((_, etcd)) if form.focus >= PURPOSE => purpose::describe(&cx.etcd, &etcd),
+            Ok((_, etcd)) if form.focus == PURPOSE => purpose::describe(&cx.etcd, etcd.version),
+            Ok((_, etcd)) if form.focus >= VERSION => version::describe(&cx.etcd, &etcd),
             Ok((cluster, _)) => {
                 let id = Identity::predict(&cluster).cluster;
                 format!("The cluster ID will be {id}. Change the token, and it changes.")
@@ -83,8 +92,9 @@ impl Page for Etcd {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let choosing = purpose::is_choosing(cx);
-        if choosing && purpose::choose(&mut cx.etcd, command) {
+        let choosing = is_choosing(cx);
+        let choose = if purpose::is_choosing(cx) { purpose::choose } else { version::choose };
+        if choosing && choose(&mut cx.etcd, command) {
             return Vec::new();
         }
         let form = &mut cx.etcd.form;
@@ -130,10 +140,10 @@ impl Page for Etcd {
     }
 
     fn begin_typing(&mut self, cx: &mut Context, request: InputRequest) -> bool {
-        if purpose::is_choosing(cx) {
-            return purpose::begin_typing(&mut cx.etcd, request);
+        if version::is_choosing(cx) {
+            return version::begin_typing(&mut cx.etcd, request);
         }
-        cx.etcd.form.begin_with(request)
+        !purpose::is_choosing(cx) && cx.etcd.form.begin_with(request)
     }
 
     fn on_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {

@@ -18,7 +18,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let (Ok(cluster), Ok(settings)) = (etcd::cluster(cx), cx.etcd.etcd()) else {
         return overview::draw(cx, theme, writer);
     };
-    let file = Spec::new(cluster, settings).to_toml();
+    let file = Spec { used_for: etcd::purpose::current(&cx.etcd), ..Spec::new(cluster, settings) }
+        .to_toml();
     let lines = file.lines().filter_map(|line| line.split(" #").next()).map(str::trim_end);
     let lines: Vec<_> = lines.filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
     let (area, buf) = writer.take(writer.rows_left());

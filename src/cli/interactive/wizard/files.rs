@@ -185,7 +185,8 @@ fn save(
     if let Source::InPlace(_) = answers.source {
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
-    let (path, text) = (folder.join(CLUSTER_FILE), Spec::new(cluster, etcd).to_toml());
+    let spec = Spec { used_for: answers.used_for, ..Spec::new(cluster, etcd) };
+    let (path, text) = (folder.join(CLUSTER_FILE), spec.to_toml());
     let is_draft = |existing: &str| {
         own_file.as_ref().is_some_and(|(own, content)| *own == path && content == existing)
             && !cluster_lock::lock_path(&path).exists()
@@ -264,7 +265,13 @@ mod tests {
     fn answers(folder: &Path, token: &str) -> Answers {
         let cluster = Cluster { token: token.parse().unwrap(), ..lab() };
         let source = Source::InPlace(cluster.tls.clone());
-        Answers { cluster, etcd: Etcd::default(), folder: folder.display().to_string(), source }
+        Answers {
+            cluster,
+            etcd: Etcd::default(),
+            used_for: None,
+            folder: folder.display().to_string(),
+            source,
+        }
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Purpose, cluster, purpose};
+use super::{VersionChoice, cluster, purpose, version};
 use crate::{
     cluster::{Address, Identity, MemberName, kubeadm},
     event::{
@@ -16,6 +16,7 @@ use crate::{
         Context,
         answers::nodes::{self, LoginResult},
     },
+    spec::Application,
     steps::preflight::cross_node,
     survey::{Facts, facts::Data},
 };
@@ -147,7 +148,7 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
     });
     let surveys: BTreeMap<_, _> = surveys.collect();
     let total = cluster.members.len();
-    let release = purpose::current(&cx.etcd).ok().and_then(Purpose::version);
+    let release = version::current(&cx.etcd).ok().and_then(VersionChoice::version);
     let version = release.or_else(|| {
         let versions: BTreeSet<_> = surveys.values().map(|f| f.installed.or(f.offered)).collect();
         versions
@@ -157,15 +158,17 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
             .filter(|_| surveys.len() == total && versions.len() == 1)
     });
     if let Some(version) = version {
-        // Only those who chose an upstream release may need it for Kubernetes.
-        let kubeadm = match (kubeadm::accepts(version), release) {
-            (true, _) => ", which kubeadm accepts.".to_owned(),
-            (false, Some(_)) => format!(". kubeadm would refuse it: \"{}\".", kubeadm::refusal()),
-            (false, None) => ", the distribution's package.".to_owned(),
+        let is_for_kubeadm = purpose::current(&cx.etcd) == Some(Application::Kubernetes);
+        let (verdict, remark) = match (is_for_kubeadm, kubeadm::accepts(version)) {
+            (true, true) => (Verdict::Ok, ", which kubeadm accepts.".to_owned()),
+            (true, false) => {
+                (Verdict::Look, format!(". kubeadm would refuse it: \"{}\".", kubeadm::refusal()))
+            }
+            _ if release.is_none() => (Verdict::Ok, ", the distribution's package.".to_owned()),
+            _ => (Verdict::Ok, ".".to_owned()),
         };
         let machines = capitalize(&all(total, "machine"));
-        let message = format!("{machines} will run etcd {version}{kubeadm}");
-        notes.push((Verdict::Ok, message));
+        notes.push((verdict, format!("{machines} will run etcd {version}{remark}")));
     }
     if release.is_none() && surveys.values().any(|f| !f.has_apt_lists && f.installed.is_none()) {
         let message = "Some machines have no apt package lists yet. Install fetches them first.";

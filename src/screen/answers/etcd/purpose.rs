@@ -1,167 +1,68 @@
-//! The cluster's purpose, which determines the etcd version and its source.
+//! What the cluster is for. That proposes the etcd version, and decides who compacts the history.
 
-use tui_input::InputRequest;
-
-use super::{PURPOSE, SOURCE, State};
+use super::{PURPOSE, State, VERSION, version};
 use crate::{
-    cluster::{
-        Etcd, EtcdVersion,
-        etcd::{Source, release},
-        kubeadm,
-    },
+    cluster::{EtcdVersion, kubeadm},
     screen::{Context, PageId, input::keymap::Command},
-    steps::verify::history::AUTO_COMPACTION,
+    spec::Application,
 };
 
-/// The choice as stored in the field and in the saved answers.
-pub const KUBERNETES: &str = "kubernetes";
-const LAB: &str = "lab";
+/// The field's text for an application that quorate does not know.
+pub const OTHER: &str = "other";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
-    /// A release that kubeadm accepts.
-    Kubernetes,
-    /// The distribution's etcd package.
-    Lab,
-    /// A release of the user's choice; `None` until a version is typed.
-    Release(Option<EtcdVersion>),
+/// In the order shown on the page.
+pub(crate) fn choices() -> Vec<Option<Application>> {
+    Application::WITH_DATA.map(Some).into_iter().chain([None]).collect()
 }
 
-impl Purpose {
-    /// In the order shown on the page.
-    pub const ALL: [Self; 3] = [Self::Kubernetes, Self::Lab, Self::Release(None)];
-
-    #[must_use]
-    pub fn title(self) -> &'static str {
-        match self {
-            Self::Kubernetes => "Kubernetes",
-            Self::Lab => "Debian's package",
-            Self::Release(_) => "Another version",
-        }
-    }
-
-    /// The upstream release, if one is used.
-    #[must_use]
-    pub fn version(self) -> Option<EtcdVersion> {
-        match self {
-            Self::Kubernetes => Some(kubeadm::RECOMMENDED),
-            Self::Lab => None,
-            Self::Release(version) => version,
-        }
-    }
+#[must_use]
+pub fn current(state: &State) -> Option<Application> {
+    state.form.text(PURPOSE).parse().ok().filter(|known| Application::WITH_DATA.contains(known))
 }
 
-/// Reads the purpose from its field.
-///
-/// # Errors
-/// If the field contains an invalid etcd version.
-pub fn current(state: &State) -> Result<Purpose, String> {
-    match state.form.text(PURPOSE) {
-        KUBERNETES => Ok(Purpose::Kubernetes),
-        LAB => Ok(Purpose::Lab),
-        text => match release(text) {
-            Ok(version) => Ok(Purpose::Release(Some(version))),
-            Err(error) => Err(format!("{error}.")),
-        },
-    }
-}
-
-/// The etcd version and source to use. A source folder stays as typed.
-///
-/// # Errors
-/// Returns the first validation error, as a message for the user.
-pub fn etcd(state: &State) -> Result<Etcd, String> {
-    let purpose = current(state)?;
-    // A source typed earlier does not apply to the distribution's package.
-    let mut etcd = match purpose.version() {
-        Some(version) => Etcd { source: source(state)?, ..kubeadm::etcd(version) },
-        None => Etcd::default(),
-    };
-    // kube-apiserver compacts by itself.
-    if purpose != Purpose::Kubernetes {
-        let (flag, value) = AUTO_COMPACTION;
-        etcd.settings.insert(flag.to_owned(), value.to_owned());
-    }
-    Ok(etcd)
-}
-
-fn source(state: &State) -> Result<Source, String> {
-    match state.form.text(SOURCE) {
-        "" => Ok(Source::Upstream),
-        text => text.parse().map_err(|error| format!("{error}.")),
-    }
-}
-
-/// Whether the purpose row is selected and no version is being typed.
 pub(crate) fn is_choosing(cx: &Context) -> bool {
-    cx.page == PageId::Etcd && cx.etcd.form.focus == PURPOSE && !cx.etcd.form.editing()
+    cx.page == PageId::Etcd && cx.etcd.form.focus == PURPOSE
 }
 
-/// Handles Left, Right and Enter on the purpose row; returns whether the command was used.
+/// Handles Left and Right on the purpose row; returns whether the command was used. The version
+/// follows until the user chooses another one.
 pub(crate) fn choose(state: &mut State, command: Command) -> bool {
-    let is_version = !matches!(state.form.text(PURPOSE), KUBERNETES | LAB);
-    match (command, state.form.text(PURPOSE)) {
-        (Command::Left, LAB) => state.form.set(PURPOSE, KUBERNETES),
-        (Command::Left, _) if is_version => state.form.set(PURPOSE, LAB),
-        (Command::Right, KUBERNETES) => state.form.set(PURPOSE, LAB),
-        // The third choice is a version, which has to be typed.
-        (Command::Right, _) => begin_version(state),
-        (Command::Enter, _) if is_version => state.form.begin(),
-        (Command::Left, _) => {}
+    let (choices, before) = (choices(), current(state));
+    let index = choices.iter().position(|choice| *choice == before).unwrap_or_default();
+    let index = match command {
+        Command::Left => index.saturating_sub(1),
+        Command::Right => index + 1,
         _ => return false,
+    };
+    let chosen = choices.get(index).copied().unwrap_or(before);
+    state.form.set(PURPOSE, chosen.map_or(OTHER, Application::id));
+    if state.form.text(VERSION) == proposed_version(before) {
+        state.form.set(VERSION, proposed_version(chosen));
     }
     true
 }
 
-/// Starts typing a version in place of the choice; Esc restores the choice.
-fn begin_version(state: &mut State) {
-    let is_version = !matches!(state.form.text(PURPOSE), KUBERNETES | LAB);
-    state.form.begin();
-    if !is_version {
-        state.form.set(PURPOSE, "");
-    }
+/// Debian's etcd is too old for kubeadm. Debian 12's also cannot raise the revision in a restore,
+/// which the other applications' watches rely on.
+fn proposed_version(purpose: Option<Application>) -> &'static str {
+    if purpose.is_some() { version::RECOMMENDED } else { version::PACKAGE }
 }
 
-/// Starts a version if a digit is typed on the purpose row; returns whether it did.
-pub(crate) fn begin_typing(state: &mut State, request: InputRequest) -> bool {
-    let digit = matches!(request, InputRequest::InsertChar(ch) if ch.is_ascii_digit());
-    if digit {
-        state.form.begin();
-        state.form.set(PURPOSE, "");
-        state.form.edit(request);
-    }
-    digit
-}
-
-/// Restores the earlier choice if the field was left empty.
-pub(crate) fn restore_if_empty(state: &mut State, before: &str) {
-    if state.form.text(PURPOSE).is_empty() {
-        state.form.set(PURPOSE, before);
-    }
-}
-
-/// Explains the selected answer: the purpose, or where the release comes from.
-pub(crate) fn describe(state: &State, etcd: &Etcd) -> String {
-    let Some(version) = etcd.version else {
-        return "The distribution's own etcd package, with its updates.".to_owned();
-    };
-    match &etcd.source {
-        _ if state.form.focus == PURPOSE && current(state) == Ok(Purpose::Kubernetes) => {
-            format!("etcd {version}, which kubeadm accepts, with settings for Kubernetes.")
+/// Explains what follows from the purpose.
+pub(crate) fn describe(state: &State, release: Option<EtcdVersion>) -> String {
+    let etcd = release
+        .map_or_else(|| "The distribution's etcd".to_owned(), |version| format!("etcd {version}"));
+    match current(state) {
+        Some(Application::Kubernetes) if !release.is_some_and(kubeadm::accepts) => {
+            format!("{etcd}. kubeadm needs {} or newer; w shows why.", kubeadm::OLDEST)
         }
-        _ if state.form.focus == PURPOSE && kubeadm::accepts(version) => {
-            format!("etcd {version}, which kubeadm accepts. It keeps one hour of history.")
+        Some(application) if application.is_kubernetes() => {
+            format!("{etcd}. {application} discards old revisions by itself.")
         }
-        _ if state.form.focus == PURPOSE => {
-            format!("etcd {version}. kubeadm would refuse it; w shows why.")
+        Some(application) => {
+            format!("{etcd}, with one hour of history: {application} never discards any.")
         }
-        Source::Upstream => {
-            format!("The machines download etcd {version} from its release page.")
-        }
-        Source::Mirror(_) => format!("The machines download etcd {version} from this mirror."),
-        Source::Folder(_) => {
-            format!("quorate sends etcd {version} from this folder to the machines.")
-        }
+        None => format!("{etcd}, with one hour of history."),
     }
 }
 
@@ -170,13 +71,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_cluster_compacts_its_history_unless_kubernetes_does() {
-        for (purpose, retention) in [(KUBERNETES, None), (LAB, Some("1h")), ("3.6.17", Some("1h"))]
-        {
-            let mut state = State::default();
-            state.form.set(PURPOSE, purpose);
-            let settings = etcd(&state).unwrap().settings;
-            assert_eq!(settings.get("auto-compaction-retention").map(String::as_str), retention);
+    fn the_purpose_sets_the_version_and_the_compaction() {
+        let (mut state, release) = (State::default(), Some(kubeadm::RECOMMENDED));
+        for expected in [
+            (Some(Application::Kubernetes), release, None),
+            (Some(Application::K3s), release, None),
+            (Some(Application::Patroni), release, Some("1h")),
+            (Some(Application::Apisix), release, Some("1h")),
+            (None, None, Some("1h")),
+            (None, None, Some("1h")),
+        ] {
+            let etcd = state.etcd().unwrap();
+            let retention = etcd.settings.get("auto-compaction-retention").map(String::as_str);
+            assert_eq!((current(&state), etcd.version, retention), expected);
+            choose(&mut state, Command::Right);
         }
+    }
+
+    #[test]
+    fn a_chosen_version_outlives_a_change_of_purpose() {
+        let mut state = State::default();
+        state.form.set(VERSION, "3.5.36");
+        for _ in choices() {
+            choose(&mut state, Command::Right);
+        }
+        assert_eq!(state.form.text(VERSION), "3.5.36");
     }
 }

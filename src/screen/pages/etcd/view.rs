@@ -11,8 +11,8 @@ use crate::{
         Context,
         answers::{
             etcd::{
-                Machine, PURPOSE, Purpose, SOURCE, SurveyState, machines, notes, predict_ids,
-                purpose,
+                Machine, PURPOSE, SOURCE, SurveyState, VERSION, VersionChoice, machines, notes,
+                predict_ids, purpose, version,
             },
             nodes,
         },
@@ -27,11 +27,12 @@ const FIELD_WIDTH: usize = 22;
 /// Width of the version field, in cells.
 const VERSION_WIDTH: usize = 10;
 /// A description of each field, in order.
-const DESCRIPTIONS: [&str; 7] = [
+const DESCRIPTIONS: [&str; 8] = [
     "what you call the cluster",
     "the folder for cluster.toml",
     "unique to this cluster",
     "on its own disk if possible",
+    "",
     "",
     "upstream if empty; a URL or folder",
     "hourly, 03:30, …; if empty, none",
@@ -63,14 +64,18 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
         let (pointer, _) = theme.pointer(form.focus == index);
         let mut line = Line::from(vec![pointer, text::pad_to_width(label, 16).into()]);
-        if index == PURPOSE {
-            line.extend(purpose_spans(cx, theme));
+        if matches!(index, PURPOSE | VERSION) {
+            line.extend(if index == PURPOSE {
+                purpose_spans(cx, theme)
+            } else {
+                version_spans(cx, theme)
+            });
             writer.line(line);
             continue;
         }
         let available = FIELD_WIDTH + writer.width().saturating_sub(76) / 2;
         line.extend(field::spans(form, index, available, theme));
-        let package = index == SOURCE && purpose::current(&cx.etcd) == Ok(Purpose::Lab);
+        let package = index == SOURCE && version::current(&cx.etcd) == Ok(VersionChoice::Package);
         line.push_span(theme.muted(if package {
             "not needed for the package"
         } else {
@@ -80,31 +85,51 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
 }
 
-/// The purpose selector, with the current choice in brackets.
 fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
+    let (chosen, is_selected) = (purpose::current(&cx.etcd), cx.etcd.form.focus == PURPOSE);
+    let spans = purpose::choices().into_iter().flat_map(|choice| {
+        let title =
+            choice.map_or_else(|| "Other".to_owned(), |application| application.to_string());
+        choice_spans(title, choice == chosen, is_selected, theme)
+    });
+    spans.collect()
+}
+
+fn version_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.etcd.form;
-    let selected = form.focus == PURPOSE;
-    let chosen = purpose::current(&cx.etcd);
+    let selected = form.focus == VERSION;
+    let chosen = version::current(&cx.etcd);
     let mut spans = Vec::new();
-    for choice in Purpose::ALL {
-        let is_version = matches!(choice, Purpose::Release(_));
+    for choice in VersionChoice::ALL {
+        let is_version = matches!(choice, VersionChoice::Release(_));
         let is_current = match chosen {
             _ if selected && form.editing() => is_version,
-            Ok(Purpose::Release(_)) | Err(_) => is_version,
+            Ok(VersionChoice::Release(_)) | Err(_) => is_version,
             Ok(chosen) => chosen == choice,
         };
-        if !is_current {
-            spans.push(theme.muted(format!(" {}   ", choice.title())));
-        } else if is_version {
+        if is_current && is_version {
             spans.push("[".into());
-            spans.extend(field::spans(form, PURPOSE, VERSION_WIDTH, theme));
+            spans.extend(field::spans(form, VERSION, VERSION_WIDTH, theme));
             spans.push("]".into());
         } else {
-            let style = if selected { theme.selected } else { theme.strong };
-            spans.extend(["[".into(), Span::styled(choice.title(), style), "]  ".into()]);
+            spans.extend(choice_spans(choice.title(), is_current, selected, theme));
         }
     }
     spans
+}
+
+/// One choice of a row; the current one is in brackets.
+fn choice_spans(
+    title: String,
+    is_current: bool,
+    is_row_selected: bool,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
+    if !is_current {
+        return vec![theme.muted(format!(" {title}   "))];
+    }
+    let style = if is_row_selected { theme.selected } else { theme.strong };
+    vec!["[".into(), Span::styled(title, style), "]  ".into()]
 }
 
 /// Draws each machine's survey, and any error that prevents predicting the IDs.
@@ -167,7 +192,7 @@ fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line
 
 /// Whether the selected field is about the release rather than the cluster.
 pub(super) fn is_release_field(cx: &Context) -> bool {
-    matches!(cx.etcd.form.focus, PURPOSE | SOURCE)
+    matches!(cx.etcd.form.focus, PURPOSE | VERSION | SOURCE)
 }
 
 /// Sidebar text on why Kubernetes needs a newer etcd than Debian's, and where to get it.
@@ -186,7 +211,10 @@ pub(super) fn release_help() -> Vec<String> {
             kubeadm::RECOMMENDED
         ),
         String::new(),
-        "The machines download it from etcd's release page. If they cannot, name a mirror:"
+        "etcd keeps every old revision until its database is full. Kubernetes and k3s discard them. For other \
+         applications, etcd does that after one hour.".to_owned(),
+        String::new(),
+        "The machines download a release from etcd's release page. If they cannot, name a mirror:"
             .to_owned(),
         "  https://mirror.example.com/{version}".to_owned(),
         "or a folder on this computer with the archives and their SHA256SUMS. quorate then sends \

@@ -212,7 +212,8 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
         ("Start", start),
         ("Verify", "checks every member; writes through one, reads from another".to_owned()),
     ];
-    let accepted = version.filter(|version| kubeadm::accepts(*version));
+    let accepted =
+        version.filter(|version| kubeadm::accepts(*version) && kubernetes::may_be_used(cx));
     changes.extend(accepted.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));
     changes.extend(
         cx.run.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))),
@@ -335,7 +336,9 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
         lines.extend(numbered.map(|(row, number)| format!("{number}. {}", row.change)));
         lines.push(String::new());
     }
-    lines.extend(kubernetes::refusal(cx.version().filter(|_| !cx.practice())));
+    lines.extend(kubernetes::refusal(
+        cx.version().filter(|_| !cx.practice() && kubernetes::may_be_used(cx)),
+    ));
     if cx.can_save_plan() && !cx.run.has_nothing_to_do() {
         lines.extend([
             "Save the plan writes".to_owned(),
