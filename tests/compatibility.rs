@@ -7,7 +7,8 @@
 //! exact signature.
 //!
 //! `tests/stored-by-7119d78` and `enums` do the same for what was added up to that commit.
-//! `tests/stored-by-ca5c682` has what backups, imports and the cluster page store.
+//! `tests/stored-by-ca5c682` has what backups, imports and the cluster page store, and
+//! `tests/stored-by-fb63a35` what `connect` stores.
 #![expect(
     deprecated,
     clippy::unwrap_used,

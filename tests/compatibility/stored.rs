@@ -306,3 +306,16 @@ fn half_finished_wizards_go_on_with_every_answer() {
     assert_eq!(aliases, ["etcd-1.lab", "etcd-2.lab", "etcd-3.lab"]);
     assert_eq!(model.access.user(), "root");
 }
+
+#[test]
+fn the_connected_applications_are_still_known() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-fb63a35");
+    let known = quorate::history::connections::read(&folder.join("cluster.toml")).unwrap();
+    let [patroni] = &known[..] else { panic!("{known:?}") };
+    assert_eq!(
+        (&*patroni.client.label(), &patroni.folder),
+        ("patroni-billing", &folder.join("pg"))
+    );
+    assert_eq!(patroni.install_dir.as_deref(), Some("/srv/tls"));
+    assert!(patroni.expires_unix > 1_800_000_000);
+}

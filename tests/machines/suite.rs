@@ -315,6 +315,8 @@ fn connect() -> Vec<Test> {
         clients::etcdctl_works_from_its_file_and_a_down_member_leaves_no_folder => cluster(3).gate(),
         clients::an_extra_name_is_in_the_plan_and_served_without_a_restart => cluster(3),
         clients::with_authentication_each_kind_is_told_what_it_still_needs => cluster(3),
+        clients::without_the_gateway_only_its_clients_are_refused => cluster(3),
+        clients::etcdctl_works_from_its_file_and_a_down_member_leaves_no_folder => cluster(3).on(Bullseye),
         clients::behind_a_firewall_the_test_goes_over_ssh => cluster(3),
     }
 }

@@ -9,7 +9,8 @@ use tempfile::TempDir;
 
 use crate::machines::support::{
     application::Files,
-    lab::Lab,
+    firewall::Firewall,
+    lab::{Lab, wait_until},
     releases::{VERSION, releases},
     scenario::{N1, N2, Scenario},
 };
@@ -120,15 +121,23 @@ pub(crate) fn with_authentication_each_kind_is_told_what_it_still_needs(lab: &La
 pub(crate) fn behind_a_firewall_the_test_goes_over_ssh(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let this_computer = lab.run_on(N1, "echo \"${SSH_CLIENT%% *}\"\n");
-    let rules = format!(
-        "add table ip test; add chain ip test input {{ type filter hook input priority 0; }}; \
-         add rule ip test input ip saddr {this_computer} tcp dport 2379 drop"
-    );
-    for node in &cluster.nodes {
-        lab.in_network_of(node, &["nft", &rules]);
-    }
+    let rule = format!("ip saddr {this_computer} tcp dport 2379 drop");
+    let _firewalls: Vec<_> =
+        cluster.nodes.iter().map(|node| Firewall::new(lab, node, &[&rule])).collect();
     let run = Files::new("patroni").connect(&cluster, &[]);
     run.assert_exit(0)
         .assert_prints("all three members served a read")
         .assert_prints("asked over SSH");
+}
+
+pub(crate) fn without_the_gateway_only_its_clients_are_refused(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    lab.run_on(
+        N2,
+        "echo ETCD_ENABLE_GRPC_GATEWAY=false >>/etc/default/etcd; systemctl restart etcd\n",
+    );
+    wait_until("it serves", || lab.try_run_on(N2, "etcdctl get key\n").status.success());
+    let refused = Files::new("patroni").connect(&cluster, &[]);
+    refused.assert_exit(3).assert_prints("icc-etcd-2: its JSON gateway does not work");
+    Files::new("k3s").connect(&cluster, &[]).assert_exit(0);
 }

@@ -18,6 +18,10 @@ pub(crate) fn without_tls_with_names_other_ports_and_a_start_script(lab: &Lab) {
     for command in ["status", "check"] {
         cluster.quorate(&[command, "prod", "--plain"]).assert_prints("can read and write");
     }
+    cluster
+        .quorate(&["connect", "patroni", "prod"])
+        .assert_exit(3)
+        .assert_prints("enable-tls prod");
     let mut session =
         Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
     session.wait_longer("3 of 3 up", 3);

@@ -128,6 +128,11 @@ pub(crate) fn dns_names_in_urls_and_certificates_keep_working(lab: &Lab) {
     imported.assert_prints(&format!("{N3} ({})", lab.address(N3)));
     let status = lab.quorate(&["status", &dir.path().to_string_lossy()]);
     assert_eq!(imported.code == 0, status.code == 0, "{}{}", imported.output(), status.output());
+    fs::copy(lab.dir().join("ca-key.pem"), dir.path().join("ca-key.pem")).expect("the CA's key");
+    let folder = dir.path().to_string_lossy();
+    lab.quorate(&["connect", "etcdctl", &folder, "--into", &folder]).assert_exit(0);
+    let settings = fs::read_to_string(dir.path().join("etcdctl.env")).expect("the settings");
+    assert!(settings.contains(&format!("https://{}:2379", host(N3))), "{settings}");
 
     cluster.version = Some(PREVIOUS);
     let check = cluster.run(&["check"]).output();

@@ -130,6 +130,8 @@ pub(crate) fn etcd_refuses_clients_with_a_certificate_of_the_companys_ca(lab: &L
 
     let folder = path("kubernetes");
     lab.quorate(&["kubernetes", &file, "--into", &folder.display().to_string()]);
+    // The JSON gateway connects to etcd with a certificate of its own, which the client CA must cover.
+    lab.quorate(&["connect", "patroni", &file, "--into", &into]).assert_exit(0);
     let members = ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"];
     for endpoint in endpoints(&folder) {
         assert_eq!(asked(&folder, &endpoint).expect("an answer").status, 200);
