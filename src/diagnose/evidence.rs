@@ -50,6 +50,8 @@ pub struct Evidence {
     pub dependency: Option<String>,
     /// What is wrong with the paths that etcd's log or a failed task complains about.
     pub path_problems: Vec<PathProblem>,
+    /// The last access that was denied to etcd since its start, from the audit log.
+    pub selinux_denial: Option<String>,
     /// The ID and name of another process that has locked the database.
     pub lock_holder: Option<(String, String)>,
     /// Whether anything listens on the peer port.
@@ -87,6 +89,7 @@ pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
         .include(include_str!("evidence/unit.sh"))
         .include(include_str!("evidence/process.sh"))
         .include(include_str!("evidence/paths.sh"))
+        .include(include_str!("evidence/selinux.sh"))
         .include(include_str!("evidence/network.sh"))
         .build()
         .with_timeout(Duration::from_secs(20))
@@ -117,6 +120,7 @@ impl Evidence {
                 "restarts" => evidence.restarts_repeatedly = true,
                 "blocked" => evidence.dependency = Some(rest.to_owned()),
                 "problem" => evidence.path_problems.extend(PathProblem::parse(rest)),
+                "denial" => evidence.selinux_denial = Some(rest.to_owned()),
                 "locked" => evidence.lock_holder = rest.split_once(' ').map(pair),
                 "listens" => evidence.listens = true,
                 "route" => evidence.routes.extend(Route::parse(rest)),
@@ -237,4 +241,39 @@ impl Evidence {
 /// A log line's message, shortened for a finding.
 pub(super) fn excerpt(line: &str) -> String {
     message(line).chars().take(MAX_LINE_CHARS).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{fs, process::Command};
+
+    /// The records have the format of auditd's log, and the clock says 5000.
+    #[test]
+    fn only_an_enforced_denial_of_etcd_since_its_last_start_is_evidence() {
+        let record = |at: u32, name: &str, permissive: u8| {
+            format!(
+                "type=AVC msg=audit({at}.123:45): avc:  denied  {{ execute }} for  pid=7 \
+                 comm=\"({name})\" tclass=file permissive={permissive}\n"
+            )
+        };
+        for (mode, log, is_evidence) in [
+            ("Enforcing", record(4900, "etcd", 0), true),
+            ("Permissive", record(4900, "etcd", 0), false),
+            ("Enforcing", record(4000, "etcd", 0), false),
+            ("Enforcing", record(4900, "nginx", 0), false),
+            ("Enforcing", record(4900, "etcd", 1), false),
+        ] {
+            let file = tempfile::NamedTempFile::new().unwrap();
+            fs::write(&file, &log).unwrap();
+            let script = include_str!("evidence/selinux.sh")
+                .replace("/var/log/audit/audit.log", &file.path().to_string_lossy());
+            let node = format!(
+                "getenforce() {{ echo {mode}; }}; date() {{ echo 5000; }}; journalctl() {{ :; }}\n\
+                 now=200.5; property() {{ echo 100000000; }}\n"
+            );
+            let output = Command::new("sh").args(["-uc", &(node + &script)]).output().unwrap();
+            let has_denial = output.stdout.starts_with(b"denial denied  { execute }");
+            assert_eq!(has_denial, is_evidence, "{mode} {log}: {output:?}");
+        }
+    }
 }

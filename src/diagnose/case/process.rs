@@ -55,7 +55,10 @@ impl Case<'_> {
             return cause;
         }
         let Some(evidence) = evidence else { return Some(symptom("")) };
-        let finding = unit::diagnose(name, evidence, self.has_quorum(), symptom);
+        let mut finding = unit::diagnose(name, evidence, self.has_quorum(), symptom);
+        finding
+            .evidence
+            .extend(evidence.selinux_denial.iter().map(|line| format!("SELinux: {line}")));
         Some(match evidence.state() {
             UnitState::Stopped if !evidence.has_bad_unit() => {
                 self.explain_stop(name, evidence, finding, reason.is_some())
@@ -130,6 +133,12 @@ impl Case<'_> {
             return Some(cause);
         }
         let error = evidence.decisive_line().filter(|_| evidence.state() == UnitState::Failed)?;
-        self.path_of_etcd(name, evidence, error)
+        let is_denied = error.to_lowercase().contains("permission denied");
+        let denial =
+            evidence.selinux_denial.clone().filter(|_| is_denied).map(|denial| Diagnosis {
+                evidence: vec![error.clone(), format!("SELinux: {denial}")],
+                ..found("selinux-denial", Some(name), &[("data", &self.cluster.data_dir.display())])
+            });
+        denial.or_else(|| self.path_of_etcd(name, evidence, error))
     }
 }

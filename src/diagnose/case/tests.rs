@@ -148,6 +148,12 @@ fn promise_14_a_cause_is_named_only_with_evidence() {
             format!("{FAILED}problem link /a/b /a\nfatal open /a/b: no such file\n"),
             "/a is a broken symbolic link",
         ),
+        (format!("{FAILED}{denied}denial denied {{ read }}\n"), "restorecon -Ri /opt/etcd"),
+        // Without an error that confirms it, a denial is only evidence.
+        (
+            format!("{FAILED}fatal unheard of\ndenial denied {{ read }}\n"),
+            "Its etcd has failed.\nunheard of\nSELinux: denied { read }",
+        ),
         // The mode is the usual one, so changing it would not help.
         (format!("{FAILED}{denied}{CLOSED}acl /etc/etcd\n"), "/etc/etcd has an ACL"),
         (
