@@ -127,7 +127,7 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
 
 impl Discovery {
     /// The content of `cluster.toml`.
-    pub(super) fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         file::write_all(&self.cluster, &self.etcd)
     }
 

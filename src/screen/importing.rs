@@ -23,11 +23,13 @@ pub enum ImportReport {
     Failed(String),
 }
 
-/// All texts are sentences.
+/// All texts but the file are sentences.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundCluster {
     pub headline: String,
     pub notes: Vec<String>,
+    /// The content of `cluster.toml`.
+    pub file: String,
     /// Which keys would be copied, and why. `None` if the cluster has none.
     pub key_question: Option<String>,
 }

@@ -4,6 +4,7 @@ pub(crate) mod activity;
 pub(crate) mod ascii;
 pub(crate) mod buttons;
 pub(crate) mod change_list;
+pub(crate) mod cluster_file;
 pub(crate) mod cluster_overview;
 pub(crate) mod cluster_panel;
 pub(crate) mod dialog;

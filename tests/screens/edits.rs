@@ -74,8 +74,18 @@ pub(super) fn adding() -> Model {
 
 pub(super) fn unreadable() -> Model {
     let mut model = Model::from(Context { page: PageId::Unreadable, ..Context::default() });
-    "/lab/cluster.toml, line 7: not valid TOML".clone_into(&mut model.pages.unreadable.error);
+    let page = &mut model.pages.unreadable;
+    "/lab/cluster.toml, line 42: not valid TOML".clone_into(&mut page.error);
+    let mut lines: Vec<_> = include_str!("../../assets/cluster.toml").lines().collect();
+    lines.insert(41, "address = 141.22.30.37");
+    (page.file, page.line) = (Some(lines.join("\n")), Some(42));
     model
+}
+
+#[test]
+fn an_unreadable_file_is_shown_at_its_problem() {
+    assert!(ui_text(&unreadable()).contains("✗  42  address = 141.22.30.37"));
+    snapshot("unreadable", unreadable());
 }
 
 #[test]

@@ -1,15 +1,19 @@
 //! Reads a cluster's files again between two runs.
 
-use std::sync::Arc;
+use std::{path::Path, sync::Arc};
 
-use color_eyre::eyre::{Result, WrapErr};
+use color_eyre::eyre::{Report, Result, WrapErr};
 
 use super::edits::PendingEdits;
 use crate::{
-    cli::support::{find::LoadedCluster, lock_file},
+    cli::support::{
+        find::{self, LoadedCluster},
+        lock_file,
+    },
     engine::RunConfig,
     sanitize, screen,
-    screen::{Context, Model, PageId},
+    screen::{Context, Model, PageId, pages::unreadable::Unreadable},
+    spec::Spec,
     tui,
 };
 
@@ -26,13 +30,26 @@ pub(super) fn reload(
         let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
         let mut model =
             Model::from(Context { page: PageId::Unreadable, appearance, ..Context::default() });
-        model.pages.unreadable.error = sanitize::text(&format!("{error:#}"));
+        model.pages.unreadable = describe(&error, &loaded.file);
         let exit = tui::show_page(terminal, model).wrap_err("failed to use the terminal")?;
         if exit != screen::Exit::Rerun {
             return Ok(false);
         }
     }
     Ok(true)
+}
+
+fn describe(error: &Report, path: &Path) -> Unreadable {
+    let text = find::read_cluster_text(path).ok();
+    let home = std::env::home_dir();
+    let problem = text.as_ref().and_then(|text| Spec::parse(text, path, home.as_deref()).err());
+    let lines =
+        |text: String| text.lines().map(|line| sanitize::line(line.as_bytes()) + "\n").collect();
+    Unreadable {
+        error: sanitize::text(&format!("{error:#}")),
+        file: text.map(lines),
+        line: problem.and_then(|problem| problem.line),
+    }
 }
 
 fn read_files(

@@ -65,6 +65,7 @@ impl PendingImport {
                 members.collect::<Vec<_>>().join(", ")
             ),
             notes: notes.clone(),
+            file: self.found.text(),
             key_question: keys.map(|keys| {
                 format!(
                     "`status` and the cluster page need {keys}. Anyone with a key can read and write \

@@ -1,6 +1,9 @@
 //! Opens a cluster that is already running: asks for one login, and before any key is copied.
 
-use ratatui::buffer::Buffer;
+use ratatui::{
+    buffer::Buffer,
+    text::{Line, Span},
+};
 use tui_input::InputRequest;
 
 use crate::screen::{
@@ -8,8 +11,8 @@ use crate::screen::{
     importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
     input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
     widgets::{
-        buttons::choice, layout::Parts, panel::Panel, questions, row_writer::RowWriter, sidebar,
-        theme::Theme,
+        buttons::choice, cluster_file, layout::Parts, panel::Panel, questions,
+        row_writer::RowWriter, sidebar, theme::Theme,
     },
 };
 
@@ -20,11 +23,52 @@ const KEY_CHOICES: [(&str, &str); 2] = [
     ("Save without keys", "only `quorate backup` works"),
     ("Copy the keys and save", "readable only by you"),
 ];
+/// The least that is worth a second panel, with the frames of both, in rows.
+const MIN_SPARE_ROWS: usize = 10;
+const STEP_INDENT: &str = "              ";
+/// Each step's title, summary and details.
+const STEPS: [(&str, &str, &[&str]); 5] = [
+    (
+        "Find",
+        "reads the running etcd on one machine",
+        &[
+            "Its flags, variables or configuration file name its data, its URLs and its certificates.",
+            "That works for kubespray, kubeadm, autobase, Pigsty, a package, or a unit of your own.",
+        ],
+    ),
+    (
+        "Members",
+        "logs in to the other members",
+        &[
+            "etcd's member list has their addresses. A member that is down is noted, and still listed.",
+        ],
+    ),
+    (
+        "Keys",
+        "asks before it copies a private key",
+        &["`status` and the cluster page need a key. Backups work without one."],
+    ),
+    (
+        "Save",
+        "writes cluster.toml and the certificates",
+        &["The folder also gets cluster.lock, with the cluster's ID. No machine is changed."],
+    ),
+    (
+        "Open",
+        "shows the cluster page",
+        &[
+            "From there, you can watch the members and back them up.",
+            "Changes need a takeover. It restarts one member at a time, after you have seen its plan.",
+        ],
+    ),
+];
 
 #[derive(Debug, Default)]
 pub struct Import {
     questions: Questions,
     stage: Stage,
+    /// The cluster file of the cluster that was found last.
+    file: String,
     is_busy: bool,
     error: Option<String>,
 }
@@ -44,7 +88,10 @@ impl Import {
     pub(crate) fn on_report(&mut self, cx: &mut Context, report: ImportReport) -> Vec<Effect> {
         (self.is_busy, cx.notice) = (false, None);
         match report {
-            ImportReport::Found(cluster) => self.stage = Stage::Found { cluster, copy_keys: false },
+            ImportReport::Found(cluster) => {
+                self.file.clone_from(&cluster.file);
+                self.stage = Stage::Found { cluster, copy_keys: false };
+            }
             ImportReport::Saved(saved) => self.stage = Stage::Saved(saved),
             ImportReport::Failed(message) => self.error = Some(message),
         }
@@ -63,6 +110,20 @@ impl Import {
             return Vec::new();
         }
         self.start(ImportJob::Discover { login, folder })
+    }
+
+    fn draw_form(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        writer.blank();
+        self.draw_stage(cx, theme, writer);
+        writer.blank();
+        if let Some(error) = &self.error {
+            writer.message(theme.error(), error);
+        }
+        if let Stage::Found { cluster, .. } = &self.stage {
+            for note in &cluster.notes {
+                writer.message(theme.warning(), note);
+            }
+        }
     }
 
     fn draw_stage(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -97,6 +158,27 @@ impl Import {
             }
         }
     }
+}
+
+/// Each step gets its details if they all fit.
+fn draw_overview(theme: &Theme, mut writer: RowWriter<'_>) {
+    let write = |writer: &mut RowWriter<'_>, has_details: bool| {
+        for (number, (title, summary, details)) in (1..).zip(STEPS) {
+            let number = Span::styled(format!("{number}  "), theme.accent);
+            writer.put(0, Line::from(vec![number, Span::styled(title, theme.strong)]));
+            writer.wrapped(STEP_INDENT, STEP_INDENT, summary, theme.plain);
+            if has_details {
+                for detail in details {
+                    writer.wrapped(STEP_INDENT, STEP_INDENT, detail, theme.dim);
+                }
+                writer.blank();
+            }
+        }
+    };
+    let rows = Panel::measure(&mut writer, |writer| write(writer, true));
+    let mut writer = Panel::new("How an import works").fill(theme, &mut writer, 0);
+    let has_details = rows <= writer.rows_left();
+    write(&mut writer, has_details);
 }
 
 impl Page for Import {
@@ -166,17 +248,20 @@ impl Page for Import {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer = RowWriter::new(parts.body, buf);
-        let mut writer =
-            Panel::new("Open an existing cluster").active(true).fill(theme, &mut writer, 0);
-        writer.blank();
-        self.draw_stage(cx, theme, &mut writer);
-        writer.blank();
-        if let Some(error) = &self.error {
-            writer.message(theme.error(), error);
+        let panel = Panel::new("Open an existing cluster").active(true);
+        let write = |writer: &mut RowWriter<'_>| self.draw_form(cx, theme, writer);
+        let rows = Panel::measure(&mut writer, write);
+        if writer.rows_left() < rows + MIN_SPARE_ROWS {
+            return write(&mut panel.fill(theme, &mut writer, 0));
         }
-        if let Stage::Found { cluster, .. } = &self.stage {
-            for note in &cluster.notes {
-                writer.message(theme.warning(), note);
+        write(&mut panel.around(theme, &mut writer, rows));
+        match self.stage {
+            Stage::Asking => draw_overview(theme, writer),
+            Stage::Found { .. } => {
+                cluster_file::draw(&self.file, "from the members", "not saved yet", theme, writer);
+            }
+            Stage::Saved(_) => {
+                cluster_file::draw(&self.file, "from the members", "saved", theme, writer)
             }
         }
     }

@@ -6,6 +6,7 @@ use crate::screen::{
     Context, Effect, Exit, Page, StepStatus,
     input::{key_hints::KeyHint, keymap::Command},
     widgets::{
+        cluster_file,
         layout::Parts,
         panel::{Emphasis, Panel},
         row_writer::RowWriter,
@@ -18,6 +19,10 @@ use crate::screen::{
 pub struct Unreadable {
     /// Names the file and its problem.
     pub error: String,
+    /// The text of the cluster file, if it can be read at all.
+    pub file: Option<String>,
+    /// The line of the cluster file that has the problem, from 1.
+    pub line: Option<usize>,
 }
 
 impl Page for Unreadable {
@@ -36,8 +41,12 @@ impl Page for Unreadable {
     fn draw(&self, _: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer = RowWriter::new(parts.body, buf);
         let panel = Panel::new("A file has changed, and cannot be used").emphasis(Emphasis::Failed);
-        let mut writer = panel.fill(theme, &mut writer, 0);
-        writer.message(theme.error(), &self.error);
+        let write = |writer: &mut RowWriter<'_>| writer.message(theme.error(), &self.error);
+        let rows = Panel::measure(&mut writer, write);
+        write(&mut panel.around(theme, &mut writer, rows));
+        if let Some(file) = &self.file {
+            cluster_file::draw_numbered(file, self.line, theme, writer);
+        }
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

@@ -15,7 +15,7 @@ use crate::{
         widgets::{
             activity, buttons, change_list, cluster_panel,
             layout::{split_bottom, split_right, split_top},
-            lesson,
+            lesson, member_table,
             panel::{FRAME_ROWS, Panel},
             progress,
             row_writer::RowWriter,
@@ -30,6 +30,8 @@ use crate::{
 const CHOICE_ROWS: u16 = 4;
 /// The height of the explanation in its panel, in rows.
 const WHY_ROWS: u16 = 8;
+/// The plan, the explanation, the menu and the start of the lesson come before the member table.
+const MIN_ROWS_ABOVE_TABLE: u16 = 27;
 const LABEL_WIDTH: usize = 6;
 /// A longer title of a change leaves no room in the menu, in cells.
 const MAX_TITLE_WIDTH: usize = 48;
@@ -139,10 +141,16 @@ pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
         let menu = Rect { x: menu.x + 1, width: menu.width.saturating_sub(2), ..menu };
         return buttons::choices(&mut RowWriter::new(menu, buf), theme, entries, page.choice);
     }
+    let table_rows = member_table::live::height(cx);
+    let has_table = body.height >= table_rows + MIN_ROWS_ABOVE_TABLE;
+    let (body, table) = split_bottom(body, if has_table { table_rows } else { 0 });
+    if has_table {
+        member_table::live::draw(cx, theme, None, table, buf);
+    }
     let (main, side) = split_right(body, side_width);
     let (list, rest) =
         split_top(main, change_list::rows(cx, theme, main.width).min(main.height / 3));
-    let (why, rest) = split_top(rest, WHY_ROWS + 1);
+    let (why, rest) = split_top(rest, WHY_ROWS);
     let (menu, more) = split_top(rest, CHOICE_ROWS + FRAME_ROWS);
     change_list::draw(cx, theme, list, buf);
     draw_explanation(cx, theme, why, buf);
