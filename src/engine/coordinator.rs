@@ -398,7 +398,9 @@ impl Coordinator {
         match message {
             Message::Event(entry) => {
                 let event = entry.event.clone();
-                if let RunEvent::TaskEnded { node, .. } | RunEvent::TaskUndone { node, .. } = &event
+                if let RunEvent::Output { node, .. }
+                | RunEvent::TaskEnded { node, .. }
+                | RunEvent::TaskUndone { node, .. } = &event
                 {
                     let output = self.outputs.flush(node);
                     self.emit_all(output);
@@ -409,7 +411,7 @@ impl Coordinator {
                 }
             }
             Message::Line(node, task, line) => {
-                self.outputs.push_line(&node, &task, line, Instant::now());
+                self.outputs.push_line(node, task, line, Instant::now());
             }
             Message::JobFinished(node, result, _) if self.handle_drill_result(&node, &result) => {}
             Message::Resurveyed(node, facts, resolves) => {

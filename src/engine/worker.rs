@@ -3,6 +3,7 @@
 
 mod former_member;
 mod node_lock;
+mod output;
 mod peer_copy;
 mod progress;
 mod upload;
@@ -18,7 +19,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use self::progress::ProgressFilter;
+use self::{output::TaskOutput, progress::ProgressFilter};
 use super::{
     config::RunConfig,
     connector::{Connection, Connector},
@@ -375,25 +376,23 @@ impl Worker {
         let reports = self.reports.clone();
         let started_at = Instant::now();
         let mut filter = ProgressFilter::default();
+        let mut output = TaskOutput::new(node.clone(), id.clone(), reports.clone());
         // Run the change and its probe in one round trip.
         let answers = self.upload(task).and_then(|()| {
             self.run(&[&task.change, &task.probe], &mut |index, _, line| {
-                let report = match steps::install::parse_progress(line) {
-                    _ if index > 0 => return,
-                    Some((percent, activity)) => {
-                        if !filter.should_emit(percent, &activity) {
-                            return;
-                        }
+                match steps::install::parse_progress(line) {
+                    _ if index > 0 => {}
+                    Some((percent, doing)) if filter.should_emit(percent, &doing) => {
                         let (node, task) = (node.clone(), id.clone());
-                        Message::Event(
-                            RunEvent::Progress { node, task, percent, doing: activity }.into(),
-                        )
+                        let event = RunEvent::Progress { node, task, percent, doing };
+                        let _ = reports.send(Message::Event(event.into()));
                     }
-                    None => Message::Line(node.clone(), id.clone(), line.to_owned()),
-                };
-                let _ = reports.send(report);
+                    Some(_) => {}
+                    None => output.push(line),
+                }
             })
         });
+        output.finish();
         let answers = answers.and_then(|mut answers| {
             if let [change, probe] = answers.as_mut_slice()
                 && change.status == 0
@@ -511,10 +510,10 @@ impl Worker {
         if let Some(conflict) = self.ensure_locked()? {
             return Ok(conflict);
         }
-        let reports = self.reports.clone();
-        let answers = self.run(&[undo], &mut |_, _, line| {
-            let _ = reports.send(Message::Line(node.clone(), id.clone(), line.to_owned()));
-        })?;
+        let mut output = TaskOutput::new(node.clone(), id.clone(), self.reports.clone());
+        let answers = self.run(&[undo], &mut |_, _, line| output.push(line));
+        output.finish();
+        let answers = answers?;
         let answer = answers.first().ok_or_else(not_connected)?;
         let outcome = if answer.status == 0 {
             TaskOutcome::Changed
