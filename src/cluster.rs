@@ -11,6 +11,7 @@ pub mod digest;
 pub mod etcd;
 pub(crate) mod extra_name;
 pub mod file;
+pub(crate) mod firewall;
 pub mod identity;
 pub mod kubeadm;
 pub mod member;

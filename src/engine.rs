@@ -8,6 +8,7 @@ pub mod config;
 pub mod connector;
 mod coordinator;
 pub mod diagnose;
+mod download;
 mod drill;
 pub mod etcd;
 #[warn(clippy::disallowed_methods)] // pure

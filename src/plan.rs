@@ -5,6 +5,7 @@
 mod ca_rotation;
 mod change;
 mod differences;
+mod firewall;
 mod first_quorum;
 mod forecast;
 pub mod formatter;
@@ -25,6 +26,7 @@ mod version;
 pub use self::{
     ca_rotation::CaStage,
     change::{Action, Change, ChangeKind},
+    firewall::Firewalls,
     forecast::{Plan, plan},
     observed::{
         Access, CertificateState, Data, InitialState, InstallSource, Lock, MemberEntry,

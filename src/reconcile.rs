@@ -9,6 +9,7 @@ mod divergence;
 mod existing;
 mod file_version;
 mod findings;
+mod firewall;
 mod observe;
 mod preflight;
 mod refusal;
@@ -38,11 +39,11 @@ pub use self::{
     unfinished::{unfinished_restore, unfinished_upgrade},
 };
 use crate::{
-    cluster::{Cluster, ClusterId, Digest, MemberName},
+    cluster::{Cluster, ClusterId, Digest, MemberName, firewall::FirewallPolicy},
     event::observation::KnownMember,
     plan::{self, Observed, Plan, Rules, Situation},
     record::change::Difference,
-    steps::{ExistingCluster, Request, SurveyedNode, backup::v2::V2Api},
+    steps::{ExistingCluster, Request, SurveyedNode, backup::v2::V2Api, firewall::FirewallPlan},
     survey::records::{FileVersion, ReplacedValue, RestoreRecord},
 };
 
@@ -61,6 +62,7 @@ pub struct KnownCluster {
 #[derive(Clone, Copy, Debug)]
 pub struct Inputs<'a> {
     pub cluster: &'a Cluster,
+    pub firewall: Option<&'a FirewallPolicy>,
     pub request: &'a Request,
     pub known: Option<&'a KnownCluster>,
     /// Whether the cluster has a lock at all. Practice clusters have none, and no copies either.
@@ -72,11 +74,26 @@ pub struct Inputs<'a> {
     pub now_unix: i64,
 }
 
+impl Inputs<'_> {
+    fn firewall_plan(
+        self,
+        existing: Option<&ExistingCluster>,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
+    ) -> FirewallPlan {
+        // A restored cluster has only the file's members.
+        let existing = existing.filter(|_| self.request.operation.snapshot().is_none());
+        let locked = self.known.map(|known| &known.members);
+        let listed = existing.and_then(|existing| existing.members.as_ref().or(locked));
+        FirewallPlan::new(self.cluster, self.firewall, surveys, listed.map_or(&[], Vec::as_slice))
+    }
+}
+
 /// The interpretation of one survey of all nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assessment {
     /// `None`: no node belongs to the file's cluster.
     pub existing: Option<Arc<ExistingCluster>>,
+    pub firewalls: Arc<FirewallPlan>,
     pub observed: Observed,
     pub request: plan::ResolvedRequest,
     pub rules: Rules,
@@ -99,7 +116,8 @@ pub struct Assessment {
 }
 
 impl Assessment {
-    /// Also adds the existing cluster to each node's inputs, as its tasks depend on that.
+    /// Also adds the existing cluster and the firewall rules to each node's inputs, as its tasks
+    /// depend on them.
     pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
         let locked = inputs.known.map(|known| known.cluster);
         let existing = ExistingCluster::detect(inputs.cluster, all, locked).map(Arc::new);
@@ -109,6 +127,10 @@ impl Assessment {
             node.inputs.may_move_aside |= inputs.request.operation.snapshot().is_some()
                 || restored.as_ref().is_some_and(|record| record.supersedes(&node.facts));
             node.inputs.existing.clone_from(&existing);
+        }
+        let firewalls = Arc::new(inputs.firewall_plan(existing.as_deref(), all));
+        for node in all.values_mut() {
+            node.inputs.firewalls = Arc::clone(&firewalls);
         }
         let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
         let serving =
@@ -139,6 +161,7 @@ impl Assessment {
             restored,
             now_unix: inputs.now_unix,
             existing,
+            firewalls,
             rules: inputs.rules,
             known,
             file,

@@ -1,4 +1,4 @@
-//! Scripts that run on a node, in POSIX `sh` on a minimal Debian.
+//! Scripts that run on a node, in POSIX `sh` on a minimal Linux.
 //!
 //! A script consists of `.sh` files and a prelude of quoted variables: see [`ScriptBuilder`].
 //!
@@ -17,6 +17,9 @@ use crate::cluster::Digest;
 
 /// Defines the shell function `logged_in`.
 pub const LOGGED_IN: &str = include_str!("script/logged_in.sh");
+
+/// Defines the shell function `relabel`.
+pub const RELABEL: &str = include_str!("script/relabel.sh");
 
 /// A shell script with its input files and timeout.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,6 +8,7 @@ mod context;
 pub mod defragment;
 mod existing;
 pub(crate) mod files;
+pub mod firewall;
 mod inputs;
 pub mod install;
 pub mod members;

@@ -3,6 +3,7 @@
 mod data_dir;
 pub mod endpoint;
 pub mod facts;
+pub mod firewall;
 pub mod inspect;
 pub mod journal;
 pub mod local_etcd;
@@ -12,6 +13,7 @@ pub mod records;
 pub mod response;
 pub mod route;
 pub mod settings;
+pub mod tools;
 pub mod wal;
 
 pub use self::facts::{Facts, ParseFactsError};
@@ -72,7 +74,9 @@ fn build(own: &str, peers: &[String], data_dir: &str) -> Script {
         .var("key_list", settings::KEY_LIST_PREFIX)
         .var("kept_list", settings::KEPT_LIST_PREFIX)
         .var("unit_header", layout::UNIT_HEADER)
+        .var("tools", [tools::ALWAYS, tools::FOR_RELEASES].concat().join(" "))
         .include(AWAIT_CRASH)
+        .include(firewall::READ_FIREWALL)
         .include(route::FUNCTION)
         .include(settings::READ_SETTINGS)
         .include(process::FUNCTIONS)

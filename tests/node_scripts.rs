@@ -31,6 +31,7 @@ use quorate::{
             snapshot::{Snapshot, SnapshotContent},
             status::Scope,
         },
+        firewall::FirewallPlan,
         install::{
             peer_copy::{self, Deb, MissingItem, PeerCopy},
             tarball,
@@ -42,6 +43,7 @@ use quorate::{
     survey::{
         self, Facts,
         facts::{Data, OtherDataDir},
+        firewall::Firewall,
         inspect, local_etcd,
         obstacles::LocalUnit,
         process::Process,
@@ -65,7 +67,7 @@ const LEGACY: [&str; 3] = [
     include_str!("../src/render/shell_script/verify.sh"),
 ];
 
-const CHANGE_KINDS: [ChangeKind; 26] = {
+const CHANGE_KINDS: [ChangeKind; 28] = {
     use ChangeKind as Kind;
     [
         Kind::SetUp,
@@ -94,6 +96,8 @@ const CHANGE_KINDS: [ChangeKind; 26] = {
         Kind::FinishRestore,
         Kind::Compact,
         Kind::Defragment,
+        Kind::OpenFirewall,
+        Kind::CloseFirewall,
     ]
 };
 const RELEASE: EtcdVersion = EtcdVersion::new(3, 6, 17);
@@ -148,7 +152,7 @@ fn configurations() -> [Arc<Etcd>; 3] {
 }
 
 /// A new machine, a running member, and a machine with everything in the way.
-fn machines(etcd: &Arc<Etcd>, operation: &Operation) -> [SurveyedNode; 3] {
+fn machines(cluster: &Cluster, etcd: &Arc<Etcd>, operation: &Operation) -> [SurveyedNode; 3] {
     let fresh = Facts::assumed(Release::Bookworm);
     let mut member =
         Facts::parse(include_str!("../src/survey/samples/survey-running.txt"), 0).unwrap();
@@ -164,6 +168,7 @@ fn machines(etcd: &Arc<Etcd>, operation: &Operation) -> [SurveyedNode; 3] {
     });
     member.set_by_file.insert("ETCD_LOG_LEVEL".to_owned());
     member.interrupted = true;
+    member.firewall = Firewall::parse("firewall tool ufw\nfirewall rule ufw 192.0.2.1 2379");
     let mut busy = fresh.clone();
     (busy.has_apt_lists, busy.dpkg_broken, busy.has_state_dir) = (false, true, true);
     (busy.data, busy.obstacles.unit) = (Some(Data::Unknown), Some(LocalUnit::Foreign));
@@ -174,6 +179,8 @@ fn machines(etcd: &Arc<Etcd>, operation: &Operation) -> [SurveyedNode; 3] {
     let mut nodes = [fresh, member, busy].map(|facts| SurveyedNode::new(facts, etcd));
     for node in &mut nodes[1..] {
         node.inputs.request = Arc::new(operation.clone().into());
+        let surveys = cluster.members.iter().map(|member| (member.name.clone(), node.clone()));
+        node.inputs.firewalls = Arc::new(FirewallPlan::new(cluster, None, &surveys.collect(), &[]));
     }
     nodes
 }
@@ -310,7 +317,7 @@ fn render_all() -> Scripts {
     for (etcd, operation) in cases.into_iter().flatten() {
         let mut files = NodeFiles::placeholder("key.pem".into(), Arc::clone(&etcd));
         files.archives = Arc::new([("amd64".to_owned(), local_file("etcd.tar.gz"))].into());
-        let [fresh, running, busy] = &machines(&etcd, operation);
+        let [fresh, running, busy] = &machines(cluster, &etcd, operation);
         let context = |surveyed| NodeContext::new(cluster, member, &files, surveyed);
         for node in &[fresh, running, busy].map(context) {
             for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {

@@ -8,6 +8,7 @@ mod clients;
 pub(crate) mod edit;
 mod error;
 mod etcd;
+mod firewall;
 pub(crate) mod spec;
 mod syntax;
 mod table;
@@ -81,7 +82,8 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         return Err(error_at(version.line, Problem::Version(version.value)));
     }
     root.reject_unknown_keys(&[
-        "version", "name", "token", "used_for", "ssh", "tls", "etcd", "backup", "members",
+        "version", "name", "token", "used_for", "ssh", "tls", "etcd", "backup", "firewall",
+        "members",
     ])?;
     let places = BaseDirs { dir, home };
     let table = root.table("etcd", "in [etcd]")?;
@@ -102,6 +104,7 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
     }
     etcd.backup = backup::policy(&root, &cluster.data_dir)?;
     Ok(Spec {
+        firewall: firewall::policy(&root)?,
         cluster: Arc::new(cluster),
         etcd: Arc::new(etcd),
         used_for: clients::used_for(&root)?,

@@ -38,7 +38,11 @@ impl Overview {
     pub fn new(config: &RunConfig, mut surveys: BTreeMap<MemberName, SurveyedNode>) -> Self {
         preflight::cross_node::forget_unreached_peers(&config.cluster, &mut surveys);
         let known = config.known_cluster();
-        let digest = FileVersion::digest(&config.cluster, config.vault.node_files());
+        let digest = FileVersion::digest(
+            &config.cluster,
+            config.vault.spec().firewall.as_ref(),
+            config.vault.node_files(),
+        );
         let assessment = Assessment::new(inputs(config, known.as_ref(), &digest), &mut surveys);
         Self { plan: assessment.plan(), surveys, assessment, known }
     }
@@ -99,6 +103,7 @@ fn inputs<'a>(
 ) -> Inputs<'a> {
     Inputs {
         cluster: &config.cluster,
+        firewall: config.vault.spec().firewall.as_ref(),
         request: &config.request,
         known,
         keeps_lock: config.lock.is_some(),

@@ -10,6 +10,7 @@ use self::examine::Examination;
 use super::{
     connector::{Connection, Connector},
     diagnose::failures::{etcd_login, survey_failed},
+    download,
     etcd::discover,
     exec::{output_lines, root_call, run_one, unix_ms},
     vault::Vault,
@@ -22,7 +23,10 @@ use crate::{
     reconcile::KnownCluster,
     script::{Script, Task, task::probe_passed},
     ssh::{Cancel, Host, HostError, ScriptOutput},
-    steps::{self, NodeContext, NodeFiles, SurveyedNode},
+    steps::{
+        NodeContext, NodeFiles, SurveyedNode,
+        install::tarball::{self, CANNOT_DOWNLOAD, RelayedArchive},
+    },
     survey::{self, Facts, ParseFactsError},
     training::manual,
 };
@@ -75,20 +79,27 @@ pub(super) fn survey_after(
     Ok((answers.pop(), surveyed))
 }
 
-/// Checks whether a node can download the etcd release, if it needs to.
+/// Checks whether a node can download the etcd release, if it needs to. If not, this computer tries.
 pub(super) fn check_release_download(
     host: &mut dyn Host,
     cluster: &Cluster,
     member: &Member,
     SurveyedNode { facts, inputs }: &mut SurveyedNode,
+    cancel: &Cancel,
 ) -> Result<(), HostError> {
-    let Some(script) = steps::install::tarball::trial_download(cluster, member, facts, inputs)
-    else {
+    let Some(script) = tarball::trial_download(cluster, member, facts, inputs) else {
         return Ok(());
     };
     let answers = host.run(&[root_call(&script)], &mut |_, _, _| {})?;
-    let output = answers.first().filter(|answer| answer.status == 1).map(output_lines);
-    facts.download_error = output.and_then(|mut lines| lines.pop());
+    let failure = answers.first().filter(|answer| matches!(answer.status, 1 | CANNOT_DOWNLOAD));
+    facts.download_error = failure.and_then(|answer| output_lines(answer).pop());
+    if failure.is_some_and(|answer| answer.status == CANNOT_DOWNLOAD) {
+        inputs.relayed_archive =
+            tarball::missing_archive(cluster, facts, inputs).map(|(version, url)| RelayedArchive {
+                version,
+                file: download::archive(&url, cancel),
+            });
+    }
     Ok(())
 }
 
@@ -145,7 +156,9 @@ pub fn survey_all(
         let host = connection.host.as_mut();
         Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
             .run(host, &mut surveyed, &mut None)
-            .and_then(|()| check_release_download(host, cluster, member, &mut surveyed))
+            .and_then(|()| {
+                check_release_download(host, cluster, member, &mut surveyed, &Cancel::default())
+            })
             .map_err(|error| match error {
                 HostError::EtcdLogin(error) => etcd_login(&member.name, error),
                 error => survey_failed(&member.name, &error.to_string()),

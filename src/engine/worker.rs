@@ -45,7 +45,10 @@ use crate::{
     record::{Detail, Entry},
     script::{Script, Task, task::probe_passed},
     ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
-    steps::{self, NodeContext, start, verify::measurement::Measurement},
+    steps::{
+        self, NodeContext, install::tarball::RelayedArchive, start,
+        verify::measurement::Measurement,
+    },
     survey::inspect,
 };
 
@@ -60,7 +63,7 @@ pub struct Worker {
     member: Member,
     connector: Arc<dyn Connector>,
     cancel: Cancel,
-    /// Cancels uploads when the run stops.
+    /// Cancels downloads and uploads when the run stops.
     stopping: Cancel,
     reports: SyncSender<Message>,
     host: Option<Box<dyn Host>>,
@@ -74,6 +77,7 @@ pub struct Worker {
     /// When the current job started, excluding the time spent connecting.
     job_started_at: Instant,
     tried_release: bool,
+    relayed_archive: Option<RelayedArchive>,
     last_probe: manual_step::LastProbe,
     probes: Option<ProbeCache>,
     lock: node_lock::LockState,
@@ -109,6 +113,7 @@ impl Worker {
             disconnects: 0,
             job_started_at: Instant::now(),
             tried_release: false,
+            relayed_archive: None,
             last_probe: manual_step::LastProbe::default(),
             probes: None,
             lock,
@@ -300,9 +305,12 @@ impl Worker {
                 &self.config.cluster,
                 &self.member,
                 &mut surveyed,
+                &self.stopping,
             )?;
             self.tried_release = true;
+            self.relayed_archive = surveyed.inputs.relayed_archive.take();
         }
+        surveyed.inputs.relayed_archive.clone_from(&self.relayed_archive);
         self.version = surveyed.facts.installed;
         let process = surveyed.facts.process.as_ref().filter(|process| process.is_foreign());
         self.foreign_pid = process.map(|process| process.pid);

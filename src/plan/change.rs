@@ -74,6 +74,10 @@ pub enum ChangeKind {
     /// Discard all revisions but the current one.
     Compact,
     Defragment,
+    /// Add the firewall rules that a member or a client lacks.
+    OpenFirewall,
+    /// Remove the firewall rules of former members and clients.
+    CloseFirewall,
 }
 
 /// One operation of a change. Runs on each of its nodes, or on one healthy member if it is a
@@ -131,6 +135,8 @@ pub enum Action {
     FinishRestore,
     Compact,
     Defragment,
+    AddFirewallRules,
+    RemoveFirewallRules,
 }
 
 impl Action {
@@ -161,6 +167,12 @@ impl ChangeKind {
     #[must_use]
     pub fn joins(self) -> bool {
         matches!(self, Self::JoinAsLearner | Self::JoinAsVoter | Self::FinishJoin)
+    }
+
+    /// Whether the change affects only the firewall.
+    #[must_use]
+    pub fn is_firewall(self) -> bool {
+        matches!(self, Self::OpenFirewall | Self::CloseFirewall)
     }
 
     /// Whether the change starts members that have their data.
@@ -256,6 +268,8 @@ impl ChangeKind {
             Self::FinishRestore => &[&[FinishRestore]],
             Self::Compact => &[&[Compact]],
             Self::Defragment => &[&[Defragment]],
+            Self::OpenFirewall => &[&[Action::AddFirewallRules]],
+            Self::CloseFirewall => &[&[Action::RemoveFirewallRules]],
         };
         rounds
     }

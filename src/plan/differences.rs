@@ -4,7 +4,7 @@
 use super::{
     ca_rotation::{accepts_newcomers, is_refused, rotate_ca},
     change::{Change, ChangeKind},
-    guard,
+    firewall, guard,
     observed::{
         CertificateState, InitialState, InstallSource, MemberEntry, MemberLocation, Node,
         NodeIndex, Scope, Space, Trust,
@@ -20,7 +20,7 @@ use crate::cluster::EtcdVersion;
 /// Each function proposes the changes that would resolve one kind of difference.
 type Difference = fn(Situation<'_>, &[MemberEntry], &mut NextChange);
 
-const DIFFERENCES: [Difference; 16] = [
+const DIFFERENCES: [Difference; 17] = [
     old_cluster,
     stopped_members,
     unfinished_restore,
@@ -38,6 +38,7 @@ const DIFFERENCES: [Difference; 16] = [
     nospace_alarm,
     changed_files,
     changed_data_dir,
+    stale_firewall_rules,
 ];
 
 const DATABASE_ONLY: [Difference; 2] = [defragmentation, nospace_alarm];
@@ -362,13 +363,20 @@ fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut N
     }
 }
 
-/// Comes last, so that the data directory is the only thing that such a restart changes.
+/// Is the last restart, so that the data directory is the only thing that such a restart changes.
 fn changed_data_dir(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for (index, node) in leader_last(situation, members) {
         let is_settled = node.settings.up_to_date && !node.needs_repair;
         if node.moves_data && is_settled && situation.request.scope == Scope::WholeFile {
             next.offer(situation, Change::for_nodes(ChangeKind::MoveData, vec![index]));
         }
+    }
+}
+
+fn stale_firewall_rules(situation: Situation<'_>, _: &[MemberEntry], next: &mut NextChange) {
+    // Each member that leaves may make more rules stale, and a plan closes the firewalls only once.
+    if let Some(change) = firewall::close(situation).filter(|_| next.obstacle.is_none()) {
+        next.offer(situation, change);
     }
 }
 

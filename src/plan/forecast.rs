@@ -5,6 +5,7 @@
 use super::{
     ca_rotation::CaStage,
     change::{Action, Change, ChangeKind},
+    firewall,
     next::next,
     observed::{
         CertificateState, Data, InitialState, InstallSource, MemberEntry, MemberLocation,
@@ -35,8 +36,8 @@ impl Plan {
     /// The node with whose data the cluster continues, if most others have lost theirs.
     #[must_use]
     pub fn survivor(&self) -> Option<NodeIndex> {
-        let first = self.changes.first().filter(|first| first.kind == ChangeKind::ContinueAlone)?;
-        first.nodes.first().copied()
+        let change = self.changes.iter().find(|change| change.kind == ChangeKind::ContinueAlone)?;
+        change.nodes.first().copied()
     }
 
     /// The reason, if the cluster differs from its file but no change is possible.
@@ -60,7 +61,8 @@ pub fn plan(situation: Situation<'_>) -> Plan {
                 return Plan { changes: vec![change], blocker: None };
             }
             Ok(Some(change)) if change.kind == ChangeKind::Restore => {
-                return Plan { changes: whole_restore(now, change), blocker: None };
+                changes.extend(whole_restore(now, change));
+                return Plan { changes, blocker: None };
             }
             Ok(Some(change)) if changes.len() < MAX_CHANGES => {
                 expected = Some(Forecast::after(now, &change));
@@ -70,6 +72,7 @@ pub fn plan(situation: Situation<'_>) -> Plan {
             Err(reason) => {
                 if reason.rejects_file() {
                     changes = changes.into_iter().take_while(restores_service).collect();
+                    changes.pop_if(|last| last.kind == ChangeKind::OpenFirewall);
                 }
                 // A compaction cannot be undone, and frees no space by itself.
                 let defragments = changes.iter().any(|c| c.kind == ChangeKind::Defragment);
@@ -87,7 +90,9 @@ fn whole_restore(situation: Situation<'_>, restore: Change) -> Vec<Change> {
     let finish = Change::for_nodes(ChangeKind::FinishRestore, restore.nodes.clone());
     let untidy = situation.nodes().filter(|(_, node)| node.needs_housekeeping);
     let repair = Change::for_nodes(ChangeKind::Repair, untidy.map(|(index, _)| index).collect());
-    [restore, finish, repair].into_iter().filter(|change| !change.nodes.is_empty()).collect()
+    let stale = situation.observed.firewalls.with_stale_rules.clone();
+    let close = Change::for_nodes(ChangeKind::CloseFirewall, stale);
+    [restore, finish, repair, close].into_iter().filter(|change| !change.nodes.is_empty()).collect()
 }
 
 /// Whether a change is worth making even though the rest of the file is refused.
@@ -98,6 +103,7 @@ fn restores_service(change: &Change) -> bool {
         ChangeKind::RenewCertificates,
         ChangeKind::StopOldCluster,
         ChangeKind::FinishRestore,
+        ChangeKind::OpenFirewall,
     ];
     change.kind.starts() || kinds.contains(&change.kind)
 }
@@ -118,14 +124,23 @@ impl Forecast<'_> {
             Forecast { change, observed: situation.observed.clone(), cluster, members };
         let rounds =
             change.kind.rounds().iter().filter(|round| !is_redundant(situation, change, round));
+        let outside_before = expected.members_outside_file();
         rounds.copied().flatten().for_each(|action| expected.apply(*action));
+        if expected.members_outside_file() < outside_before {
+            let firewalls = &mut expected.observed.firewalls;
+            firewalls.with_stale_rules.clone_from(&firewalls.managed);
+        }
+        if change.kind.is_firewall() && !firewall::is_cause_of_outage(situation, &expected.members)
+        {
+            return expected.observed;
+        }
         let changed: Vec<_> =
             change.nodes.iter().filter_map(|index| expected.member(*index)).collect();
         let revives = !matches!(
             change.kind,
             ChangeKind::ProtectVotes | ChangeKind::Repair | ChangeKind::FreeAddress
         );
-        if change.kind == ChangeKind::BringBackAddress {
+        if matches!(change.kind, ChangeKind::BringBackAddress | ChangeKind::OpenFirewall) {
             expected.end_waiting();
         }
         let refused = refused_members(&expected.observed);
@@ -141,6 +156,10 @@ impl Forecast<'_> {
             answer.members = Some(expected.members.clone());
         }
         expected.observed
+    }
+
+    fn members_outside_file(&self) -> usize {
+        self.members.iter().filter(|member| member.node.is_none()).count()
     }
 
     /// Members that have waited for a quorum become ready.
@@ -167,6 +186,8 @@ impl Forecast<'_> {
                 self.members.retain(|member| Some(member.id) != change.about);
                 self.observed.reports.retain(|answer| Some(answer.id) != change.about);
             }
+            Action::AddFirewallRules => self.observed.firewalls.with_missing_rules.clear(),
+            Action::RemoveFirewallRules => self.observed.firewalls.with_stale_rules.clear(),
             Action::Disarm => self.observed.space = Space::Enough,
             // Only the next observation can tell whether enough space was freed.
             Action::Defragment if self.observed.space == Space::Full => {

@@ -68,6 +68,8 @@ impl<'a> PlanFormatter<'a> {
             }
             ChangeKind::FinishRestore => "Finish the restore".to_owned(),
             ChangeKind::Compact => "Compact the history, keeping only current values".to_owned(),
+            ChangeKind::OpenFirewall => format!("Open the firewall of {nodes}"),
+            ChangeKind::CloseFirewall => format!("Remove old firewall rules from {nodes}"),
             ChangeKind::Defragment => format!("Defragment {nodes}"),
             ChangeKind::BringBackAddress => {
                 let first = change.nodes.first().map_or("a node", |index| self.name(*index));

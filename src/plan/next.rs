@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use super::{
     ca_rotation::{self, CaStage},
     change::{Change, ChangeKind},
-    differences,
+    differences, firewall,
     first_quorum::sort_newest_first,
     guard,
     maintenance::back_up_first,
@@ -26,8 +26,13 @@ use crate::cluster::quorum;
 pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     // An unmounted disk may explain any other refusal, so it is reported instead.
     let or_unmounted = |reason| situation.observed.unmounted.map_or(reason, Reason::NotMounted);
-    let Some(change) = change(situation).map_err(or_unmounted)? else { return Ok(None) };
-    if matches!(change.kind, ChangeKind::SetUp | ChangeKind::Restore) {
+    let change = change(situation).map_err(or_unmounted);
+    let Some(change) =
+        firewall::open_before(situation, &change).map_or(change, |open| Ok(Some(open)))?
+    else {
+        return Ok(None);
+    };
+    if matches!(change.kind, ChangeKind::SetUp | ChangeKind::Restore) || change.kind.is_firewall() {
         return Ok(Some(change));
     }
     let change = back_up_first(situation, renew_instead(situation, change));

@@ -1,5 +1,6 @@
 //! The planner's input: the result of one read-only pass over all nodes and members.
 
+use super::firewall::Firewalls;
 use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 
 /// A node's zero-based index in the cluster file.
@@ -43,6 +44,7 @@ pub struct Observed {
     pub unrecorded_restore: Vec<NodeIndex>,
     /// The nodes that still serve data which an unfinished restore replaces.
     pub serving_old_data: Vec<NodeIndex>,
+    pub firewalls: Firewalls,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

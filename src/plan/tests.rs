@@ -73,6 +73,7 @@ fn healthy() -> Observed {
         unmounted: None,
         restore: None,
         unrecorded_restore: Vec::new(),
+        firewalls: Firewalls::default(),
         serving_old_data: Vec::new(),
     }
 }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt::Display};
 use super::{
     Assessment,
     differences::{self, action_for, corrective_action, failed_probe, flag, merge},
-    restore, round, takeover,
+    firewall, restore, round, takeover,
 };
 use crate::{
     cluster::{Cluster, Member, MemberName},
@@ -42,6 +42,7 @@ pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<Planne
                 .extract_if(.., |difference| removes(change, &node.facts, difference))
                 .collect();
             removed.extend(reasons(member, node, change, plan, removed.is_empty()));
+            removed.extend(firewall::differences(&member.name, node, change, plan));
             for difference in removed {
                 merge(
                     &mut differences,

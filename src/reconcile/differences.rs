@@ -29,7 +29,8 @@ pub(super) fn of_cluster(
     let members = cluster.members.iter().filter_map(|member| {
         let node = surveys.get(&member.name)?;
         let is_member = matches!(existing.role(&member.name), Role::Member(_));
-        is_member.then(|| values(cluster, member, node, node.inputs.etcd.version))
+        let values = || values(cluster, member, node, node.inputs.etcd.version);
+        is_member.then(|| [values(), super::firewall::clients(&member.name, node)].concat())
     });
     let mut all = member_list(cluster, existing);
     for difference in members.flatten() {

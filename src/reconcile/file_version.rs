@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Inputs;
 use crate::{
-    cluster::{Cluster, Digest, MemberName, backup::BackupPolicy},
+    cluster::{Cluster, Digest, MemberName, backup::BackupPolicy, firewall::FirewallPolicy},
     event::Step,
     record::change::{Difference, Subject},
     script::{Script, Task, layout::STATE_DIR},
@@ -24,7 +24,11 @@ impl FileVersion {
     /// Hashes the configuration that is deployed to the nodes. Comments, local paths and logins may
     /// differ between copies.
     #[must_use]
-    pub fn digest(cluster: &Cluster, materials: &BTreeMap<MemberName, NodeFiles>) -> Digest {
+    pub fn digest(
+        cluster: &Cluster,
+        firewall: Option<&FirewallPolicy>,
+        materials: &BTreeMap<MemberName, NodeFiles>,
+    ) -> Digest {
         let mut lines = Vec::new();
         for (name, files) in materials {
             lines.extend(cluster.member(name).map(|member| format!("{name} {}", member.address)));
@@ -37,6 +41,12 @@ impl FileVersion {
                 lines.extend(after.clone());
             }
         }
+        lines.extend(
+            firewall
+                .iter()
+                .flat_map(|policy| &policy.clients)
+                .map(|client| format!("client {client}")),
+        );
         Digest::of(lines.join("\n").as_bytes())
     }
 
@@ -102,10 +112,12 @@ enum Side {
 /// Part of a stored format: the same value must keep its fingerprint.
 fn fingerprint(difference: &Difference, side: Side) -> u32 {
     let Difference { subject, old, new, .. } = difference;
+    let either: String = old.iter().chain(new).cloned().collect();
     let name = match subject {
         Subject::Setting { flag } => format!("setting {flag}"),
         Subject::BackupSetting { key } => format!("backup {key}"),
-        Subject::Member => format!("member {}", old.iter().chain(new).cloned().collect::<String>()),
+        Subject::Member => format!("member {either}"),
+        Subject::FirewallClient => format!("client {either}"),
         Subject::EtcdVersion => "version".to_owned(),
         Subject::Ca => "ca".to_owned(),
         Subject::Certificate => "certificate".to_owned(),

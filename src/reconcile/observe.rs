@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{
     Inputs, KnownCluster, address, divergence,
     existing::{local_member_list, responding_members},
-    file_version,
+    file_version, firewall,
 };
 use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
@@ -68,6 +68,7 @@ impl<'a> Observer<'a> {
             restore: self.restore_progress(),
             unrecorded_restore: self.indexes(|member| self.pending_snapshot(member).is_some()),
             serving_old_data: self.indexes(|member| self.serves_old_data(member)),
+            firewalls: firewall::observe(self.inputs.cluster, self.surveys),
         }
     }
 

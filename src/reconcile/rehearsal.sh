@@ -23,12 +23,14 @@ rehearse() {
     url=$1
     shift
     ip link set lo up
-    setpriv --reuid etcd --regid etcd --init-groups --pdeathsig KILL env -i "$@" &
+    # RHEL 8 lacks the option.
+    dies_with_parent=$(setpriv --pdeathsig KILL echo --pdeathsig KILL 2>/dev/null)
+    setpriv --reuid etcd --regid etcd --init-groups $dies_with_parent env -i "$@" &
     end=$(($(date +%s) + 60))
     until grep -q ":094B 00000000:0000 0A" /proc/net/tcp &&
       env -i ETCDCTL_API=3 "$0" --endpoints "$url" --command-timeout 2s get key >/dev/null 2>&1; do
       [ -e "/proc/$!/exe" ] || exit 1
-      [ "$(date +%s)" -lt "$end" ] || { echo "etcd did not answer within 60 s"; exit 1; }
+      [ "$(date +%s)" -lt "$end" ] || { kill -KILL $!; echo "etcd did not answer within 60 s"; exit 1; }
       sleep 0.02
     done
     kill -KILL $!

@@ -23,7 +23,7 @@ pub fn assignments(
     round: &Round,
 ) -> Option<BTreeMap<MemberName, Assignment>> {
     let (existing, change) = (assessment.existing.as_ref(), &round.change);
-    if existing.is_none() && change.kind != ChangeKind::Restore {
+    if existing.is_none() && change.kind != ChangeKind::Restore && !change.kind.is_firewall() {
         return None;
     }
     let members = surveys
@@ -60,7 +60,11 @@ pub fn assignments(
     let part = |index: &usize| {
         let actions =
             round.actions.iter().copied().filter(|action| change.applies(*action, *index));
-        Some((cluster.members.get(*index)?.name.clone(), assignment(actions.collect())))
+        let (name, mut own) = (&cluster.members.get(*index)?.name, assignment(actions.collect()));
+        // The record would claim that quorate has set the node up.
+        let is_set_up = surveys.get(name).is_some_and(|node| node.facts.was_set_up());
+        own.file.take_if(|_| change.kind.is_firewall() && !is_set_up);
+        Some((name.clone(), own))
     };
     round.nodes.iter().map(part).collect()
 }

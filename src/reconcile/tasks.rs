@@ -15,7 +15,7 @@ use crate::{
         backup::{restore, save, schedule},
         certificates,
         configure::{self, data_dir, etcdctl_profile},
-        defragment,
+        defragment, firewall,
         install::{self, tarball},
         recover, start,
     },
@@ -110,6 +110,8 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::FinishRestore => {
             assignment.restore.iter().map(|r| restore::finish(node, r)).collect()
         }
+        Action::AddFirewallRules => firewall::add_rules(node).into_iter().collect(),
+        Action::RemoveFirewallRules => firewall::remove_rules(node).into_iter().collect(),
         Action::Compact => defragment::compact(node).into_iter().collect(),
         Action::Defragment => {
             assignment.run_unix.iter().map(|at| defragment::task(node, *at)).collect()

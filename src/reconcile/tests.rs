@@ -2,6 +2,7 @@
 
 mod combined_faults;
 mod decisions;
+mod firewall;
 mod observation;
 
 use std::collections::BTreeSet;
@@ -67,6 +68,7 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
         surveys,
         request: Request::default(),
         known: None,
+        firewall: None,
     };
     change(&mut world);
     world
@@ -89,6 +91,7 @@ struct World {
     surveys: BTreeMap<MemberName, SurveyedNode>,
     request: Request,
     known: Option<KnownCluster>,
+    firewall: Option<FirewallPolicy>,
 }
 
 impl World {
@@ -190,6 +193,7 @@ impl World {
         let Self { cluster, request, known, .. } = self;
         Inputs {
             cluster,
+            firewall: self.firewall.as_ref(),
             request,
             known: known.as_ref(),
             keeps_lock: true,

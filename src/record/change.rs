@@ -67,6 +67,10 @@ pub enum Subject {
     Member,
     /// etcd and its backup timer on the machine of a member that leaves.
     FormerMember,
+    /// A firewall rule for ports 2379 and 2380. The values are its source.
+    FirewallMember,
+    /// A firewall rule for port 2379. The values are its source.
+    FirewallClient,
     /// The distribution's package, which a release has replaced.
     Package,
     /// A task whose probe fails. The old value is what the probe has printed.
@@ -140,6 +144,12 @@ impl fmt::Display for Difference {
             Subject::Member if self.new.is_none() => write!(f, "removes {old}"),
             Subject::Member => write!(f, "adds {new}"),
             Subject::FormerMember => f.write_str("disables etcd and its backup timer there"),
+            Subject::FirewallMember if self.new.is_none() => {
+                write!(f, "closes 2379 and 2380 to {old}")
+            }
+            Subject::FirewallMember => write!(f, "opens 2379 and 2380 to {new}"),
+            Subject::FirewallClient if self.new.is_none() => write!(f, "closes 2379 to {old}"),
+            Subject::FirewallClient => write!(f, "opens 2379 to {new}"),
             Subject::Package => f.write_str("remove the package"),
             Subject::Task { .. } | Subject::Other => {
                 f.write_str(self.old.as_deref().unwrap_or("…"))

@@ -453,7 +453,9 @@ fn deletion(difference: &Difference) -> Option<&'static str> {
 fn describe_machine(facts: &Facts) -> String {
     let etcd = facts.installed.or(facts.offered).map_or_else(
         || {
-            let known = if facts.has_apt_lists {
+            let known = if facts.obstacles.lacks_apt {
+                "no apt"
+            } else if facts.has_apt_lists {
                 "no etcd in apt"
             } else {
                 "apt's package lists not fetched yet"

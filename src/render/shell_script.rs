@@ -39,7 +39,8 @@ pub fn as_sh(
     // The script itself checks the state of apt and dpkg when it runs.
     let mut surveys = surveys.clone();
     for node in surveys.values_mut() {
-        (node.facts.has_apt_lists, node.facts.dpkg_broken) = (false, true);
+        (node.facts.has_apt_lists, node.facts.dpkg_broken) =
+            (false, !node.facts.obstacles.lacks_apt);
     }
     let nodes: Vec<_> = NodeContext::all(cluster, node_files, &surveys).collect();
     let names: Vec<_> = nodes.iter().map(|node| node.member.name.as_str()).collect();

@@ -5,7 +5,7 @@ pub mod env_file;
 pub mod etcdctl_profile;
 pub mod kept;
 
-use super::{NodeContext, NodeInputs, backup::schedule, files::write_atomically};
+use super::{NodeContext, NodeInputs, backup::schedule, files::write_atomically, firewall};
 use crate::{
     event::Step,
     script::{
@@ -17,12 +17,13 @@ use crate::{
 
 const STEP: Step = Step::Configure;
 
-/// Moves foreign data aside, then sets up the data directory, the key, the settings, etcdctl and backups.
+/// Moves foreign data aside, then sets up the data directory, the key, the settings, etcdctl, backups
+/// and the firewall.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let files = [settings(node), etcdctl_profile::task(node)];
     let tasks = move_foreign_data(node).into_iter().chain(permissions(node)).chain(files);
-    tasks.chain(schedule::task(node)).collect()
+    tasks.chain(schedule::task(node)).chain(firewall::task(node)).collect()
 }
 
 pub(crate) fn permissions(node: &NodeContext<'_>) -> [Task; 2] {

@@ -5,7 +5,10 @@ use std::sync::Arc;
 use crate::{
     cluster::{Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, kubeadm},
     steps::{
-        Assignment, ExistingCluster, Request, configure::env_file, install::peer_copy::PeerCopy,
+        Assignment, ExistingCluster, Request,
+        configure::env_file,
+        firewall::FirewallPlan,
+        install::{peer_copy::PeerCopy, tarball::RelayedArchive},
     },
     survey::{
         Facts,
@@ -23,6 +26,10 @@ pub struct NodeInputs {
     pub may_move_aside: bool,
     /// Packages and files that the user agreed to copy from other nodes.
     pub peer_copies: Vec<PeerCopy>,
+    /// Set if the node cannot download its release.
+    pub relayed_archive: Option<RelayedArchive>,
+    /// The rules for all firewalls, once all nodes were surveyed.
+    pub firewalls: Arc<FirewallPlan>,
     /// The existing cluster, once all nodes were surveyed.
     pub existing: Option<Arc<ExistingCluster>>,
     /// The node's part in the current change to an existing cluster.

@@ -3,22 +3,23 @@
 pub mod cross_node;
 pub mod obstacles;
 
-use std::fmt::Display;
+use std::{collections::BTreeSet, fmt::Display};
 
 use super::{
     NodeContext, Role,
     configure::{env_file, etcdctl_profile},
-    install::apt_cache,
+    install::{apt_cache, tarball},
 };
 use crate::{
-    cluster::{Digest, EtcdVersion, Member},
-    event::observation::NodeSeen,
+    cluster::{Digest, EtcdVersion, Member, kubeadm},
+    event::{observation::NodeSeen, words},
     findings::{Diagnosis, found},
     script::layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
     steps::preflight::layout::MIN_FREE_KIB,
     survey::{
         facts::{Data, PortState},
         process::Process,
+        tools,
     },
 };
 
@@ -29,7 +30,9 @@ const RECOMMENDED_FREE_KIB: u64 = 2 << 20;
 #[must_use]
 pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
     let checks = [
-        check_os(node),
+        check_systemd(node),
+        check_tools(node),
+        check_package_source(node),
         check_hostname(node),
         check_address(node),
         check_disk(node),
@@ -49,11 +52,33 @@ fn node_finding(node: &NodeContext<'_>, key: &str, values: &[(&str, &dyn Display
     found(key, Some(&node.member.name), values)
 }
 
-fn check_os(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    if matches!(node.facts.os.as_str(), "debian" | "ubuntu") {
-        return None;
+fn check_systemd(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    if node.facts.obstacles.lacks_systemd {
+        return Some(node_finding(node, "no-systemd", &[]));
     }
-    Some(node_finding(node, "no-debian", &[("system", &node.facts.system())]))
+    let version = node.facts.obstacles.systemd_version.filter(|v| *v < tools::MIN_SYSTEMD)?;
+    let values: [(&str, &dyn Display); 2] =
+        [("version", &version), ("needed", &tools::MIN_SYSTEMD)];
+    Some(node_finding(node, "no-systemd/old", &values))
+}
+
+fn check_tools(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let installs = tarball::missing_release(node.cluster, node.facts, node.inputs).is_some();
+    let missing = node.facts.obstacles.missing_tools.iter().map(String::as_str);
+    let missing: Vec<_> = missing.filter(|tool| installs || tools::ALWAYS.contains(tool)).collect();
+    let packages: BTreeSet<_> = missing.iter().map(|tool| tools::package(tool)).collect();
+    let values: [(&str, &dyn Display); 2] =
+        [("tools", &words::list(&missing)), ("packages", &Vec::from_iter(packages).join(" "))];
+    (!missing.is_empty()).then(|| node_finding(node, "tools-missing", &values))
+}
+
+/// Without apt, etcd has to be an upstream release.
+fn check_package_source(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let has_source = node.inputs.etcd.version.or(node.facts.upstream).is_some();
+    let values: [(&str, &dyn Display); 2] =
+        [("system", &node.facts.system()), ("version", &kubeadm::RECOMMENDED)];
+    (node.facts.obstacles.lacks_apt && !has_source)
+        .then(|| node_finding(node, "no-debian", &values))
 }
 
 fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -147,7 +172,7 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
         .facts
         .peer_ports
         .iter()
-        .filter(|(_, result)| is_blocked(result))
+        .filter(|(to, result)| is_blocked(result) && !node.inputs.firewalls.opens(**to))
         .map(|(to, _)| to.to_string())
         .collect();
     if blocked.is_empty() {

@@ -7,6 +7,7 @@ use super::{
     NodeContext,
     backup::schedule,
     configure::{data_dir, env_file, etcdctl_profile},
+    firewall,
     install::{apt, drop_in, tarball},
 };
 use crate::{
@@ -42,7 +43,10 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     tasks.extend(tarball::reset(node));
     tasks.extend(node.facts.backup_timer.is_some().then(|| schedule::remove(STEP)));
     tasks.extend(node.facts.has_state_dir.then(remove_state_dir));
-    if node.inputs.request.operation == (Operation::Reset { remove_packages: true }) {
+    tasks.extend(firewall::reset(node));
+    let removes_packages =
+        node.inputs.request.operation == Operation::Reset { remove_packages: true };
+    if removes_packages && !node.facts.obstacles.lacks_apt {
         tasks.push(remove_packages());
     }
     tasks

@@ -1,7 +1,10 @@
 //! The shell functions that switch a node between two sets of files.
 
-use crate::script::{Script, ScriptBuilder, layout::STATE_DIR};
+use crate::script::{RELABEL, Script, ScriptBuilder, layout::STATE_DIR};
 
 pub(crate) fn file_functions() -> ScriptBuilder {
-    Script::builder().var("state", STATE_DIR).include(include_str!("switch_files.sh"))
+    Script::builder()
+        .var("state", STATE_DIR)
+        .include(RELABEL)
+        .include(include_str!("switch_files.sh"))
 }

@@ -1,6 +1,11 @@
 # $state/new has the staged files, and $state/old those that they replace, each under its full path.
 exists() { [ -e "$1" ] || [ -L "$1" ]; }
 
+# checksums PATH: of a file, or of all files in a folder.
+checksums() {
+  if [ -d "$1" ]; then (cd "$1" && find -L . -type f -exec sha256sum {} + | sort); else sha256sum <"$1"; fi
+} 2>/dev/null
+
 # save PATH…: the folder appears whole, and marks the switch as begun.
 save() {
   rm -rf "$state/saving" && mkdir "$state/saving" || return 1
@@ -21,6 +26,7 @@ put() {
       [ -L "$temporary" ] || sync "$temporary"
       [ -L "$path" ] || [ ! -d "$path" ] || rm -r "$path"
       mv -fT "$temporary" "$path" || return 1
+      relabel "$path"
     else
       rm -rf "$path"
     fi
@@ -34,7 +40,7 @@ finish() {
   date=$(date -u +%Y%m%dT%H%M%SZ)
   while read -r path; do
     old=$state/old$path
-    if [ -e "$old" ] && [ ! -L "$old" ] && ! diff -r "$old" "$path" >/dev/null 2>&1; then
+    if [ -e "$old" ] && [ ! -L "$old" ] && [ "$(checksums "$old")" != "$(checksums "$path")" ]; then
       cp -aT --backup=numbered "$old" "$path.$date" || return 1
     fi
   done <"$state/old/paths"

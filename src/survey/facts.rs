@@ -9,13 +9,14 @@ use std::{
 use openssl::base64::decode_block;
 
 use super::{
+    firewall::Firewall,
     inspect::Inspection,
     process::{self, Process},
     wal,
 };
 use crate::{
     cluster::{Address, ClusterId, EtcdVersion, MemberId, Release},
-    event::{TaskId, observation::KnownMember},
+    event::{TaskId, observation::KnownMember, words::capitalize},
     plan::{Access, CertificateState, Trust},
     script::layout,
     survey::{
@@ -61,6 +62,8 @@ pub struct Facts {
     pub peer_error: Option<String>,
     /// The routes to the peers whose port does not answer.
     pub routes: BTreeMap<IpAddr, Route>,
+    /// `None`: neither firewalld nor ufw is active, or has rules of quorate's.
+    pub firewall: Option<Firewall>,
     /// Whether the link exists that starts etcd at boot.
     pub has_boot_link: bool,
     /// Whether apt has package lists.
@@ -300,6 +303,7 @@ impl Facts {
         facts.backup_schedule = prunable
             .and_then(|count| InstalledSchedule::parse(&String::from_utf8_lossy(&schedule), count));
         facts.process = Process::parse(output);
+        facts.firewall = Firewall::parse(output);
         facts.never_written = !log.is_empty() && wal::has_client_writes(&log) == Some(false);
         Ok(facts)
     }
@@ -452,7 +456,8 @@ impl Facts {
     }
 
     /// Whether quorate has configured the node.
-    fn was_set_up(&self) -> bool {
+    #[must_use]
+    pub fn was_set_up(&self) -> bool {
         self.applied.is_some()
             || !self.kept_keys.is_empty()
             || self.managed_files.contains(layout::PROFILE)
@@ -532,11 +537,16 @@ impl Facts {
     #[must_use]
     pub fn system(&self) -> String {
         let name = match self.os.as_str() {
-            "debian" => "Debian",
-            "ubuntu" => "Ubuntu",
-            other => other,
+            "almalinux" => "AlmaLinux".to_owned(),
+            "amzn" => "Amazon Linux".to_owned(),
+            "centos" => "CentOS".to_owned(),
+            "ol" => "Oracle Linux".to_owned(),
+            "opensuse-leap" | "opensuse-tumbleweed" => "openSUSE".to_owned(),
+            "rhel" | "sles" => self.os.to_uppercase(),
+            other => capitalize(other),
         };
-        format!("{name} {}", self.os_version)
+        // The survey reports a rolling release as version 0.
+        if self.os_version == "0" { name } else { format!("{name} {}", self.os_version) }
     }
 
     /// Whether etcd is running or about to.

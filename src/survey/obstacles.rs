@@ -19,6 +19,13 @@ pub struct Obstacles {
     pub read_only_release: Option<String>,
     /// The mount point of the folder for upstream releases, if it has the option `noexec`.
     pub noexec_release: Option<String>,
+    /// The node has no apt, so etcd has to be an upstream release.
+    pub lacks_apt: bool,
+    /// The node was not booted with systemd.
+    pub lacks_systemd: bool,
+    pub systemd_version: Option<u32>,
+    /// The programs of [`super::tools`] that are not installed.
+    pub missing_tools: Vec<String>,
     /// The name `localhost` does not resolve.
     pub lacks_localhost: bool,
     /// Entries in the data directory that do not belong to etcd.
@@ -68,6 +75,10 @@ impl Obstacles {
             ("readonly", [path]) => self.read_only = Some((*path).to_owned()),
             ("readonly_release", [path]) => self.read_only_release = Some((*path).to_owned()),
             ("noexec_release", [path]) => self.noexec_release = Some((*path).to_owned()),
+            ("noapt", _) => self.lacks_apt = true,
+            ("missing", ["systemd"]) => self.lacks_systemd = true,
+            ("missing", [tool]) => self.missing_tools.push((*tool).to_owned()),
+            ("systemd", [version]) => self.systemd_version = version.parse().ok(),
             ("nolocalhost", _) => self.lacks_localhost = true,
             ("reboots", [time]) => self.reboot_time = Some((*time).to_owned()),
             ("others", name) => self.unrelated_files.push(name.join(" ")),

@@ -1,6 +1,7 @@
 # Prints the state of this node, one fact per line. Read-only.
 echo "survey 1"
 echo "clock $(date +%s.%N)"
+has_apt() { command -v apt-get && command -v dpkg-query; } >/dev/null
 main=0 state=unknown files= has_listener=
 show_unit() {
   systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,NeedDaemonReload,DropInPaths,EnvironmentFiles
@@ -38,6 +39,10 @@ if [ "$state" != active ]; then
   ) &
 fi
 ( . /etc/os-release; echo "os ${ID:-unknown} ${VERSION_ID:-0} ${VERSION_CODENAME:-unknown}" )
+[ -d /run/systemd/system ] || echo "missing systemd"
+systemctl --version | { read -r _ version _ && echo "systemd $version"; }
+for tool in $tools; do command -v "$tool" >/dev/null || echo "missing $tool"; done
+read_firewall "$own_address"
 line=$(uname -nm)
 echo "hostname ${line% *}"
 echo "arch ${line##* }"
@@ -66,7 +71,7 @@ df -PkT "$at" | while read -r _ type _ used free _ mount; do
   [ "$free" -lt "$min_free_kib" ] || continue
   # What `apt-get clean` would free there.
   cache=
-  eval "$(apt-config shell cache Dir::Cache::archives/d 2>/dev/null)"
+  ! has_apt || eval "$(apt-config shell cache Dir::Cache::archives/d 2>/dev/null)"
   if [ -d "$cache" ] && [ "$(stat -c %d "$cache")" = "$(stat -c %d "$at")" ]; then
     cached=$(du -sk "$cache" | cut -f 1)
     echo "cached $cached"
@@ -80,33 +85,35 @@ df -PkT "$at" | while read -r _ type _ used free _ mount; do
   }' | sort -k 2 -rn | head -n 3
 done
 
-# Packages.
-packages=$(dpkg-query -W -f 'package ${Package} ${db:Status-Status} ${Version}\n${db:Status-Want} ${Package}\n' etcd etcd-server etcd-client 2>/dev/null)
-echo "$packages"
-set -- /var/lib/dpkg/updates/[0-9]*
-if [ -e "$1" ] ||
-  grep -qE '^Status: install [a-z]+ (half-configured|unpacked|triggers-)' /var/lib/dpkg/status; then
-  echo "dpkg broken"
-fi
-set -- /var/lib/apt/lists/*_Packages*
-[ -e "$1" ] && echo "lists there"
-is_installed() { [ "${packages#*"package $1 installed "}" != "$packages" ]; }
-if ! { is_installed etcd-server && is_installed etcd-client; } && ! [ -x /opt/etcd/current/etcd ]; then
-  apt-cache policy etcd etcd-server etcd-client 2>/dev/null |
-    awk '/^[a-z]/ { name = $1; sub(":", "", name) } $1 == "Candidate:" { print "offer", name, $2 }'
-  grep -lsE '^Package:.*etcd' /etc/apt/preferences /etc/apt/preferences.d/* | sed 's/^/pinned /'
-fi
-held=$(stat -c %i /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/lists/lock 2>/dev/null)
-pid=$(awk -v held="$held" 'BEGIN { n = split(held, a); for (i = 1; i <= n; i++) want[a[i]] = 1 }
-  { split($6, id, ":"); if (id[3] in want) { print $5; exit } }' /proc/locks)
-[ -n "$pid" ] && echo "lock $pid $(cat "/proc/$pid/comm" 2>/dev/null)"
-if [ -x /usr/bin/unattended-upgrade ]; then
-  reboots='' when=''
-  eval "$(apt-config shell reboots Unattended-Upgrade::Automatic-Reboot/b \
-    when Unattended-Upgrade::Automatic-Reboot-Time 2>/dev/null)"
-  # Without a time of day, the reboot follows the update, whose timer has a random delay.
-  case "$reboots $when" in 'true '[0-9]*:*) echo "reboots $(date -u -d "@$(date -d "$when" +%s)" +%H:%M)" ;; esac
-fi
+survey_packages() {
+  packages=$(dpkg-query -W -f 'package ${Package} ${db:Status-Status} ${Version}\n${db:Status-Want} ${Package}\n' etcd etcd-server etcd-client 2>/dev/null)
+  echo "$packages"
+  set -- /var/lib/dpkg/updates/[0-9]*
+  if [ -e "$1" ] ||
+    grep -qE '^Status: install [a-z]+ (half-configured|unpacked|triggers-)' /var/lib/dpkg/status; then
+    echo "dpkg broken"
+  fi
+  set -- /var/lib/apt/lists/*_Packages*
+  [ -e "$1" ] && echo "lists there"
+  is_installed() { [ "${packages#*"package $1 installed "}" != "$packages" ]; }
+  if ! { is_installed etcd-server && is_installed etcd-client; } && ! [ -x /opt/etcd/current/etcd ]; then
+    apt-cache policy etcd etcd-server etcd-client 2>/dev/null |
+      awk '/^[a-z]/ { name = $1; sub(":", "", name) } $1 == "Candidate:" { print "offer", name, $2 }'
+    grep -lsE '^Package:.*etcd' /etc/apt/preferences /etc/apt/preferences.d/* | sed 's/^/pinned /'
+  fi
+  held=$(stat -c %i /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/lists/lock 2>/dev/null)
+  pid=$(awk -v held="$held" 'BEGIN { n = split(held, a); for (i = 1; i <= n; i++) want[a[i]] = 1 }
+    { split($6, id, ":"); if (id[3] in want) { print $5; exit } }' /proc/locks)
+  [ -n "$pid" ] && echo "lock $pid $(cat "/proc/$pid/comm" 2>/dev/null)"
+  if [ -x /usr/bin/unattended-upgrade ]; then
+    reboots='' when=''
+    eval "$(apt-config shell reboots Unattended-Upgrade::Automatic-Reboot/b \
+      when Unattended-Upgrade::Automatic-Reboot-Time 2>/dev/null)"
+    # Without a time of day, the reboot follows the update, whose timer has a random delay.
+    case "$reboots $when" in 'true '[0-9]*:*) echo "reboots $(date -u -d "@$(date -d "$when" +%s)" +%H:%M)" ;; esac
+  fi
+}
+if has_apt; then survey_packages; else echo "noapt"; fi
 
 # Configuration that should be the same on all nodes.
 grep -lsi proxy /etc/apt/apt.conf /etc/apt/apt.conf.d/* | while read -r f; do

@@ -106,6 +106,7 @@ pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
         ChangeKind::Compact => "Compact",
         ChangeKind::Defragment => "Defragment",
         ChangeKind::Disarm => "Disarm",
+        ChangeKind::OpenFirewall | ChangeKind::CloseFirewall => "Firewall",
     };
     let mut sections = include_str!("../../assets/lessons/changes.md").split("\n## ");
     let body = sections.find_map(|section| section.strip_prefix(title)?.strip_prefix('\n'));

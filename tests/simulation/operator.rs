@@ -288,7 +288,16 @@ impl Operator {
     fn inputs<'a>(&'a self, world: &World, cluster: &'a Cluster, digest: &'a Digest) -> Inputs<'a> {
         let Self { request, known, rules, .. } = self;
         let (known, now_unix) = (known.as_ref(), world.now_unix);
-        Inputs { cluster, request, known, keeps_lock: true, digest, rules: *rules, now_unix }
+        Inputs {
+            cluster,
+            firewall: None,
+            request,
+            known,
+            keeps_lock: true,
+            digest,
+            rules: *rules,
+            now_unix,
+        }
     }
 
     fn store_lock(&mut self, view: &View) {

@@ -34,7 +34,7 @@ use crate::{
         plan_text::{Basis, PlanText},
         puppet, shell_script,
     },
-    steps::{NodeContext, NodeFiles, Request, SurveyedNode},
+    steps::{NodeContext, NodeFiles, Request, SurveyedNode, firewall::FirewallPlan},
     survey::{Facts, records::FileVersion},
 };
 
@@ -121,7 +121,15 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
 
 fn assumed_surveys(loaded: &LoadedCluster, release: Release) -> BTreeMap<MemberName, SurveyedNode> {
     let assumed = SurveyedNode::new(Facts::assumed(release), &loaded.etcd);
-    loaded.cluster.members.iter().map(|member| (member.name.clone(), assumed.clone())).collect()
+    let members = loaded.cluster.members.iter();
+    let mut surveys: BTreeMap<_, _> =
+        members.map(|member| (member.name.clone(), assumed.clone())).collect();
+    let firewalls =
+        Arc::new(FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[]));
+    for node in surveys.values_mut() {
+        node.inputs.firewalls = Arc::clone(&firewalls);
+    }
+    surveys
 }
 
 fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
@@ -212,10 +220,11 @@ fn survey(
     })?;
     let inputs = Inputs {
         cluster: &loaded.cluster,
+        firewall: loaded.firewall.as_ref(),
         request: &Request::default(),
         known: known.as_ref(),
         keeps_lock: lock.is_some(),
-        digest: &FileVersion::digest(&loaded.cluster, node_files),
+        digest: &FileVersion::digest(&loaded.cluster, loaded.firewall.as_ref(), node_files),
         now_unix: jiff::Timestamp::now().as_second(),
         rules: Rules::ALL,
     };

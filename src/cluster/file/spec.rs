@@ -3,7 +3,9 @@
 use std::{path::Path, sync::Arc};
 
 use super::{FileError, parse_spec, port_warning, size_warnings, write::write_spec};
-use crate::cluster::{Cluster, Etcd, application::Application, extra_name::ExtraName};
+use crate::cluster::{
+    Cluster, Etcd, application::Application, extra_name::ExtraName, firewall::FirewallPolicy,
+};
 
 /// Everything in `cluster.toml`. [`Cluster`] and [`Etcd`] are public and cannot gain fields, so a
 /// new key gets a field here.
@@ -12,6 +14,8 @@ pub struct Spec {
     pub cluster: Arc<Cluster>,
     /// The etcd release and settings, the client CA and the backup policy.
     pub etcd: Arc<Etcd>,
+    /// `None`: quorate adds rules only where a firewall blocks the members.
+    pub firewall: Option<FirewallPolicy>,
     /// The application that the screen offers to connect.
     pub used_for: Option<Application>,
     /// Every member's certificate has these names, besides its own.
@@ -25,6 +29,7 @@ impl Spec {
         Self {
             cluster: Arc::new(cluster),
             etcd: Arc::new(etcd),
+            firewall: None,
             used_for: None,
             extra_names: Vec::new(),
         }

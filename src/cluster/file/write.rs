@@ -5,7 +5,9 @@ use std::path::Path;
 use toml::Value;
 
 use super::{Spec, VERSION};
-use crate::cluster::{Cluster, Etcd, Login, Member, backup::BackupPolicy, etcd::Source};
+use crate::cluster::{
+    Cluster, Etcd, Login, Member, backup::BackupPolicy, etcd::Source, firewall::FirewallPolicy,
+};
 
 /// Renders a commented `cluster.toml`. Paths are written unchanged, so absolute ones round-trip
 /// from any directory.
@@ -22,7 +24,7 @@ pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
 
 pub(super) fn write_spec(spec: &Spec) -> String {
     // Without `..`, a new field does not compile until it is written too.
-    let Spec { cluster, etcd, used_for, extra_names } = spec;
+    let Spec { cluster, etcd, firewall, used_for, extra_names } = spec;
     let mut lines = vec![
         "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
             .to_owned(),
@@ -64,6 +66,7 @@ pub(super) fn write_spec(spec: &Spec) -> String {
     ]);
     lines.extend(release(etcd));
     lines.extend(etcd.backup.iter().flat_map(backup));
+    lines.extend(firewall.iter().flat_map(firewall_table));
     lines.extend(cluster.members.iter().flat_map(member));
     lines.push(String::new());
     lines.join("\n")
@@ -106,6 +109,16 @@ fn backup(policy: &BackupPolicy) -> Vec<String> {
     ];
     lines.extend(policy.after.iter().map(|command| line("after", command)));
     lines
+}
+
+fn firewall_table(policy: &FirewallPolicy) -> [String; 4] {
+    let clients: Vec<_> = policy.clients.iter().map(ToString::to_string).collect();
+    [
+        String::new(),
+        "# firewalld or ufw lets the members in, and these addresses on port 2379.".to_owned(),
+        "[firewall]".to_owned(),
+        format!("clients = {}", Value::from(clients)),
+    ]
 }
 
 fn member(member: &Member) -> Vec<String> {

@@ -25,7 +25,7 @@ impl Coordinator {
     pub(super) fn assess_or_survey_again(&mut self) -> Option<Overview> {
         (self.run.observing, self.run.survey_delay) = (false, Duration::ZERO);
         let overview = Overview::new(&self.config, self.run.surveys());
-        self.run.set_existing(overview.assessment.existing.clone());
+        self.run.share_assessment(&overview.assessment);
         if self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping {
             if self.run.unreachable_at_survey != self.run.unreachable() {
                 self.run.observe();

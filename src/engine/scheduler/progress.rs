@@ -18,7 +18,7 @@ use crate::{
     },
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     findings::{Diagnosis, found},
-    reconcile::{Approval, address::old_address, tasks},
+    reconcile::{Approval, Assessment, address::old_address, tasks},
     record::{
         Entry,
         guidance::{ManualMode, PausedChange},
@@ -26,6 +26,7 @@ use crate::{
     script::Task,
     steps::{
         Assignment, ExistingCluster, NodeContext, Role, SurveyedNode,
+        firewall::FirewallPlan,
         install::peer_copy::{MissingItem, PeerCopy},
         verify::measurement::Measurements,
     },
@@ -46,6 +47,7 @@ pub struct RunProgress {
     pub is_before_change: bool,
     /// The existing cluster, once all nodes were surveyed.
     pub existing: Option<Arc<ExistingCluster>>,
+    pub firewalls: Arc<FirewallPlan>,
     /// How long workers pause before a survey, while the run waits for members.
     pub survey_delay: Duration,
     /// The nodes that were unreachable when the last survey began.
@@ -281,11 +283,13 @@ impl RunProgress {
             .collect()
     }
 
-    pub fn set_existing(&mut self, existing: Option<Arc<ExistingCluster>>) {
+    /// Gives each node the inputs that follow from the surveys of all nodes.
+    pub fn share_assessment(&mut self, Assessment { existing, firewalls, .. }: &Assessment) {
         for surveyed in self.nodes.values_mut().filter_map(|progress| progress.surveyed.as_mut()) {
-            surveyed.inputs.existing.clone_from(&existing);
+            surveyed.inputs.existing.clone_from(existing);
+            surveyed.inputs.firewalls = Arc::clone(firewalls);
         }
-        self.existing = existing;
+        (self.existing, self.firewalls) = (existing.clone(), Arc::clone(firewalls));
     }
 
     /// Surveys all nodes again if an election seems to be in progress: enough members run for a
@@ -375,6 +379,7 @@ impl RunProgress {
                 surveyed.inputs.may_move_aside = config.request.consents.move_aside.contains(node);
                 surveyed.inputs.peer_copies.clone_from(&progress.peer_copies.accepted);
                 surveyed.inputs.existing.clone_from(&self.existing);
+                surveyed.inputs.firewalls = Arc::clone(&self.firewalls);
                 progress.surveyed = Some(*surveyed);
                 (progress.tasks.planned, progress.tasks.probed) = (false, false);
                 Vec::new()

@@ -14,7 +14,7 @@ fn one_by_one(kind: ChangeKind, numbers: &[usize]) -> Vec<(ChangeKind, Vec<usize
     numbers.iter().map(|number| (kind, vec![*number])).collect()
 }
 
-fn install(world: &mut World, number: usize, version: &str) {
+pub(super) fn install(world: &mut World, number: usize, version: &str) {
     let version = version.parse().ok();
     world.etcd(number).version = version;
     (world.node(number).installed, world.node(number).upstream) = (version, version);

@@ -1,9 +1,9 @@
 //! Every field of an observation depends on the facts: none can be replaced with a constant.
 
-use super::*;
+use super::{firewall::turn_on, *};
 use crate::{
     event::{Step, TaskId},
-    plan::{Lock, MemberEntry, MemberReport, Node, Settings},
+    plan::{Firewalls, Lock, MemberEntry, MemberReport, Node, Settings},
     steps::start::START_TASK,
     survey::records::RestoreRecord,
 };
@@ -25,7 +25,8 @@ fn fields(world: &mut World) -> Fields {
     let first = world.list()[0].id;
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust
         has_member_list target_version corrupt access space unmounted restore
-        unrecorded_restore serving_old_data; nodes reports);
+        unrecorded_restore serving_old_data; nodes reports firewalls);
+    add!(fields, firewalls, Firewalls: managed with_missing_rules with_stale_rules);
     if let Some(lock) = lock {
         add!(fields, lock, Lock: index members);
     }
@@ -92,6 +93,11 @@ pub(super) fn serve_old_data(w: &mut World) {
     w.request.consents.move_aside.insert(w.cluster.members[0].name.clone());
 }
 
+fn stale_client(w: &mut World) {
+    turn_on(w, &[], &["10.0.0.1"]);
+    w.firewall = Some(FirewallPolicy::default());
+}
+
 fn silent(w: &mut World) {
     w.node(1).running = None;
 }
@@ -121,6 +127,9 @@ fn cases() -> Vec<Case> {
         case("Observed.access", |w| w.stop(1..=5), NONE),
         case("Observed.space", |w| w.etcd(2).is_full = true, Space::StaleAlarm),
         case("Observed.space", |w| (w.etcd(2).is_full, w.etcd(2).db_bytes) = (true, 2 << 30), Space::Full),
+        case("Firewalls.managed", |w| turn_on(w, &[1, 2, 3, 4, 5], &[]), [0, 1, 2, 3, 4]),
+        case("Firewalls.with_missing_rules", |w| turn_on(w, &[1], &[]), [0, 1, 2, 3, 4]),
+        case("Firewalls.with_stale_rules", stale_client, [0, 1, 2, 3, 4]),
         case("Observed.unmounted", |w| w.unmount(2), Some(1)),
         case("Observed.restore", |w| interrupt_restore(w, w.id), Some(RestoreProgress::Replaced)),
         case("Observed.restore", |w| interrupt_restore(w, ClusterId(9)), Some(RestoreProgress::Mixed)),

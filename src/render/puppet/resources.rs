@@ -12,6 +12,7 @@ use crate::{
         NodeContext,
         backup::schedule,
         configure::{data_dir, env_file, etcdctl_profile},
+        firewall,
         install::{apt, drop_in, tarball},
         node_lock,
     },
@@ -40,9 +41,9 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
         task(&data_dir::create(node.cluster)),
         file(layout::PROFILE, &etcdctl_profile::profile(node)),
         file(etcdctl_profile::WRAPPER, &etcdctl_profile::wrapper_script(node)).with("mode", "0755"),
-        service(),
-        mark_joined(node),
     ]);
+    resources.extend(firewall::task(node).map(|task| open_firewall(&task, node)));
+    resources.extend([service(), mark_joined(node)]);
     resources.extend(schedule::task(node).as_ref().map(schedule_backups));
     resources
 }
@@ -129,6 +130,11 @@ fn schedule_backups(task: &Task) -> Resource {
     Resource::new("exec", &task.title)
         .with_text("command", &task.id.to_string(), &task.change.text)
         .with("creates", schedule::TIMER)
+}
+
+/// Runs only until etcd has data, so that Puppet never undoes rules that `quorate up` has changed since.
+fn open_firewall(open: &Task, node: &NodeContext<'_>) -> Resource {
+    task(open).with("creates", &format!("{}/member", node.cluster.data_dir.display()))
 }
 
 fn task(task: &Task) -> Resource {

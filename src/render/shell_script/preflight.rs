@@ -10,20 +10,27 @@ use crate::{
         preflight::expected_digests,
         start,
     },
+    survey::tools,
 };
 
 /// Returns each check's name and its probe, which prints the reason if it fails.
 #[must_use]
 pub(super) fn checks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
-    let apt = "{ [ -x /usr/bin/apt-get ] && [ -d /run/systemd/system ]; } || \
-               { echo 'this is not Debian or Ubuntu with systemd'; exit 1; }\n";
     vec![
-        ("preflight.system", apt.to_owned()),
+        ("preflight.system", check_system(node)),
         ("preflight.address", check_address(node.member)),
         ("preflight.files", check_files(node)),
         ("preflight.data", check_data(node)),
         ("preflight.restart", check_no_restart(node)),
     ]
+}
+
+/// The script's tasks are either for machines with apt, or for those without.
+fn check_system(node: &NodeContext<'_>) -> String {
+    let for_release = node.release().map_or(&[][..], |_| tools::FOR_RELEASES);
+    let apt = (!node.facts.obstacles.lacks_apt).then_some("apt-get");
+    let tools = tools::ALWAYS.iter().chain(for_release).copied().chain(apt);
+    Script::builder().args(tools).include(include_str!("check_system.sh")).into()
 }
 
 fn check_address(member: &Member) -> String {

@@ -13,7 +13,10 @@ tool timeout "$seconds" unshare --net sh -c '
   url=http://127.0.0.1:2379
   # If memory runs out, the kernel must kill this etcd, and not the member.
   echo 1000 >/proc/self/oom_score_adj
-  setpriv --pdeathsig KILL nice etcd --data-dir data --quota-backend-bytes -1 --listen-client-urls $url \
+  # RHEL 8 lacks the option. There, the trap ends etcd.
+  dies_with_parent=$(setpriv --pdeathsig KILL echo --pdeathsig KILL 2>/dev/null)
+  trap "kill -KILL \$!" EXIT
+  setpriv $dies_with_parent nice etcd --data-dir data --quota-backend-bytes -1 --listen-client-urls $url \
     --advertise-client-urls $url --listen-peer-urls http://127.0.0.1:2380 >log 2>&1 &
   ctl() { etcdctl --endpoints $url --command-timeout 1h "$@" 2>&1; }
   until grep -q "ready to serve client requests" log; do

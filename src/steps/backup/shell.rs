@@ -16,6 +16,9 @@ use crate::{
 /// Defines the shell functions `checksum_in`, `matches_checksum` and `is_intact`.
 pub(super) const VERIFY: &str = include_str!("verify.sh");
 
+/// For `copy_database`, which the timer never calls.
+const CMP: &str = include_str!("cmp.sh");
+
 /// Enough to pass over a database several times, at the 3 MB/s of an overloaded machine.
 pub(crate) fn timeout(db_bytes: Option<u64>) -> Duration {
     db_bytes.map_or(Duration::from_hours(4), |bytes| Duration::from_secs(900 + 2 * (bytes >> 20)))
@@ -31,7 +34,7 @@ pub(crate) fn for_member(node: &NodeContext<'_>, failure: &str) -> String {
     let ctl = format!("logged_in {etcdctl} {}", connection_flags(node));
     let (data, tools) =
         (layout::quoted_data_dir(node.cluster), layout::program_path(node.release(), ""));
-    LOGGED_IN.to_owned() + &functions(&data, &tools, &ctl, failure)
+    [LOGGED_IN, CMP].concat() + &functions(&data, &tools, &ctl, failure)
 }
 
 /// The functions for the timer, which has no password for etcd.
@@ -53,6 +56,7 @@ pub(in crate::steps) fn for_process(cluster: &Cluster, facts: &Facts, failure: &
     let installed = || layout::program_path(facts.upstream, "");
     let tools = facts.process.as_ref().map_or_else(installed, Process::program_dir);
     local_etcd::process_ctl(facts)
+        .include(CMP)
         .include(functions(&quote(&data), &tools, "process_ctl", failure))
         .into()
 }

@@ -52,12 +52,15 @@ pub fn profile(node: &NodeContext<'_>) -> String {
         .is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
     let [cert, key] = client_pair(&node.inputs.etcd);
     let api = if defaults_to_v2 { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
+    // In the Red Hat family, sudo leaves the wrapper's folder out of `PATH`.
+    let path = if node.facts.obstacles.lacks_apt { "  PATH=$PATH:/usr/local/bin\n" } else { "" };
     fill(
         include_str!("etcdctl_profile/profile.sh.in"),
         &[
             ("HEADER", &PROFILE_HEADER),
             ("KEY", &key),
             ("EXPORT_API", &api),
+            ("EXTEND_PATH", &path),
             ("URL", &node.member.address.client_url()),
             ("CA", &CA),
             ("CERT", &cert),

@@ -13,7 +13,7 @@ use crate::{
     cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source},
     event::Step,
     script::{
-        Script, ScriptBuilder, Task,
+        LocalFile, Script, ScriptBuilder, Task,
         layout::{RELEASES_DIR, program_path},
     },
     steps::{NodeContext, NodeInputs, certificates::public_file},
@@ -33,8 +33,18 @@ Package: etcd etcd-server etcd-client
 Pin: release *
 Pin-Priority: -1
 ";
+/// The exit status of a [`trial_download`] that has not received a file.
+pub const CANNOT_DOWNLOAD: i32 = 3;
 /// Long enough for downloads over a slow connection.
 const INSTALL_TIMEOUT: Duration = Duration::from_mins(20);
+
+/// An archive that this computer has downloaded for a node that cannot.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RelayedArchive {
+    pub version: EtcdVersion,
+    /// The error is the downloader's message.
+    pub file: Result<LocalFile, String>,
+}
 
 /// The file name of an upstream release archive.
 #[must_use]
@@ -75,7 +85,11 @@ fn url(etcd: &Etcd, version: EtcdVersion) -> Option<String> {
 }
 
 /// The release that a node gets, if it does not have it yet. A member goes up one minor version at most.
-fn missing_release(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> Option<EtcdVersion> {
+pub(in crate::steps) fn missing_release(
+    cluster: &Cluster,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Option<EtcdVersion> {
     let is_next = |wanted: &EtcdVersion| {
         facts.installed.is_some_and(|installed| {
             (installed.minor..=installed.minor + 1).contains(&wanted.minor)
@@ -84,6 +98,23 @@ fn missing_release(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> Opt
     let upgrade = inputs.etcd.version.filter(|_| inputs.request.operation.installs_new_version());
     let wanted = upgrade.filter(is_next).or_else(|| inputs.release(cluster, facts));
     wanted.filter(|version| facts.upstream != Some(*version))
+}
+
+/// The release that a node lacks, and the URL of the archive for its architecture.
+#[must_use]
+pub fn missing_archive(
+    cluster: &Cluster,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Option<(EtcdVersion, String)> {
+    let version = missing_release(cluster, facts, inputs)?;
+    Some((version, url(&inputs.etcd, version)?.replace("{arch}", architecture(facts)?)))
+}
+
+/// Upstream's name for the node's architecture. A node that was not surveyed counts as x86-64.
+fn architecture(facts: &Facts) -> Option<&'static str> {
+    let machine = if facts.arch.is_empty() { "x86_64" } else { &facts.arch };
+    ARCHITECTURES.iter().find(|(_, uname)| *uname == machine).map(|(arch, _)| *arch)
 }
 
 /// Returns a preflight script that checks whether a node can download its release. Only one node
@@ -105,6 +136,10 @@ pub fn trial_download(
 /// Installs the release and everything that the package would provide: user, binaries and unit.
 pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
     let mut tasks = download(node, version);
+    if node.facts.obstacles.lacks_apt {
+        tasks.extend([create_user(), link_current(version), unit::task(node)]);
+        return tasks;
+    }
     if node.inputs.assignment.is_some() {
         tasks.extend([create_user(), link_current(version), retire_package(node)]);
     } else {
@@ -128,9 +163,10 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
             ..unpack(node, version, None)
         }];
     }
-    let url = url(&node.files.etcd, version);
+    let url = url(&node.files.etcd, version).filter(|_| local_archive(node, version).is_none());
     let mut tasks = Vec::new();
-    if url.as_ref().is_some_and(|url| url.starts_with("https:")) {
+    let is_https = url.as_ref().is_some_and(|url| url.starts_with("https:"));
+    if is_https && !node.facts.obstacles.lacks_apt {
         tasks.push(install_ca_bundle(version));
     }
     tasks.push(unpack(node, version, url.as_deref()));
@@ -198,7 +234,7 @@ fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Ta
     );
     let change = if let Some(url) = url {
         Script::new(scripts::install_from_url(url, version))
-    } else if let Some(file) = local_archive(node) {
+    } else if let Some(file) = local_archive(node, version) {
         let to = format!("{STAGING_DIR}/{}", file.name);
         Script::new(scripts::install_from_upload(&to, &file.digest, version))
             .with_upload(file.clone(), to)
@@ -215,11 +251,12 @@ fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Ta
     .with_undo(format!("[ ! -e {dir}/{MARK} ] || rm -r {dir}\n", MARK = scripts::MARKER_FILE))
 }
 
-/// The local archive for the node's architecture. A node that was not surveyed counts as x86-64.
-fn local_archive<'k>(node: &NodeContext<'k>) -> Option<&'k crate::script::LocalFile> {
-    let machine = if node.facts.arch.is_empty() { "x86_64" } else { &node.facts.arch };
-    let (arch, _) = ARCHITECTURES.iter().find(|(_, uname)| *uname == machine)?;
-    node.files.archives.get(*arch)
+/// The node's archive on this computer: from the source folder, or downloaded for the node.
+fn local_archive<'k>(node: &NodeContext<'k>, version: EtcdVersion) -> Option<&'k LocalFile> {
+    match node.inputs.relayed_archive.as_ref().filter(|archive| archive.version == version) {
+        Some(archive) => archive.file.as_ref().ok(),
+        None => node.files.archives.get(architecture(node.facts)?),
+    }
 }
 
 fn link_current(version: EtcdVersion) -> Task {

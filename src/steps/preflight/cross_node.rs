@@ -6,7 +6,7 @@ use crate::{
     cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance},
     event::{Severity, words},
     findings::{self, Diagnosis},
-    steps::SurveyedNode,
+    steps::{SurveyedNode, firewall},
     survey::Facts,
 };
 
@@ -25,6 +25,7 @@ pub fn check_across_nodes(
     found.extend(check_duplicates(cluster, nodes));
     found.extend(check_versions(nodes));
     found.extend(check_reboots(cluster, nodes));
+    found.extend(firewall::without_clients(nodes));
     found
 }
 
@@ -62,8 +63,8 @@ fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
         .collect()
 }
 
-/// Gives a machine its own SSH host keys (openssh-server's postinst creates those that are missing).
-pub const NEW_HOST_KEYS: &str = "rm /etc/ssh/ssh_host_*; dpkg-reconfigure openssh-server";
+/// Gives a machine its own SSH host keys. sshd reads them for each new connection.
+pub const NEW_HOST_KEYS: &str = "rm /etc/ssh/ssh_host_*; ssh-keygen -A";
 
 /// Finds members that share a machine, a machine ID or an SSH host key.
 fn check_duplicates(

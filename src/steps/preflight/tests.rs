@@ -41,7 +41,10 @@ fn each_fault_produces_exactly_its_finding() {
     use Severity::{Look, Stop};
     type Fault = (&'static str, Severity, fn(&mut Facts));
     let faults: &[Fault] = &[
-        ("no-debian", Stop, |f| f.os = "fedora".to_owned()),
+        ("no-debian", Stop, |f| f.obstacles.lacks_apt = true),
+        ("no-systemd", Stop, |f| f.obstacles.lacks_systemd = true),
+        ("no-systemd", Stop, |f| f.obstacles.systemd_version = Some(219)),
+        ("tools-missing", Stop, |f| f.obstacles.missing_tools.push("flock".to_owned())),
         ("wrong-machine", Stop, |f| f.hostname = "icc-etcd-2".to_owned()),
         ("other-hostname", Look, |f| f.hostname = "web-7".to_owned()),
         ("address-not-there", Stop, |f| f.addresses = vec!["10.0.0.1".parse().unwrap()]),

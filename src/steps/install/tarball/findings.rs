@@ -72,7 +72,16 @@ fn check_archive(
         Source::Folder(_) => None,
         Source::Upstream | Source::Mirror(_) => {
             let error = facts.download_error.as_deref()?;
-            journal(name, &[error]).into_iter().next()
+            let mut finding = journal(name, &[error]).into_iter().next()?;
+            match inputs.relayed_archive.as_ref().map(|archive| &archive.file) {
+                Some(Ok(_)) => {
+                    let relayed = found("release-relayed", Some(name), &[("version", &version)]);
+                    return Some(Diagnosis { evidence: vec![error.to_owned()], ..relayed });
+                }
+                Some(Err(own)) => finding.evidence.push(format!("on this computer: {own}")),
+                None => {}
+            }
+            Some(finding)
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::{STAGING_DIR, archive_name};
 use crate::{
     cluster::{Digest, EtcdVersion},
-    script::{Script, ScriptBuilder, layout::RELEASES_DIR},
+    script::{RELABEL, Script, ScriptBuilder, layout::RELEASES_DIR},
     survey::process::Process,
 };
 
@@ -32,12 +32,13 @@ const VERIFY: &str = include_str!("scripts/verify.sh");
 const MOVE_INTO_PLACE: &str = include_str!("scripts/move_into_place.sh");
 
 /// Checks that the node can download the checksums and, with `check_archive`, a valid archive.
-/// Downloads are deleted immediately. A timeout is inconclusive and counts as success.
+/// Downloads are deleted immediately. A timeout of the archive is inconclusive and counts as success.
 pub(super) fn trial(url: &str, version: EtcdVersion, check_archive: bool) -> String {
     let archive = Script::builder().line(r#"fetch "$url" "$file""#).include(VERIFY);
     Script::builder()
         .var("version", version)
         .var("source", url)
+        .var("cannot_download", super::CANNOT_DOWNLOAD)
         .line("new=$(mktemp -d -p /var/tmp)")
         .include(SOURCE)
         .include(include_str!("scripts/trial.sh"))
@@ -71,6 +72,7 @@ fn prelude(version: EtcdVersion) -> ScriptBuilder {
         .var("releases", RELEASES_DIR)
         .var("new", STAGING_DIR)
         .var("marker", MARKER_FILE)
+        .include(RELABEL)
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-fetch() {
+fetch_with_apt() {
   {
     said=$(
       ulimit -f 2097152
@@ -7,8 +7,10 @@ fetch() {
         -o Acquire::Retries=3 -o Acquire::http::Timeout=30 -o Acquire::https::Timeout=30 \
         download-file "$1" "$2"
     )
-  } 4>&1 && return
-  fetch_without_apt "$1" "$2" && return
+  } 4>&1 || retry_without_apt "$1" "$2"
+}
+fetch() {
+  if [ -x "$apt_helper" ]; then fetch_with_apt "$1" "$2"; else fetch_directly "$1" "$2"; fi && return
   # What has come of the archive stays for the next try.
   [ -s "$file" ] || refuse "$said"
   echo "$said"

@@ -5,12 +5,30 @@ file=$new/${url##*/}
 # apt's downloader exists on every Debian and Ubuntu system, and uses apt's proxy settings.
 apt_helper=/usr/lib/apt/apt-helper
 
-# fetch_without_apt URL FILE: before 2.1.15, apt encodes the target of a redirect again, which
+# fetch_directly URL FILE [PREFIX…]: with curl or wget. After a failure, $said has the reason.
+fetch_directly() {
+  from=$1 to=$2
+  shift 2
+  if command -v curl >/dev/null; then
+    set -- "$@" curl -fsSL --connect-timeout 10 -y 30 -o "$to" "$from"
+  elif command -v wget >/dev/null; then
+    set -- "$@" wget -nv -t 1 -T 30 -O "$to" "$from"
+  else
+    said="cannot download $from: neither curl nor wget is installed"
+    return 1
+  fi
+  said=$(ulimit -f 2097152; "$@" 2>&1) && return
+  status=$?
+  said=$(echo "$said" | sed -En 's/^curl: \([0-9]+\) (The requested URL returned error: )?//p; s/.*(ERROR|failed:|^wget:) //p')
+  said="cannot download $from: $(echo "${said:-no answer}" | head -n 1)"
+  return $status
+}
+
+# retry_without_apt URL FILE: before 2.1.15, apt encodes the target of a redirect again, which
 # breaks GitHub's signed URLs. Otherwise, reduces apt's output in $said to the reason.
-fetch_without_apt() {
+retry_without_apt() {
   case $said in *' 40'[013]' '*)
-    dpkg --compare-versions "$(dpkg-query -W -f '${Version}' apt)" lt 2.1.15 &&
-      (ulimit -f 2097152; curl -fsSL -y 30 -o "$2" "$1" || wget -q -T 30 -O "$2" "$1") 2>/dev/null && return ;;
+    dpkg --compare-versions "$(dpkg-query -W -f '${Version}' apt)" lt 2.1.15 && (fetch_directly "$1" "$2") && return ;;
   esac
   said=$(echo "$said" | sed -n 's/^E: *//; s/^Failed to fetch [^ ]* *//p' | head -n 1)
   said="cannot download $1: ${said:-no answer}"

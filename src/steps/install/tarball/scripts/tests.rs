@@ -127,12 +127,35 @@ fn only_an_old_apt_falls_back_to_curl_after_a_denial() {
     for (apt, succeeds) in [("2.6.1", false), ("2.0.10", true)] {
         let mocks = format!(
             "cd {}; printf '#!/bin/sh\\necho {apt}\\n' >dpkg-query; chmod 755 dpkg-query; PATH=$PWD:$PATH\n\
-             curl() {{ cp \"${{6##*/}}\" \"$5\"; }}\n",
+             curl() {{ cp \"${{8##*/}}\" \"$7\"; }}\n",
             dir.path().display()
         );
         for script in [trial(&url, VERSION, true), install_from_url(&url, VERSION)] {
             let (passed, output) = run(&(mocks.clone() + &script), &dir.path().join("etcd"));
             assert_eq!((passed, output.contains(": 403 ")), (succeeds, !succeeds), "{output}");
+        }
+    }
+}
+
+#[test]
+fn without_apt_curl_or_wget_downloads_and_a_node_with_neither_says_so() {
+    let archive = fake_archive("etcd Version: 3.6.17");
+    let sums = format!("{}  {}\n", Digest::of(&archive), name()).into_bytes();
+    let source = serve([("SHA256SUMS".to_owned(), sums), (name(), archive)].into());
+    for (missing, folder, error) in [
+        ("wget", "", None),
+        ("curl", "", None),
+        ("wget", "/none", Some("SHA256SUMS: 404")),
+        ("curl", "/none", Some("SHA256SUMS: 404")),
+        ("curl|wget", "", Some("neither curl nor wget is installed")),
+    ] {
+        let (dir, url) = (tempfile::tempdir().unwrap(), url(&(source.clone() + folder), VERSION));
+        let mocks = format!("command() {{ case $2 in {missing}|restorecon) false ;; esac; }}\n");
+        for script in [trial(&url, VERSION, true), install_from_url(&url, VERSION)] {
+            let script = mocks.clone() + &script.replace("/usr/lib/apt/", "/nonexistent/");
+            let (passed, output) = run(&script, &dir.path().join("etcd"));
+            assert_eq!(passed, error.is_none(), "without {missing}: {output}");
+            assert!(output.contains(error.unwrap_or_default()), "without {missing}: {output}");
         }
     }
 }

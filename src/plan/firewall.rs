@@ -1,0 +1,47 @@
+//! When firewalls change: they open before any other change, and close after the last.
+//!
+//! So a member can be reached for as long as it is in the member list.
+
+use super::{
+    change::{Change, ChangeKind},
+    observed::{MemberEntry, NodeIndex, Scope},
+    reason::Reason,
+    reconnect,
+    situation::Situation,
+    state::State,
+};
+
+/// The nodes on which quorate keeps firewall rules.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Firewalls {
+    pub managed: Vec<NodeIndex>,
+    pub with_missing_rules: Vec<NodeIndex>,
+    pub with_stale_rules: Vec<NodeIndex>,
+}
+
+/// The change that comes before `next`, or that may lift its obstacle. A setup opens the firewalls itself.
+pub(super) fn open_before(
+    situation: Situation<'_>,
+    next: &Result<Option<Change>, Reason>,
+) -> Option<Change> {
+    let helps = match next {
+        Ok(change) => change.as_ref().is_none_or(|change| change.kind != ChangeKind::SetUp),
+        Err(reason) => reason.is_symptom(),
+    };
+    let nodes = &situation.observed.firewalls.with_missing_rules;
+    (helps && !nodes.is_empty() && situation.request.scope != Scope::Database)
+        .then(|| Change::for_nodes(ChangeKind::OpenFirewall, nodes.clone()))
+}
+
+/// A member that has yet to restart at its new address still connects from the old one.
+pub(super) fn close(situation: Situation<'_>) -> Option<Change> {
+    let nodes = &situation.observed.firewalls.with_stale_rules;
+    (!nodes.is_empty() && situation.nodes().all(|(_, node)| node.old_address.is_none()))
+        .then(|| Change::for_nodes(ChangeKind::CloseFirewall, nodes.clone()))
+}
+
+/// Whether the members run at their addresses, and only cannot reach each other.
+pub(super) fn is_cause_of_outage(situation: Situation<'_>, members: &[MemberEntry]) -> bool {
+    State::classify(situation) == State::Disconnected
+        && reconnect::change(situation, members) == Ok(None)
+}
