@@ -83,11 +83,13 @@ mod machines {
         pub(crate) mod baseline;
         pub(crate) mod bootstrap;
         pub(crate) mod documents;
+        pub(crate) mod firewall;
         pub(crate) mod ipv6;
         pub(crate) mod kubernetes;
         pub(crate) mod puppet;
         pub(crate) mod release;
         pub(crate) mod reset;
+        pub(crate) mod rocky;
         pub(crate) mod rootless;
         pub(crate) mod saved_plan;
         pub(crate) mod script;
@@ -105,6 +107,7 @@ mod machines {
         pub(crate) mod import;
         pub(crate) mod lab;
         pub(crate) mod members;
+        pub(crate) mod mirror;
         pub(crate) mod pool;
         pub(crate) mod proxy;
         pub(crate) mod releases;

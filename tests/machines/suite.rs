@@ -10,7 +10,10 @@ use quorate::cluster::Release::{self, Bullseye, Trixie};
 use super::{
     reconcile::campaign,
     support::{
-        fixture::{Fixture, bare, cluster, image, installed, nothing, with_puppet},
+        fixture::{
+            Fixture, bare, cluster, image, installed, nothing, rocky_stand_ins, with_puppet,
+            with_ufw,
+        },
         lab::Lab,
         pool::Test,
     },
@@ -238,6 +241,10 @@ fn tui() -> Vec<Test> {
 
 fn setup() -> Vec<Test> {
     tests! { setup:
+        rocky::a_clusters_whole_life_needs_no_tool_of_debians => rocky_stand_ins(3).gate(),
+        rocky::a_node_that_cannot_download_gets_the_release_from_this_computer => rocky_stand_ins(3),
+        firewall::a_firewall_that_was_opened_by_hand_gets_no_rules_until_it_blocks => rocky_stand_ins(3),
+        firewall::ufw_follows_the_members_and_keeps_other_rules => with_ufw(3),
         bootstrap::from_nothing_one_command_ends_with_the_table => nothing(),
         bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3).gate(),
         bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3).on(Trixie),

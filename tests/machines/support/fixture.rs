@@ -2,15 +2,20 @@
 
 use quorate::cluster::Release;
 
+use super::image::Content;
+
 /// How far a lab is prepared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
     Nothing,
     Image,
     Bare,
-    WithPuppet,
+    /// Like `Bare`, from an image with more or other software.
+    Custom(Content),
     Installed,
-    Cluster { members: usize },
+    Cluster {
+        members: usize,
+    },
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +45,17 @@ pub(crate) fn bare(machines: usize) -> Fixture {
 
 /// Running machines with Puppet, but without etcd.
 pub(crate) fn with_puppet(machines: usize) -> Fixture {
-    Fixture::new(Stage::WithPuppet, machines)
+    Fixture::new(Stage::Custom(Content::DebianWithPuppet), machines)
+}
+
+/// Running machines with ufw, which is still off.
+pub(crate) fn with_ufw(machines: usize) -> Fixture {
+    Fixture::new(Stage::Custom(Content::DebianWithUfw), machines)
+}
+
+/// Running stand-ins for Rocky Linux, with firewalld on.
+pub(crate) fn rocky_stand_ins(machines: usize) -> Fixture {
+    Fixture::new(Stage::Custom(Content::RockyStandIn), machines)
 }
 
 /// Machines with etcd's packages but no cluster, as `reset` leaves them.
@@ -63,7 +78,7 @@ impl Fixture {
         let members = match self.stage {
             Stage::Cluster { members } => members,
             Stage::Installed => 0,
-            Stage::Nothing | Stage::Image | Stage::Bare | Stage::WithPuppet => return None,
+            Stage::Nothing | Stage::Image | Stage::Bare | Stage::Custom(_) => return None,
         };
         Some(format!("{}-{members}-of-{}", self.release, self.machines))
     }

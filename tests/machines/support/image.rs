@@ -37,20 +37,31 @@ chroot "$2.new" env DEBIAN_FRONTEND=noninteractive sh -ec '
 mv -T "$2.new" "$2"
 "##;
 
-/// Copies the image `$1` of release `$3` to `$2`, and installs Puppet there. Machines have no route to
-/// Debian's mirror, so mmdebstrap fetches the packages. Facter must not query any cloud's metadata.
-const INSTALL_PUPPET: &str = r#"set -e
+/// Facter must not query any cloud's metadata.
+const NO_CLOUD_FACTS: &str = r#"mkdir -p /etc/facter
+echo 'facts : { blocklist : ["EC2", "az_metadata", "gce", "cloud"] }' >/etc/facter/facter.conf
+"#;
+const BECOME_ROCKY: &str = include_str!("rocky_stand_in.sh");
+
+/// A script that copies the image `$1` of release `$3` to `$2`, installs `packages` there, and runs
+/// `customize` in it. Machines have no route to Debian's mirror, so mmdebstrap fetches the packages.
+fn install(packages: &str, customize: &str) -> String {
+    let customize = shlex::try_quote(customize).expect("no NUL");
+    format!(
+        r#"set -e
 rm -rf "$2.new"
 cp -a "$1" "$2.new"
-mkdir -p "$2.new/srv/debs" "$2.new/etc/facter"
-mmdebstrap --variant=extract --include=puppet-agent --skip=essential/unlink \
+mkdir -p "$2.new/srv/debs"
+mmdebstrap --variant=extract --include={packages} --skip=essential/unlink \
   --extract-hook="cp \"\$1\"/var/cache/apt/archives/*.deb '$2.new/srv/debs'" "$3" /dev/null
 chroot "$2.new" env DEBIAN_FRONTEND=noninteractive sh -ec '
-  apt-get install -q -y --no-install-recommends /srv/debs/*.deb
+  apt-get install -q -y --no-install-recommends -o Dpkg::Options::=--force-unsafe-io /srv/debs/*.deb
   rm -r /srv/debs'
-echo 'facts : { blocklist : ["EC2", "az_metadata", "gce", "cloud"] }' >"$2.new/etc/facter/facter.conf"
+chroot "$2.new" sh -ec {customize}
 mv -T "$2.new" "$2"
-"#;
+"#
+    )
+}
 
 /// Writes a tar archive `$1` with the packages `$2` of release `$3`, and all that they depend on.
 const FETCH_PACKAGES: &str = r#"set -e
@@ -59,12 +70,14 @@ mmdebstrap --variant=extract --include="$2" --skip=essential/unlink \
 mv "$1.new" "$1"
 "#;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Content {
     Debian,
     /// Installing the packages on each machine would take most of a prepared cluster's time.
     DebianWithEtcd,
     DebianWithPuppet,
+    DebianWithUfw,
+    RockyStandIn,
 }
 
 /// Creates a lab's folder with a link to the image, which is built first if necessary.
@@ -86,9 +99,9 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
     let derive = |name: &str, script: &str| {
         let derived = dir.join(format!("with-{name}-{}", Digest::of(script.as_bytes()).short()));
         if !derived.is_dir() {
-            let mut install = Command::new("sh");
-            install.args(["-c", script, "sh"]).args([&base, &derived]).arg(release.code_name());
-            let output = install.output().expect("sh");
+            let mut sh = Command::new("sh");
+            sh.args(["-c", script, "sh"]).args([&base, &derived]).arg(release.code_name());
+            let output = sh.output().expect("sh");
             assert!(output.status.success(), "{output:?}");
         }
         derived
@@ -96,7 +109,11 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
     let source = match content {
         Content::Debian => base.clone(),
         Content::DebianWithEtcd => derive("etcd", INSTALL_ETCD),
-        Content::DebianWithPuppet => derive("puppet", INSTALL_PUPPET),
+        Content::DebianWithPuppet => derive("puppet", &install("puppet-agent", NO_CLOUD_FACTS)),
+        Content::DebianWithUfw => derive("ufw", &install("ufw", "")),
+        Content::RockyStandIn => {
+            derive("rocky", &install("firewalld,nftables,netbase,gawk,curl", BECOME_ROCKY))
+        }
     };
     fs::create_dir_all(lab_dir).expect("the lab's folder");
     fs::copy(dir.join(MARKER), lab_dir.join(MARKER)).expect("the marker");

@@ -4,7 +4,7 @@ use std::{
     collections::BTreeMap,
     fs,
     io::Write,
-    net::TcpStream,
+    net::{IpAddr, TcpStream},
     path::{Path, PathBuf},
     process::{Command, Output, Stdio},
     thread,
@@ -88,6 +88,11 @@ impl Lab {
 
     pub(crate) fn subnet(&self) -> String {
         format!("198.18.{}.0", self.network)
+    }
+
+    /// This computer's address in the lab's subnet.
+    pub(crate) fn own_address(&self) -> IpAddr {
+        [198, 18, self.network, 1].into()
     }
 
     /// The state directory, which contains the run logs.
@@ -181,6 +186,7 @@ impl Lab {
         program.env("QUORATE_STATE", self.state()).stdin(Stdio::null());
         // A command without a cluster must never fall back to the user's own practice machines.
         program.env("QUORATE_PRACTICE_DIR", self.state().join("practice"));
+        program.env("XDG_CACHE_HOME", self.state().join("cache"));
         program.env("USER", "jo").env_remove("SUDO_USER");
         program
     }

@@ -84,6 +84,12 @@ impl Members {
             .expect("a file");
     }
 
+    pub(crate) fn set_ssh_user(&self, user: &str) {
+        let text = fs::read_to_string(&self.file).expect("the file");
+        let text = text.replace("user = \"root\"", &format!("user = \"{user}\""));
+        fs::write(&self.file, text).expect("a file");
+    }
+
     /// Points the file at the certificates in `folder`.
     pub(crate) fn use_certificates(&self, lab: &Lab, folder: &Path) {
         let text = fs::read_to_string(&self.file).expect("the file");

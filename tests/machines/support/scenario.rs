@@ -2,7 +2,7 @@
 
 use std::{
     fs,
-    net::{SocketAddr, TcpStream},
+    net::{IpAddr, SocketAddr, TcpStream},
     path::{Path, PathBuf},
     thread,
     time::Duration,
@@ -48,6 +48,11 @@ pub(crate) struct Scenario<'a> {
     pub(crate) settings: &'static str,
     /// The lines of `[backup]`.
     pub(crate) backup: Option<String>,
+    /// `None`: the file has no `[firewall]`.
+    pub(crate) firewall_clients: Option<Vec<IpAddr>>,
+    /// Serves the releases. Without it, they are uploaded from their folder.
+    pub(crate) mirror: Option<SocketAddr>,
+    pub(crate) ssh_user: &'static str,
     pub(crate) certificates: PathBuf,
     pub(crate) data_dir: &'static str,
     lab: &'a Lab,
@@ -76,6 +81,9 @@ impl<'a> Scenario<'a> {
             version: None,
             settings: "",
             backup: None,
+            firewall_clients: None,
+            mirror: None,
+            ssh_user: "root",
             certificates: lab.dir().to_owned(),
             data_dir: "/var/lib/etcd",
             lab,
@@ -90,16 +98,24 @@ impl<'a> Scenario<'a> {
     /// Writes the cluster file, and returns its path.
     pub(crate) fn save(&self) -> &str {
         let release = self.version.map(|version| {
-            let source = releases().join(format!("v{version}"));
-            format!("version = \"{version}\"\nsource = \"{}\"\n", source.display())
+            let source = self
+                .mirror
+                .map_or_else(|| releases().display().to_string(), |at| format!("http://{at}"));
+            format!("version = \"{version}\"\nsource = \"{source}/v{version}\"\n")
         });
         let backup = self.backup.as_ref().map(|lines| format!("[backup]\n{lines}\n"));
         let (release, backup) = (release.unwrap_or_default(), backup.unwrap_or_default());
-        let lines = format!("{release}[etcd.settings]\n{}\n{backup}", self.settings);
+        let firewall = self.firewall_clients.iter().map(|clients| {
+            let clients: Vec<_> = clients.iter().map(ToString::to_string).collect();
+            format!("[firewall]\nclients = {clients:?}\n")
+        });
+        let firewall: String = firewall.collect();
+        let lines = format!("{release}[etcd.settings]\n{}\n{backup}{firewall}", self.settings);
         let nodes: Vec<_> = self.nodes.iter().map(|&node| node.to_owned()).collect();
         self.file.write(self.lab, &nodes, &lines);
         self.file.use_certificates(self.lab, &self.certificates);
         self.file.set_data_dir(self.data_dir);
+        self.file.set_ssh_user(self.ssh_user);
         self.file.file()
     }
 
@@ -159,7 +175,9 @@ impl<'a> Scenario<'a> {
         let file = Members::first(self.lab, self.nodes.len());
         fs::copy(self.lock(), file.lock()).expect("cluster.lock");
         let (nodes, backup) = (self.nodes.clone(), self.backup.clone());
-        Self { nodes, backup, certificates: self.certificates.clone(), file, ..*self }
+        let (certificates, firewall_clients) =
+            (self.certificates.clone(), self.firewall_clients.clone());
+        Self { nodes, backup, firewall_clients, certificates, file, ..*self }
     }
 
     pub(crate) fn lock(&self) -> PathBuf {

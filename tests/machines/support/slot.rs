@@ -81,8 +81,8 @@ impl Slot {
                 image::link(fixture.release, Content::Debian, lab.dir());
                 lab.up();
             }
-            Stage::WithPuppet => {
-                image::link(fixture.release, Content::DebianWithPuppet, lab.dir());
+            Stage::Custom(content) => {
+                image::link(fixture.release, content, lab.dir());
                 lab.up();
             }
             Stage::Installed | Stage::Cluster { .. } => {
