@@ -316,7 +316,9 @@ fn render_all() -> Scripts {
         .map(|etcd| operations.each_ref().map(|operation| (Arc::clone(&etcd), operation)));
     for (etcd, operation) in cases.into_iter().flatten() {
         let mut files = NodeFiles::placeholder("key.pem".into(), Arc::clone(&etcd));
-        files.archives = Arc::new([("amd64".to_owned(), local_file("etcd.tar.gz"))].into());
+        if etcd.source != Source::Upstream {
+            files.archives = Arc::new([("amd64".to_owned(), local_file("etcd.tar.gz"))].into());
+        }
         let [fresh, running, busy] = &machines(cluster, &etcd, operation);
         let context = |surveyed| NodeContext::new(cluster, member, &files, surveyed);
         for node in &[fresh, running, busy].map(context) {

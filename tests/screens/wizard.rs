@@ -11,7 +11,7 @@ use quorate::{
         answers::{
             certificates,
             draft::Draft,
-            etcd::{Answers, BACKUPS, PURPOSE, SaveError, purpose},
+            etcd::{Answers, BACKUPS, PURPOSE, SaveError, VERSION, purpose, version::PACKAGE},
             nodes::{LoginResult, LoginStage, SshRoute},
         },
         pages::welcome::{ClusterSummary, MenuItem},
@@ -134,6 +134,42 @@ pub(super) fn etcd() -> Model {
     (0..2).for_each(|_| key(&mut model, KeyCode::Enter));
     assert_eq!(model.page, PageId::Etcd);
     model
+}
+
+#[test]
+fn a_machine_without_apt_makes_the_wizard_choose_a_release() {
+    let mut model = etcd();
+    let release = |model: &Model| model.etcd.etcd().expect("valid answers").version;
+    let recommended = release(&model).expect("a release");
+    model.cx.etcd.form.set(VERSION, PACKAGE);
+    assert_eq!(release(&model), None);
+
+    let mut rocky = facts(0);
+    (rocky.os, rocky.os_version) = ("rocky".to_owned(), "9.6".to_owned());
+    (rocky.offered, rocky.obstacles.lacks_apt) = (None, true);
+    let (address, login) =
+        ("198.18.30.33".parse().expect("one"), logged_in("sudo", 9, Some(rocky)));
+    update(&mut model, Msg::Done(JobResult::LoginFinished { address, login }));
+    assert_eq!(release(&model), Some(recommended));
+    snapshot("etcd-without-apt", model);
+}
+
+#[test]
+fn without_apt_no_key_chooses_the_package() {
+    let mut model = etcd();
+    for login in model.cx.nodes.logins.values_mut() {
+        if let LoginResult::LoggedIn { facts: Some(facts), .. } = login {
+            facts.obstacles.lacks_apt = true;
+        }
+    }
+    for row in [PURPOSE, VERSION] {
+        model.cx.etcd.form.focus = row;
+        for _ in 0..5 {
+            key(&mut model, KeyCode::Right);
+            assert_ne!(model.etcd.form.text(VERSION), PACKAGE);
+        }
+    }
+    assert!(ui_text(&model).contains("Type a version"), "{}", ui_text(&model));
 }
 
 /// The Welcome page of a new user, with two long remedies.

@@ -22,7 +22,7 @@ pub(super) fn policy(root: &Table<'_>) -> Result<Option<FirewallPolicy>, FileErr
 mod tests {
     use std::path::Path;
 
-    use crate::spec::Spec;
+    use crate::cluster::file::Spec;
 
     fn clients(lines: &str) -> Result<Option<Vec<String>>, String> {
         let parse = |text: &str| Spec::parse(text, Path::new("/lab"), None);

@@ -95,6 +95,10 @@ impl Page for Etcd {
         let choosing = is_choosing(cx);
         let choose = if purpose::is_choosing(cx) { purpose::choose } else { version::choose };
         if choosing && choose(&mut cx.etcd, command) {
+            // The choice after the package is a version of the user's own.
+            if version::avoid_package(cx) && command == Command::Right && version::is_choosing(cx) {
+                version::begin_version(&mut cx.etcd);
+            }
             return Vec::new();
         }
         let form = &mut cx.etcd.form;

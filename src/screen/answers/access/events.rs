@@ -6,7 +6,10 @@ use crate::{
     cluster::Address,
     screen::{
         Context, Effect,
-        answers::nodes::{self, LoginResult},
+        answers::{
+            etcd::version,
+            nodes::{self, LoginResult},
+        },
         dialog::{PendingPrompt, TextInput},
         pages::PageId,
     },
@@ -28,6 +31,7 @@ pub(crate) fn on_login_result(
         && needs_user_input(&login)
         && !cx.access.attempted.contains(&address);
     cx.nodes.logins.insert(address, login);
+    version::avoid_package(cx);
     if retry {
         cx.nodes.logins.remove(&address);
         cx.access.attempted.insert(address);

@@ -87,6 +87,13 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
         .collect()
 }
 
+pub(super) fn any_lacks_apt(cx: &Context) -> bool {
+    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    let mut surveys =
+        members.iter().filter_map(|(_, address)| facts(cx.nodes.logins.get(address)?));
+    surveys.any(|facts| facts.obstacles.lacks_apt)
+}
+
 fn facts(login: &LoginResult) -> Option<&Facts> {
     match login {
         LoginResult::LoggedIn { facts, .. } => facts.as_deref(),
@@ -107,6 +114,7 @@ fn summarize(
         etcd: match (facts.installed, facts.offered) {
             (Some(version), _) => format!("{version} here"),
             (None, Some(version)) => version.to_string(),
+            (None, None) if facts.obstacles.lacks_apt => "no apt".to_owned(),
             (None, None) if !facts.has_apt_lists => "no lists yet".to_owned(),
             (None, None) => "no etcd".to_owned(),
         },
@@ -169,6 +177,9 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         };
         let machines = capitalize(&all(total, "machine"));
         notes.push((verdict, format!("{machines} will run etcd {version}{remark}")));
+    }
+    if any_lacks_apt(cx) {
+        notes.push((Verdict::Ok, "Without apt, etcd has to be an upstream release.".to_owned()));
     }
     if release.is_none() && surveys.values().any(|f| !f.has_apt_lists && f.installed.is_none()) {
         let message = "Some machines have no apt package lists yet. Install fetches them first.";

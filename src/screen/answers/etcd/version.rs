@@ -2,7 +2,7 @@
 
 use tui_input::InputRequest;
 
-use super::{SOURCE, State, VERSION};
+use super::{SOURCE, State, VERSION, machines};
 use crate::{
     cluster::{
         Etcd, EtcdVersion,
@@ -105,8 +105,17 @@ pub(crate) fn choose(state: &mut State, command: Command) -> bool {
     true
 }
 
+/// Replaces the package with the recommended release if a machine has no apt. Returns whether it did.
+pub(crate) fn avoid_package(cx: &mut Context) -> bool {
+    let is_replaced = cx.etcd.form.text(VERSION) == PACKAGE && machines::any_lacks_apt(cx);
+    if is_replaced {
+        cx.etcd.form.set(VERSION, RECOMMENDED);
+    }
+    is_replaced
+}
+
 /// Starts typing a version in place of the choice; Esc restores the choice.
-fn begin_version(state: &mut State) {
+pub(crate) fn begin_version(state: &mut State) {
     let is_version = !matches!(state.form.text(VERSION), RECOMMENDED | PACKAGE);
     state.form.begin();
     if !is_version {
