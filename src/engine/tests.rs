@@ -158,12 +158,20 @@ fn a_panic_fails_only_its_node() {
         None
     });
     let config = RunConfig { intent: Intent::Up, ..config };
-    let mut lost = 0;
+    let (mut lost, mut ended) = (0, std::collections::BTreeSet::new());
     let (state, _) = run(config, &world, behavior, |event, commands| {
-        if let RunEvent::Lost { reason, .. } = event {
-            assert!(reason.contains("internal error"), "{reason}");
-            lost += 1;
-            // Stop early, because exhausting the retries takes a minute.
+        match event {
+            RunEvent::Lost { reason, .. } => {
+                assert!(reason.contains("internal error"), "{reason}");
+                lost += 1;
+            }
+            RunEvent::StepEnded { node, step: Step::Certificates, .. } => {
+                ended.insert(node.clone());
+            }
+            _ => return,
+        }
+        // Stop early, because exhausting the retries takes a minute.
+        if lost > 0 && ended.iter().filter(|node| node.as_str() != "icc-etcd-3").count() == 4 {
             commands.send(RunCommand::Stop { at_once: true }).unwrap();
         }
     });
