@@ -261,7 +261,7 @@ impl Page for Import {
                 cluster_file::draw(&self.file, "from the members", "not saved yet", theme, writer);
             }
             Stage::Saved(_) => {
-                cluster_file::draw(&self.file, "from the members", "saved", theme, writer)
+                cluster_file::draw(&self.file, "from the members", "saved", theme, writer);
             }
         }
     }

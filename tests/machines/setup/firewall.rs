@@ -71,7 +71,7 @@ pub(crate) fn a_firewall_that_was_opened_by_hand_gets_no_rules_until_it_blocks(l
     lab.run_on(N2, &format!("firewall-cmd {zone} && firewall-cmd --permanent {zone}\n"));
     lab.run_on_all("systemctl start --no-block etcd\n");
     cluster.run(&["up"]).assert_exit(0).assert_prints("Open the firewall of");
-    assert_eq!(Vec::from_iter(rules().into_values()), ["3", "6", "3"]);
+    assert_eq!(rules().into_values().collect::<Vec<_>>(), ["3", "6", "3"]);
 
     // A firewall that is off stays off, and still loses quorate's rules.
     lab.run_on(N3, "systemctl stop firewalld\n");
