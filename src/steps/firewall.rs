@@ -145,15 +145,14 @@ fn needs_rules(member: &Member, node: &SurveyedNode, surveys: &Surveys) -> bool 
         })
 }
 
-/// Notes that a new cluster's firewalls will admit no application.
-pub(super) fn without_clients(surveys: &Surveys) -> Option<Diagnosis> {
-    let is_locked_out = |(name, SurveyedNode { facts, inputs }): (&MemberName, &SurveyedNode)| {
-        let missing = inputs.firewalls.missing(name, facts);
-        inputs.existing.is_none()
-            && !missing.is_empty()
-            && !inputs.firewalls.in_file.iter().any(|rule| rule.is_client())
-    };
-    surveys.iter().any(is_locked_out).then(|| found("firewall-without-clients", None, &[]))
+/// Announces a firewall's first rules, and warns if they admit no application.
+pub(super) fn announcement(surveys: &Surveys) -> Option<Diagnosis> {
+    surveys.iter().find_map(|(name, SurveyedNode { facts, inputs })| {
+        let firewall = inputs.firewalls.managed(name, facts).filter(|own| !own.has_rules())?;
+        let has_clients = inputs.firewalls.in_file.iter().any(|rule| rule.is_client());
+        let key = if has_clients { "firewall-rules" } else { "firewall-rules/without-clients" };
+        Some(found(key, None, &[("tool", &firewall.tool)]))
+    })
 }
 
 /// Gives the node exactly the rules that it needs.

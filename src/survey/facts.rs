@@ -537,11 +537,12 @@ impl Facts {
     #[must_use]
     pub fn system(&self) -> String {
         let name = match self.os.as_str() {
-            "almalinux" => "AlmaLinux".to_owned(),
-            "amzn" => "Amazon Linux".to_owned(),
+            "almalinux" => "Alma".to_owned(),
+            "amzn" => "Amazon".to_owned(),
             "centos" => "CentOS".to_owned(),
-            "ol" => "Oracle Linux".to_owned(),
-            "opensuse-leap" | "opensuse-tumbleweed" => "openSUSE".to_owned(),
+            "ol" => "Oracle".to_owned(),
+            "opensuse-leap" => "Leap".to_owned(),
+            "opensuse-tumbleweed" => "Tumbleweed".to_owned(),
             "rhel" | "sles" => self.os.to_uppercase(),
             other => capitalize(other),
         };

@@ -26,7 +26,7 @@ pub(crate) fn ufw_follows_the_members_and_keeps_other_rules(lab: &Lab) {
     let before = rules();
     let mut cluster = Scenario::file_only(lab, 3);
     let up = cluster.run(&["up"]);
-    up.assert_exit(0).assert_prints("opens the firewall only for the members");
+    up.assert_exit(0).assert_prints("opens etcd's ports in ufw, but only for the members");
     cluster.run(&["check"]).assert_healthy();
     cluster.run(&["status"]).assert_exit(0);
     assert!(!is_open(lab, N1, 2379));

@@ -55,7 +55,7 @@ pub(crate) fn a_clusters_whole_life_needs_no_tool_of_debians(lab: &Lab) {
     backup.assert_restored(&cluster);
 
     lab.run_on(N3, "chmod 700 /etc/etcd; systemctl stop etcd; ! systemctl start etcd\n");
-    cluster.run(&["check"]).assert_exit(1).assert_prints("/etc/etcd");
+    cluster.run(&["check"]).assert_exit(1).assert_prints("its user has no access to /etc/etcd");
 
     cluster.run(&["reset", "--packages", "--confirm", "practice"]).assert_exit(0);
     assert_eq!(lab.run_on_all(FIREWALLD), firewalls);

@@ -206,10 +206,13 @@ fn login_stage_cell(
     vec![symbol, format!(" {}", text::pad_to_width(text, width.saturating_sub(2))).into()]
 }
 
-/// Shortens the system's name for a narrow column: `Deb 12`.
+/// Shortens the system's name for a narrow column: `Deb 12`, or `Rocky` if the version is too long.
 fn abbreviate(system: &str) -> String {
     match system.split_once(' ') {
-        Some((os, version)) => format!("{} {version}", os.chars().take(3).collect::<String>()),
+        Some((os, version)) if version.len() <= 2 => {
+            format!("{} {version}", os.chars().take(3).collect::<String>())
+        }
+        Some((os, _)) => os.to_owned(),
         None => system.to_owned(),
     }
 }
