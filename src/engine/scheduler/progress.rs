@@ -295,7 +295,12 @@ impl RunProgress {
     /// Surveys all nodes again if an election seems to be in progress: enough members run for a
     /// quorum, but none responds. Returns whether a survey was scheduled.
     pub fn survey_electing_members(&mut self, config: &RunConfig) -> bool {
-        let lacks_quorum = |existing: &Arc<ExistingCluster>| existing.members.is_none();
+        // Members outside the file are asked last, so they alone may have seen the election end.
+        let serves =
+            |node: &SurveyedNode| node.facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+        let none_serves = !self.nodes.values().filter_map(|p| p.surveyed.as_ref()).any(serves);
+        let lacks_quorum =
+            |existing: &Arc<ExistingCluster>| existing.members.is_none() || none_serves;
         let is_running = |node: &SurveyedNode| node.facts.etcd_runs();
         let nodes = self.nodes.iter().filter(|(_, p)| p.surveyed.as_ref().is_some_and(is_running));
         let voters = nodes.filter(|(name, _)| !self.has_moved(config, name)).count();
