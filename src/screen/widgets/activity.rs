@@ -48,6 +48,15 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     writer.lines(lines.into_iter().skip(hidden).chain(pending).take(rows));
 }
 
+/// Before its first task, one node has too little to fill a tall panel.
+pub(crate) fn draw_selected_or_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    if cx.selected().is_some_and(|node| node.tasks.is_empty()) {
+        draw_all(cx, theme, area, buf);
+    } else {
+        draw(cx, theme, area, buf);
+    }
+}
+
 /// Each node with its latest task.
 pub(crate) fn draw_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let mut writer = Panel::new("All nodes").draw(theme, area, buf);

@@ -52,14 +52,16 @@ pub(crate) fn draw_numbered(
     let (width, height) = (writer.width().saturating_sub(NUMBER_WIDTH + 3), writer.rows_left());
     let rows = (1..).zip(file.lines()).flat_map(|(number, line)| {
         let parts = text::wrap_code(line, width).into_iter().enumerate();
-        parts.map(move |(index, part)| (number, index == 0, part))
+        parts.map(move |(index, part)| (number, index == 0, line.starts_with('#'), part))
     });
     let rows: Vec<_> = rows.collect();
     let center = rows.iter().position(|(number, ..)| Some(*number) == marked).unwrap_or(0);
     let first = center.saturating_sub(height / 2).min(rows.len().saturating_sub(height));
-    for (number, is_start, part) in rows.iter().skip(first).take(height) {
+    for (number, is_start, is_comment, part) in rows.iter().skip(first).take(height) {
         let (symbol, content) = if marked == Some(*number) {
             (theme.error(), Span::styled(part, theme.bad).into())
+        } else if *is_comment {
+            (" ".into(), theme.muted(part).into())
         } else {
             (" ".into(), highlight(part, theme))
         };
@@ -71,7 +73,6 @@ pub(crate) fn draw_numbered(
 
 fn highlight<'a>(line: &'a str, theme: &Theme) -> Line<'a> {
     match line.split_once('=') {
-        _ if line.starts_with('#') => theme.muted(line).into(),
         Some((key, value)) => Line::from(vec![theme.muted(format!("{key}=")), value.into()]),
         None => Span::styled(line, theme.busy).into(),
     }

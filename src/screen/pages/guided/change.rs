@@ -158,7 +158,7 @@ pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     buttons::choices(&mut writer, theme, entries, page.choice);
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
-    activity::draw(cx, theme, node, buf);
+    activity::draw_selected_or_all(cx, theme, node, buf);
     let mut writer = Panel::new("More about this step").draw(theme, more, buf);
     lesson::sections(&lesson::current(cx, step(cx)), theme, &mut writer, false, 0);
     writer.overflow_hint(theme.more("w"));

@@ -62,12 +62,7 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     buttons::choices(&mut writer, theme, entries, page.choice);
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
-    // Before its first task, one node has too little to show.
-    if cx.selected().is_some_and(|node| node.tasks.is_empty()) {
-        activity::draw_all(cx, theme, node, buf);
-    } else {
-        activity::draw(cx, theme, node, buf);
-    }
+    activity::draw_selected_or_all(cx, theme, node, buf);
     let mut writer = Panel::new("More about this step").draw(theme, more, buf);
     lesson::sections(&lesson::of(cx, step), theme, &mut writer, false, 0);
     writer.overflow_hint(theme.more("w"));
