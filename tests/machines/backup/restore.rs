@@ -128,7 +128,7 @@ pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
     let mut screen = Session::start_with_env(&program(), &args, (80, 24), &state);
     screen.wait_longer("The snapshot is restored on all members at once", 6);
     screen.wait_for(file_name(&backup));
-    screen.press("\x1b[C\r");
+    screen.press("\r");
     screen.wait_for("Replace all data?");
     screen.press("practice\r");
     screen.wait_longer("HEALTHY", 12);
@@ -255,7 +255,7 @@ pub(crate) fn every_obstacle_is_refused_before_a_member_stops(lab: &Lab) {
         "etcdctl user add root:pw && etcdctl user grant-role root root && etcdctl auth enable\n",
     );
     cluster.refuses(&["defrag"]).assert_prints("grant-role kubernetes root");
-    cluster.refuses(&["backup"]).assert_prints("grant it the role root");
+    cluster.refuses(&["backup"]).assert_prints("grant that role to the common name");
     let denied = refuses(&good, &confirm);
     for remedy in ["user add kubernetes --no-password", "user grant-role kubernetes root"] {
         denied.assert_prints(remedy);
