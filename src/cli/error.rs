@@ -1,8 +1,10 @@
 //! User errors and their exit codes.
 
+use std::path::Path;
+
 use color_eyre::eyre::Report;
 
-use crate::{exit::Exit, practice::Error as MachinesError};
+use crate::{cluster::file::FileError, exit::Exit, practice::Error as MachinesError};
 
 /// A user error and its exit code.
 #[derive(Debug, thiserror::Error)]
@@ -10,6 +12,8 @@ use crate::{exit::Exit, practice::Error as MachinesError};
 struct CliError {
     message: String,
     exit: Exit,
+    /// The line of the cluster file that has the problem, from 1.
+    line: Option<usize>,
 }
 
 /// Returns the exit code of the first user error in the chain, or [`Exit::Incomplete`].
@@ -25,10 +29,21 @@ pub fn exit_code_for(error: &Report) -> Exit {
 
 /// An error in the command line or the cluster file (exit code 2).
 pub(super) fn usage_error(message: impl Into<String>) -> Report {
-    CliError { message: message.into(), exit: Exit::Usage }.into()
+    CliError { message: message.into(), exit: Exit::Usage, line: None }.into()
+}
+
+/// A problem in the cluster file at `path` (exit code 2).
+pub(super) fn file_error(path: &Path, error: &FileError) -> Report {
+    let message = format!("{}, {error}", path.display());
+    CliError { message, exit: Exit::Usage, line: error.line }.into()
+}
+
+/// The line that a [`file_error`] in the chain names.
+pub(super) fn file_line(error: &Report) -> Option<usize> {
+    error.chain().find_map(|error| error.downcast_ref::<CliError>()?.line)
 }
 
 /// An error that stops a command before its first change (exit code 3).
 pub(super) fn refusal_error(message: impl Into<String>) -> Report {
-    CliError { message: message.into(), exit: Exit::Refused }.into()
+    CliError { message: message.into(), exit: Exit::Refused, line: None }.into()
 }

@@ -6,14 +6,16 @@ use color_eyre::eyre::{Report, Result, WrapErr};
 
 use super::edits::PendingEdits;
 use crate::{
-    cli::support::{
-        find::{self, LoadedCluster},
-        lock_file,
+    cli::{
+        error::file_line,
+        support::{
+            find::{self, LoadedCluster},
+            lock_file,
+        },
     },
     engine::RunConfig,
     sanitize, screen,
     screen::{Context, Model, PageId, pages::unreadable::Unreadable},
-    spec::Spec,
     tui,
 };
 
@@ -41,14 +43,12 @@ pub(super) fn reload(
 
 fn describe(error: &Report, path: &Path) -> Unreadable {
     let text = find::read_cluster_text(path).ok();
-    let home = std::env::home_dir();
-    let problem = text.as_ref().and_then(|text| Spec::parse(text, path, home.as_deref()).err());
     let lines =
         |text: String| text.lines().map(|line| sanitize::line(line.as_bytes()) + "\n").collect();
     Unreadable {
         error: sanitize::text(&format!("{error:#}")),
         file: text.map(lines),
-        line: problem.and_then(|problem| problem.line),
+        line: file_line(error),
     }
 }
 

@@ -12,7 +12,10 @@ use color_eyre::eyre::Result;
 
 use super::user_files::{near_match, parse_path, read_text};
 use crate::{
-    cli::{args::Target, error::usage_error},
+    cli::{
+        args::Target,
+        error::{file_error, usage_error},
+    },
     cluster::{Cluster, Member, MemberName},
     history::known,
     practice,
@@ -171,8 +174,7 @@ pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
     let display_path = path.display();
     let dir = path.parent().unwrap_or(Path::new("."));
     let home = env::home_dir();
-    let spec = Spec::parse(text, dir, home.as_deref())
-        .map_err(|error| usage_error(format!("{display_path}, {error}")))?;
+    let spec = Spec::parse(text, dir, home.as_deref()).map_err(|error| file_error(path, &error))?;
     check_placeholders(&spec.cluster)
         .map_err(|error| usage_error(format!("{display_path}, {error}")))?;
     Ok(LoadedCluster {
@@ -223,6 +225,12 @@ mod tests {
         for bytes in [utf16, [b"# J\xf6rg\n", SAMPLE.as_bytes()].concat()] {
             assert_eq!(save_and_read(dir.path(), CLUSTER_FILE, bytes), Ok(5));
         }
+    }
+
+    #[test]
+    fn an_error_keeps_its_line() {
+        let error = parse(Path::new("cluster.toml"), "version = 1\nname = \n").err().unwrap();
+        assert_eq!(crate::cli::error::file_line(&error.wrap_err("context")), Some(2));
     }
 
     #[test]
