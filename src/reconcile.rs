@@ -128,10 +128,7 @@ impl Assessment {
                 || restored.as_ref().is_some_and(|record| record.supersedes(&node.facts));
             node.inputs.existing.clone_from(&existing);
         }
-        let firewalls = Arc::new(inputs.firewall_plan(existing.as_deref(), all));
-        for node in all.values_mut() {
-            node.inputs.firewalls = Arc::clone(&firewalls);
-        }
+        let firewalls = inputs.firewall_plan(existing.as_deref(), all).share(all);
         let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
         let serving =
             existing.as_ref().and_then(|existing| existing::serving_member(all, existing.id));

@@ -4,6 +4,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
+    sync::Arc,
     time::Duration,
 };
 
@@ -39,6 +40,15 @@ pub struct FirewallPlan {
 }
 
 impl FirewallPlan {
+    /// Adds the plan to each node's inputs, as its tasks depend on it.
+    pub fn share(self, surveys: &mut Surveys) -> Arc<Self> {
+        let plan = Arc::new(self);
+        for node in surveys.values_mut() {
+            node.inputs.firewalls = Arc::clone(&plan);
+        }
+        plan
+    }
+
     /// `listed` is the member list of the existing cluster, if there is one.
     #[must_use]
     pub fn new(

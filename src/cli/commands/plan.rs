@@ -20,7 +20,7 @@ use crate::{
             launch::{load_cluster, open_renewed_vault, open_vault, run_config, write_renewals},
             lock_file,
             machines::ssh_connector,
-            renewal::{self, Renewal},
+            renewal,
         },
     },
     cluster::{Cluster, Identity, MemberName, Release},
@@ -73,18 +73,21 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     if args.form == Some(PlanFormat::Puppet) {
         return print_manifest(&loaded, args);
     }
+    let mut vault = open_vault(&loaded).ok();
     // A script refers to the keys on this computer, so it cannot have one that is not written yet.
-    let vault =
-        (args.form.is_none() && !loaded.extra_names.is_empty()).then(|| open_vault(&loaded));
-    let renewal = vault.and_then(|vault| renewal::add_extra_names(&loaded, &*vault.ok()?));
+    let renewable = vault.as_ref().filter(|_| args.form.is_none());
+    let renewal = renewable.and_then(|vault| renewal::add_extra_names(&loaded, vault));
     let renewals = renewal.as_slice();
-    let node_files = match renewal {
-        Some(_) => open_renewed_vault(&loaded, renewals)?.node_files().clone(),
+    if renewal.is_some() {
+        vault = Some(open_renewed_vault(&loaded, renewals)?);
+    }
+    let node_files = match &vault {
+        Some(vault) => vault.node_files().clone(),
         None => load_node_files(&loaded)?,
     };
     let (surveys, assessment, basis) = if args.live {
         let (surveys, assessment) =
-            survey(&loaded, &node_files, renewals, args.accept_new_host_keys)?;
+            survey(&loaded, &node_files, vault.as_deref(), args.accept_new_host_keys)?;
         (surveys, Some(assessment), Basis::Surveyed)
     } else {
         (assumed_surveys(&loaded, args.release), None, Basis::Assumed(args.release))
@@ -116,7 +119,10 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
                     to keep one, use --live --save";
         writeln!(io::stderr(), "quorate: {note}")?;
     }
-    if args.live { report_preflight(&loaded, &surveys, renewals) } else { Ok(Exit::Success) }
+    match vault.filter(|_| args.live) {
+        Some(vault) => report_preflight(&loaded, &surveys, vault),
+        None => Ok(Exit::Success),
+    }
 }
 
 fn assumed_surveys(loaded: &LoadedCluster, release: Release) -> BTreeMap<MemberName, SurveyedNode> {
@@ -124,11 +130,7 @@ fn assumed_surveys(loaded: &LoadedCluster, release: Release) -> BTreeMap<MemberN
     let members = loaded.cluster.members.iter();
     let mut surveys: BTreeMap<_, _> =
         members.map(|member| (member.name.clone(), assumed.clone())).collect();
-    let firewalls =
-        Arc::new(FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[]));
-    for node in surveys.values_mut() {
-        node.inputs.firewalls = Arc::clone(&firewalls);
-    }
+    FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[]).share(&mut surveys);
     surveys
 }
 
@@ -154,10 +156,10 @@ fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
 fn report_preflight(
     loaded: &LoadedCluster,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
-    renewals: &[Renewal],
+    vault: Arc<Vault>,
 ) -> Result<Exit> {
     let Ok(config) = run_config(loaded, Intent::Up) else { return Ok(Exit::Success) };
-    let config = RunConfig { vault: open_renewed_vault(loaded, renewals)?, ..config };
+    let config = RunConfig { vault, ..config };
     let (_, findings) =
         evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys.clone()));
     for line in findings
@@ -199,25 +201,22 @@ fn load_node_files(loaded: &LoadedCluster) -> Result<BTreeMap<MemberName, NodeFi
 fn survey(
     loaded: &LoadedCluster,
     node_files: &BTreeMap<MemberName, NodeFiles>,
-    renewals: &[Renewal],
+    vault: Option<&Vault>,
     accept_new: bool,
 ) -> Result<(BTreeMap<MemberName, SurveyedNode>, Assessment)> {
     let prompter = Arc::new(ask::TerminalPrompter);
     let lock = lock_file::open(loaded)?;
     let known = lock.as_ref().and_then(|lock| lock.read());
     let connector = ssh_connector(loaded, prompter, accept_new);
-    let mut surveys = observe::survey_all(
-        &loaded.cluster,
-        node_files,
-        open_renewed_vault(loaded, renewals).ok().as_deref(),
-        &connector,
-        known.as_ref(),
-    )
-    .map_err(|findings| {
-        let describe = |f: &Finding| lines::format_finding(f, lines::Paint(false)).join("\n");
-        let details: Vec<_> = findings.iter().map(|found| describe(&found.finding())).collect();
-        refusal_error(format!("some machines could not be checked\n{}", details.join("\n")))
-    })?;
+    let mut surveys =
+        observe::survey_all(&loaded.cluster, node_files, vault, &connector, known.as_ref())
+            .map_err(|findings| {
+                let describe =
+                    |f: &Finding| lines::format_finding(f, lines::Paint(false)).join("\n");
+                let details: Vec<_> =
+                    findings.iter().map(|found| describe(&found.finding())).collect();
+                refusal_error(format!("some machines could not be checked\n{}", details.join("\n")))
+            })?;
     let inputs = Inputs {
         cluster: &loaded.cluster,
         firewall: loaded.firewall.as_ref(),
