@@ -72,15 +72,14 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     let now = jiff::Timestamp::now();
     if args.prometheus {
         // The cluster's health matters more than an unreadable list of its clients.
-        let clients = client_expiry::list(&loaded)
-            .or_else(|error| writeln!(io::stderr(), "quorate: {error}").map(|()| Vec::new()))?;
+        let clients = match client_expiry::list(&loaded) {
+            Ok(clients) => Some(clients.into_iter().map(|client| (client.label, client.end_unix))),
+            Err(error) => writeln!(io::stderr(), "quorate: {error}").map(|()| None)?,
+        };
         let timing = prometheus::Timing {
             now: now.as_second(),
             certificate_end: certificate_end(&loaded)?,
-            client_certificates: clients
-                .into_iter()
-                .map(|client| (client.label, client.end_unix))
-                .collect(),
+            client_certificates: clients.map(Iterator::collect),
         };
         let metrics = prometheus::format(&loaded.cluster.name, &status, &backups, &timing);
         io::stdout().write_all(metrics.as_bytes())?;

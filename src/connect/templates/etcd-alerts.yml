@@ -65,6 +65,14 @@ groups:
           summary: "The certificate of {{ $labels.client }} expires within 30 days."
           description: "For the command that renews it: quorate status @CLUSTER@"
 
+      - alert: EtcdClientCertificatesUnknown
+        expr: quorate_client_certificates_known{cluster="@CLUSTER@"} == 0
+        for: 1h
+        labels: {severity: warning, cluster: "@CLUSTER@"}
+        annotations:
+          summary: "quorate cannot read when the client certificates of @CLUSTER@ expire."
+          description: "For the reason: quorate status @CLUSTER@"
+
       - alert: EtcdBackupFailed
         expr: quorate_backup_failed{cluster="@CLUSTER@"} == 1
         labels: {severity: warning, cluster: "@CLUSTER@"}

@@ -109,6 +109,20 @@ tests:
           - {value: 1, labels: '{alertname="EtcdCertificateExpiring"}'}
           - {value: 1, labels: '{alertname="EtcdClientCertificateExpiring",client="patroni"}'}
 
+  - name: the list of clients becomes unreadable
+    interval: 1m
+    input_series:
+      - {series: 'quorate_status_timestamp_seconds{cluster="icc-etcd"}', values: 0+60x200}
+      - {series: 'quorate_client_certificates_known{cluster="icc-etcd"}', values: 1x9 0x90}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 69m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 70m
+        exp_samples:
+          - {value: 1, labels: '{alertname="EtcdClientCertificatesUnknown"}'}
+
   - name: one backup fails, and another never starts
     interval: 1m
     input_series:

@@ -14,7 +14,7 @@ pub(super) struct Timing {
     pub now: i64,
     pub certificate_end: Option<i64>,
     /// Each client's label, and the end of its certificate.
-    pub client_certificates: Vec<(String, i64)>,
+    pub client_certificates: Option<Vec<(String, i64)>>,
 }
 
 /// A value that is unknown has no sample, so that it never reads as 0.
@@ -105,10 +105,16 @@ impl Metrics<'_> {
             single(*certificate_end),
         );
         self.gauge(
+            "client_certificates_known",
+            "Whether the list of client certificates could be read.",
+            single(Some(u8::from(client_certificates.is_some()))),
+        );
+        self.gauge(
             "client_certificate_expiry_timestamp_seconds",
             "When the certificate that quorate issued to the client expires.",
             client_certificates
                 .iter()
+                .flatten()
                 .map(|(client, end)| labeled("client", client, end))
                 .collect(),
         );
@@ -168,7 +174,7 @@ mod tests {
     };
 
     fn samples(responses: &[Result<bool, NoAnswer>], backups: &BackupStatus) -> Vec<String> {
-        let client_certificates = vec![("patroni-db".to_owned(), 5000)];
+        let client_certificates = Some(vec![("patroni-db".to_owned(), 5000)]);
         let timing = Timing { now: 1000, certificate_end: Some(87_400), client_certificates };
         let text = format(&"prod".parse().unwrap(), &status(responses), backups, &timing);
         let samples = text.lines().filter_map(|line| line.strip_prefix("quorate_"));
@@ -204,6 +210,14 @@ mod tests {
     }
 
     #[test]
+    fn an_unreadable_list_of_clients_is_not_an_empty_one() {
+        let timing = Timing { now: 1000, certificate_end: None, client_certificates: None };
+        let backups = BackupStatus::default();
+        let text = format(&"prod".parse().unwrap(), &status(&[Ok(true)]), &backups, &timing);
+        assert!(text.contains("quorate_client_certificates_known{cluster=\"prod\"} 0\n"), "{text}");
+    }
+
+    #[test]
     fn unknown_values_have_no_sample() {
         assert_eq!(
             samples(&vec![no_answer(NoAnswerKind::TimedOut); 3], &BackupStatus::default()),
@@ -213,6 +227,7 @@ mod tests {
                 "members 3",
                 "certificate_remaining_seconds 86400",
                 "certificate_expiry_timestamp_seconds 87400",
+                "client_certificates_known 1",
                 "client_certificate_expiry_timestamp_seconds{cluster=\"prod\",client=\"patroni-db\"} 5000",
             ]
         );
