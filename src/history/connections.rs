@@ -17,7 +17,7 @@ const HEADER: &str = "# Written by `quorate connect`, so that `quorate status` c
 
 /// Entries stay TOML values, so that those of a newer quorate survive.
 #[derive(Default, Serialize, Deserialize)]
-struct Stored {
+struct ClientsFile {
     #[serde(default)]
     clients: Vec<toml::Value>,
 }
@@ -48,21 +48,21 @@ pub fn remember(cluster_file: &Path, connection: &Connection) -> io::Result<()> 
     let entry =
         toml::Value::try_from(Connection { folder: folder.to_owned(), ..connection.clone() });
     let entry = entry.map_err(|error| describe(cluster_file, &error))?;
-    let mut stored = load(cluster_file)?;
-    match stored.clients.iter_mut().find(|known| is_of(known, &connection.client)) {
+    let mut file = load(cluster_file)?;
+    match file.clients.iter_mut().find(|known| is_of(known, &connection.client)) {
         Some(known) if *known == entry => return Ok(()),
         Some(known) => *known = entry,
-        None => stored.clients.push(entry),
+        None => file.clients.push(entry),
     }
-    store(cluster_file, &stored)
+    store(cluster_file, &file)
 }
 
 /// # Errors
 /// See [`remember`].
 pub fn forget(cluster_file: &Path, client: &Client) -> io::Result<()> {
-    let mut stored = load(cluster_file)?;
-    stored.clients.retain(|known| !is_of(known, client));
-    store(cluster_file, &stored)
+    let mut file = load(cluster_file)?;
+    file.clients.retain(|known| !is_of(known, client));
+    store(cluster_file, &file)
 }
 
 fn parse(entry: &toml::Value) -> Option<Connection> {
@@ -80,17 +80,17 @@ fn base(cluster_file: &Path) -> &Path {
     cluster_file.parent().unwrap_or(Path::new("/"))
 }
 
-fn load(cluster_file: &Path) -> io::Result<Stored> {
+fn load(cluster_file: &Path) -> io::Result<ClientsFile> {
     match fs::read(path(cluster_file)) {
         Ok(bytes) => toml::from_str(&sanitize::decode(&bytes))
             .map_err(|error| describe(cluster_file, &error.message())),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Stored::default()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(ClientsFile::default()),
         Err(error) => Err(describe(cluster_file, &error)),
     }
 }
 
-fn store(cluster_file: &Path, stored: &Stored) -> io::Result<()> {
-    let text = toml::to_string(stored).map_err(|error| describe(cluster_file, &error))?;
+fn store(cluster_file: &Path, file: &ClientsFile) -> io::Result<()> {
+    let text = toml::to_string(file).map_err(|error| describe(cluster_file, &error))?;
     atomic_file::write(&path(cluster_file), format!("{HEADER}{text}").as_bytes())
         .map_err(|error| describe(cluster_file, &error))
 }

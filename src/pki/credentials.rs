@@ -36,7 +36,7 @@ pub(crate) enum Renewal {
     Never,
     /// If it has expired or expires soon. One with another fault may belong to something else.
     WhenDue,
-    /// Also if it has another fault, as it does after a change of the CA.
+    /// If it is due, or unusable for another reason, such as a change of the CA.
     WhenDueOrUnusable,
     Always,
 }

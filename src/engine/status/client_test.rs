@@ -1,6 +1,6 @@
 //! Sends every member a request with an application's certificate, as that application would.
 
-use std::{net::SocketAddr, thread, time::Duration};
+use std::{net::SocketAddr, time::Duration};
 
 use serde::de::IgnoredAny;
 
@@ -11,9 +11,12 @@ use crate::{
         outcome::{Answer, Proof, Route},
         profile::Api,
     },
-    engine::etcd::{
-        RequestError,
-        connection::{EtcdConnection, get, post},
+    engine::{
+        etcd::{
+            RequestError,
+            connection::{EtcdConnection, get, post},
+        },
+        observe::in_parallel,
     },
     ssh::{Host, https::TlsClient, network::Network},
     steps::verify::Query,
@@ -80,12 +83,9 @@ impl StatusReader {
         &self,
         ask: &(dyn Fn(&Member) -> Result<T, RequestError> + Sync),
     ) -> Vec<Result<T, RequestError>> {
-        thread::scope(|scope| {
-            let members = self.cluster.members.iter();
-            let threads: Vec<_> = members.map(|member| scope.spawn(move || ask(member))).collect();
-            let panicked = |_| Err(RequestError::Unusable("internal error; report it".to_owned()));
-            threads.into_iter().map(|thread| thread.join().unwrap_or_else(panicked)).collect()
-        })
+        let panicked = || Err(RequestError::Unusable("internal error; report it".to_owned()));
+        let results = in_parallel(&self.cluster.members, ask);
+        results.into_iter().map(|result| result.unwrap_or_else(panicked)).collect()
     }
 
     fn ask(

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{ARCHITECTURES, archive_name, missing_release};
+use super::{architecture, archive_name, missing_release};
 use crate::{
     cluster::{Cluster, MemberName, etcd::Source},
     findings::{Diagnosis, found, journal},
@@ -32,16 +32,16 @@ fn check_archive(
     SurveyedNode { facts, inputs }: &SurveyedNode,
 ) -> Option<Diagnosis> {
     let version = missing_release(cluster, facts, inputs)?;
-    let Some((arch, _)) = ARCHITECTURES.iter().find(|(_, uname)| *uname == facts.arch) else {
+    let Some(arch) = architecture(facts) else {
         return Some(found("no-release-for-machine", Some(name), &[("arch", &facts.arch)]));
     };
     // etcd's `checkSupportArch` makes it exit. A node's own programs may have been built without that.
-    let is_refused = version.minor < 5 && matches!(*arch, "arm64" | "s390x");
+    let is_refused = version.minor < 5 && matches!(arch, "arm64" | "s390x");
     if is_refused && facts.own_release() != Some(version) {
         return Some(found(
             "release-too-old",
             Some(name),
-            &[("version", &version), ("arch", arch)],
+            &[("version", &version), ("arch", &arch)],
         ));
     }
     if let Some(path) = &facts.obstacles.read_only_release {
@@ -63,7 +63,7 @@ fn check_archive(
     }
     match &files.etcd.source {
         _ if facts.own_release() == Some(version) => None,
-        Source::Folder(folder) if !files.archives.contains_key(*arch) => {
+        Source::Folder(folder) if !files.archives.contains_key(arch) => {
             let file = archive_name(version, arch);
             let values: [(&str, &dyn std::fmt::Display); 2] =
                 [("file", &file), ("folder", &folder.display())];
