@@ -1,5 +1,6 @@
 //! Tests of scheduling and coordination, against fake hosts.
 
+mod election;
 #[cfg(test)]
 pub(crate) mod fake_host;
 mod manual_step;
