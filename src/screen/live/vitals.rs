@@ -21,7 +21,8 @@ pub struct Sample {
     pub read_us: Option<u64>,
     /// Since the poll before.
     pub writes_per_minute: Option<u64>,
-    /// The members that serve reads, and all members.
+    /// The members that are up, and all members. While none serves, those that answer count as up,
+    /// as they do in the picture.
     pub members: (usize, usize),
     pub can_write: bool,
     revision: Option<u64>,
@@ -36,11 +37,13 @@ impl Vitals {
             let writes = revision?.checked_sub(last.revision?)?;
             writes.saturating_mul(60_000).checked_div(ms.checked_sub(last.ms)?)
         };
+        let answering = || status.members.iter().filter(|member| member.response.is_ok()).count();
+        let up_count = Some(up().count()).filter(|serving| *serving > 0).unwrap_or_else(answering);
         let sample = Sample {
             ms,
             read_us: up().filter_map(|member| member.readings.read_us).max(),
             writes_per_minute: self.samples.back().and_then(rate),
-            members: (up().count(), status.members.len()),
+            members: (up_count, status.members.len()),
             can_write: matches!(status.health(), super::Health::Healthy | super::Health::Degraded),
             revision,
         };

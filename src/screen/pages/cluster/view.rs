@@ -144,8 +144,10 @@ impl Dashboard<'_> {
         let has_side_details = right.width >= 44 && right.height >= details_rows + MIN_PANEL_ROWS;
         let (picture, details) =
             split_bottom(right, if has_side_details { details_rows } else { 0 });
+        // During a problem, the menu has the next step.
+        let is_well = live::if_unhealthy(self.cx).is_none();
         let (picture, next_steps) =
-            split_bottom(picture, if picture.height >= 28 { 10 } else { 0 });
+            split_bottom(picture, if is_well && picture.height >= 28 { 10 } else { 0 });
         cluster_panel::draw(self.cx, self.theme, picture, self.buf);
         self.next_steps(next_steps);
         self.details(details);
@@ -159,9 +161,10 @@ impl Dashboard<'_> {
         } else {
             self.details(charts);
         }
-        if !live::has_vitals(self.cx) {
+        let has_journal = live::journal::has_panel(self.cx);
+        if !live::has_vitals(self.cx) || !has_journal && !is_well {
             history::draw(self.cx, self.theme, rest, self.buf);
-        } else if !live::journal::has_panel(self.cx) {
+        } else if !has_journal {
             self.next_steps(rest);
         } else if !rest.is_empty() {
             journal::draw(self.cx, self.theme, RowWriter::new(rest, self.buf));
