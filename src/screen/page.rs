@@ -68,9 +68,9 @@ pub(crate) trait Page {
         false
     }
 
-    /// Whether the page has a picture of the cluster, so that the sidebar needs none.
-    fn shows_cluster(&self) -> bool {
-        false
+    /// Whether the sidebar gets a picture of the cluster. A page with its own needs none.
+    fn wants_picture(&self) -> bool {
+        true
     }
 
     /// The pane below the page in a tall window; `None` gives the page the full height.

@@ -33,7 +33,12 @@ pub fn view(model: &Model, frame: &mut Frame<'_>) {
 fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
     let page = model.current_page();
     let has_extras = !page.fills_window(model);
-    let bottom_pane = page.bottom_pane(model).filter(|_| has_extras && model.overlay.is_none());
+    let (_, below_header) = layout::split_top(area, 1);
+    let (behind_dialogs, _) = layout::split_bottom(below_header, 2);
+    let is_help = model.overlay == Some(Overlay::Help);
+    let help_area = is_help.then(|| help::dialog_area(model, theme, behind_dialogs)).flatten();
+    let overlay = model.overlay.filter(|_| help_area.is_none());
+    let bottom_pane = page.bottom_pane(model).filter(|_| has_extras && overlay.is_none());
     let timeline = model.replay.as_ref().filter(|replay| !replay.following);
     let is_why = model.overlay == Some(Overlay::Why);
     let extras = Extras {
@@ -44,7 +49,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     let parts = Parts::new(area, extras);
     let buf = frame.buffer_mut();
     header::draw(model, theme, &parts, buf);
-    if let Some(overlay) = model.overlay.filter(|_| !is_why || parts.sidebar.is_none()) {
+    if let Some(overlay) = overlay.filter(|_| !is_why || parts.sidebar.is_none()) {
         draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf));
     } else {
         let body = prediction::draw(model, theme, parts.body, buf);
@@ -63,11 +68,13 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
         replay::draw_progress_bar(replay, theme, area, buf);
     }
     hints::draw(model, theme, &parts, buf);
+    if let Some(area) = help_area {
+        theme.fade(behind_dialogs, buf);
+        help::draw_dialog(model, theme, area, buf);
+    }
     if let Some(dialog) = model.dialogs.front() {
-        let (_, below_header) = layout::split_top(area, 1);
-        let (behind, _) = layout::split_bottom(below_header, 2);
-        theme.fade(behind, buf);
-        if let Some(position) = dialog::draw(model, dialog, theme, behind, buf) {
+        theme.fade(behind_dialogs, buf);
+        if let Some(position) = dialog::draw(model, dialog, theme, behind_dialogs, buf) {
             frame.set_cursor_position(position);
         }
     }

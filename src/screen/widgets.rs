@@ -24,6 +24,7 @@ pub(crate) mod log;
 pub(crate) mod logo;
 pub mod member_table;
 pub(crate) mod menu;
+pub(crate) mod numbered_steps;
 pub(crate) mod overview;
 pub(crate) mod panel;
 pub(crate) mod picture;

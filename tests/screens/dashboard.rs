@@ -111,6 +111,8 @@ fn assert_agreement(screen: &str, signs: &str, is_ascii: bool, has_picture: bool
         let count =
             if is_unknown { "state unknown".to_owned() } else { format!("{up} of {voters} up") };
         assert!(screen.contains(&count), "{count}\n{screen}");
+        let chart = rows.iter().find(|row| row.contains(" members  ") && !is_unknown);
+        assert!(chart.is_none_or(|row| row.contains(&format!("  {up} up "))), "{screen}");
     }
 }
 
@@ -142,6 +144,31 @@ fn the_header_the_picture_and_the_table_agree_at_every_size_and_in_every_state()
                 "a symbol is lost:\n{ascii}"
             );
         }
+    }
+}
+
+#[test]
+fn setup_advice_is_not_shown_during_a_problem() {
+    for (signs, has_advice) in [("+++", true), ("++x", false), ("+xx", false)] {
+        let mut scene = Scene::new(3, SHORT);
+        scene.poll(signs);
+        let screen = draw(&scene.model, 200, 50).backend().to_string();
+        assert_eq!(screen.contains("What to do next"), has_advice, "{screen}");
+    }
+}
+
+#[test]
+fn the_help_is_a_dialog_in_a_large_window_and_never_scrolls_out_of_view() {
+    let mut scene = Scene::new(3, SHORT);
+    scene.poll("+++");
+    key(&mut scene.model, KeyCode::Char('?'));
+    for _ in 0..9 {
+        key(&mut scene.model, KeyCode::PageDown);
+    }
+    assert_shows(&scene.model, &["WAL  "], &["Your cluster is up"]);
+    let screen = draw(&scene.model, 200, 50).backend().to_string();
+    for text in ["Your cluster is up", "Ctrl-C", "WAL  ", "○ not started"] {
+        assert!(screen.contains(text), "{text}\n{screen}");
     }
 }
 

@@ -180,7 +180,7 @@ impl Page for Backups {
         widgets::lesson::sections(&lesson::backups(), theme, writer, true, skip);
     }
 
-    fn shows_cluster(&self) -> bool {
-        true
+    fn wants_picture(&self) -> bool {
+        false
     }
 }

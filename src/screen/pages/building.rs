@@ -146,8 +146,8 @@ impl Page for Building {
         vec![(StepStatus::Done, "Welcome"), (StepStatus::Current, "Machines")]
     }
 
-    fn shows_cluster(&self) -> bool {
-        true
+    fn wants_picture(&self) -> bool {
+        false
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {

@@ -99,8 +99,8 @@ impl Page for Changes {
         cluster_overview::draw(cx, theme, &mut writer);
     }
 
-    fn shows_cluster(&self) -> bool {
-        true
+    fn wants_picture(&self) -> bool {
+        false
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

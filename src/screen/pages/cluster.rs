@@ -286,8 +286,8 @@ impl Page for Cluster {
         effects
     }
 
-    fn shows_cluster(&self) -> bool {
-        true
+    fn wants_picture(&self) -> bool {
+        false
     }
 
     fn fills_window(&self, cx: &Context) -> bool {

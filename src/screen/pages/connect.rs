@@ -176,8 +176,8 @@ impl Page for Connect {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn shows_cluster(&self) -> bool {
-        true
+    fn wants_picture(&self) -> bool {
+        false
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

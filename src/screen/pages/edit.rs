@@ -189,7 +189,7 @@ impl Page for Edit {
         sidebar::paragraphs(writer, &lines, skip);
     }
 
-    fn shows_cluster(&self) -> bool {
-        true
+    fn wants_picture(&self) -> bool {
+        false
     }
 }

@@ -1,19 +1,27 @@
 //! Opens a cluster that is already running: asks for one login, and before any key is copied.
 
-use ratatui::{
-    buffer::Buffer,
-    text::{Line, Span},
-};
+use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
-use crate::screen::{
-    Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
-    importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
-    input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
-    widgets::{
-        buttons::choice, cluster_file, layout::Parts, panel::Panel, questions,
-        row_writer::RowWriter, sidebar, theme::Theme,
+use crate::{
+    screen::{
+        Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
+        importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
+        input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
+        widgets::{
+            buttons::choice,
+            cluster_file,
+            header::cells,
+            layout::{Parts, split_bottom},
+            numbered_steps::{self, NumberedStep},
+            panel::{FRAME_ROWS, Panel},
+            questions,
+            row_writer::RowWriter,
+            sidebar,
+            theme::Theme,
+        },
     },
+    training::lesson::Block,
 };
 
 const HELP: &str = "Any machine whose member is up, as HOST or USER@HOST. quorate reads the other \
@@ -25,50 +33,52 @@ const KEY_CHOICES: [(&str, &str); 2] = [
 ];
 /// The least that is worth a second panel, with the frames of both, in rows.
 const MIN_SPARE_ROWS: usize = 10;
-const STEP_INDENT: &str = "              ";
-/// Each step's title, summary and details.
-const STEPS: [(&str, &str, &[&str]); 5] = [
+/// Each step's title, summary and reason.
+const STEPS: [(&str, &str, &str); 5] = [
     (
         "Find",
         "reads the running etcd on one machine",
-        &[
-            "Its flags, variables or configuration file name its data, its URLs and its certificates.",
-            "That works for kubespray, kubeadm, autobase, Pigsty, a package, or a unit of your own.",
-        ],
+        "Its settings name its data, its URLs and its certificates. That works for kubespray, \
+         kubeadm, autobase, Pigsty, a package, or a unit of your own.",
     ),
     (
         "Members",
         "logs in to the other members",
-        &[
-            "etcd's member list has their addresses. A member that is down is noted, and still listed.",
-        ],
+        "etcd's member list has their addresses. A member that is down is noted, and still listed.",
     ),
     (
         "Keys",
         "asks before it copies a private key",
-        &["`status` and the cluster page need a key. Backups work without one."],
+        "The cluster page needs a key. Backups work without one. To add the keys later, repeat the \
+         import.",
     ),
     (
         "Save",
         "writes cluster.toml and the certificates",
-        &["The folder also gets cluster.lock, with the cluster's ID. No machine is changed."],
+        "The folder also gets cluster.lock, with the cluster's ID. No machine is changed.",
     ),
     (
         "Open",
         "shows the cluster page",
-        &[
-            "From there, you can watch the members and back them up.",
-            "Changes need a takeover. It restarts one member at a time, after you have seen its plan.",
-        ],
+        "From there, you can watch the members and back them up. Changes need a takeover. It \
+         restarts one member at a time, after you have seen its plan.",
     ),
 ];
+
+/// Each kind of cluster, and what quorate can do with it.
+const SUPPORT: [(&str, &str); 4] = [
+    ("systemd, with TLS", "status and backups; changes after a takeover"),
+    ("no TLS", "status and backups; changes after `quorate enable-tls`"),
+    ("containers or static pods", "status and backups"),
+    ("a separate CA for peers", "status and backups"),
+];
+/// The room below the form from which [`SUPPORT`] gets a panel, in columns and rows.
+const SUPPORT_ROOM: (u16, u16) = (90, 32);
 
 #[derive(Debug, Default)]
 pub struct Import {
     questions: Questions,
     stage: Stage,
-    /// The cluster file of the cluster that was found last.
-    file: String,
     is_busy: bool,
     error: Option<String>,
 }
@@ -81,7 +91,22 @@ enum Stage {
         cluster: FoundCluster,
         copy_keys: bool,
     },
-    Saved(SavedCluster),
+    Saved {
+        cluster: SavedCluster,
+        /// The text of its cluster file.
+        file: String,
+    },
+}
+
+impl Stage {
+    fn file(&self) -> Option<&str> {
+        match self {
+            Self::Asking => None,
+            Self::Found { cluster: FoundCluster { file, .. }, .. } | Self::Saved { file, .. } => {
+                Some(file)
+            }
+        }
+    }
 }
 
 impl Import {
@@ -89,10 +114,12 @@ impl Import {
         (self.is_busy, cx.notice) = (false, None);
         match report {
             ImportReport::Found(cluster) => {
-                self.file.clone_from(&cluster.file);
                 self.stage = Stage::Found { cluster, copy_keys: false };
             }
-            ImportReport::Saved(saved) => self.stage = Stage::Saved(saved),
+            ImportReport::Saved(cluster) => {
+                let file = self.stage.file().unwrap_or_default().to_owned();
+                self.stage = Stage::Saved { cluster, file };
+            }
             ImportReport::Failed(message) => self.error = Some(message),
         }
         vec![Effect::AcceptPrompts(false)]
@@ -150,7 +177,7 @@ impl Import {
                     }
                 }
             }
-            Stage::Saved(saved) => {
+            Stage::Saved { cluster: saved, .. } => {
                 let headline = format!("Saved {}. No machine was changed.", cx.path(&saved.file));
                 writer.message(theme.ok(), &headline);
                 writer.blank();
@@ -160,25 +187,14 @@ impl Import {
     }
 }
 
-/// Each step gets its details if they all fit.
 fn draw_overview(theme: &Theme, mut writer: RowWriter<'_>) {
-    let write = |writer: &mut RowWriter<'_>, has_details: bool| {
-        for (number, (title, summary, details)) in (1..).zip(STEPS) {
-            let number = Span::styled(format!("{number}  "), theme.accent);
-            writer.put(0, Line::from(vec![number, Span::styled(title, theme.strong)]));
-            writer.wrapped(STEP_INDENT, STEP_INDENT, summary, theme.plain);
-            if has_details {
-                for detail in details {
-                    writer.wrapped(STEP_INDENT, STEP_INDENT, detail, theme.dim);
-                }
-                writer.blank();
-            }
-        }
-    };
-    let rows = Panel::measure(&mut writer, |writer| write(writer, true));
+    let steps = STEPS.map(|(title, summary, reason)| NumberedStep {
+        title,
+        summary: summary.to_owned(),
+        reason: vec![Block::Text(reason)],
+    });
     let mut writer = Panel::new("How an import works").fill(theme, &mut writer, 0);
-    let has_details = rows <= writer.rows_left();
-    write(&mut writer, has_details);
+    numbered_steps::draw(&steps, theme, &mut writer, 0);
 }
 
 impl Page for Import {
@@ -193,8 +209,10 @@ impl Page for Import {
                 vec![enter("save"), KeyHint::arrows_up_down("choose"), back, quit]
             }
             Stage::Found { .. } => vec![enter("save"), back, quit],
-            Stage::Saved(saved) if saved.can_open => vec![enter("open"), back, quit],
-            Stage::Saved(_) => vec![back, quit],
+            Stage::Saved { cluster: saved, .. } if saved.can_open => {
+                vec![enter("open"), back, quit]
+            }
+            Stage::Saved { .. } => vec![back, quit],
         }
     }
 
@@ -204,7 +222,7 @@ impl Page for Import {
             Stage::Asking => "Nothing changes on the machines, and no process restarts.",
             Stage::Found { .. } if self.is_busy => "Saving, and asking the members.",
             Stage::Found { .. } => "No file has been written yet, and no key has been read.",
-            Stage::Saved(_) => "From now on, the cluster is listed on Welcome.",
+            Stage::Saved { .. } => "From now on, the cluster is listed on Welcome.",
         }
         .to_owned()
     }
@@ -225,7 +243,7 @@ impl Page for Import {
                 return self.start(ImportJob::Save { copy_keys });
             }
             (Stage::Found { copy_keys, .. }, _) => *copy_keys = command == Command::Down,
-            (Stage::Saved(saved), _) => return saved.open(cx),
+            (Stage::Saved { cluster: saved, .. }, _) => return saved.open(cx),
         }
         Vec::new()
     }
@@ -255,15 +273,22 @@ impl Page for Import {
             return write(&mut panel.fill(theme, &mut writer, 0));
         }
         write(&mut panel.around(theme, &mut writer, rows));
-        match self.stage {
-            Stage::Asking => draw_overview(theme, writer),
-            Stage::Found { .. } => {
-                cluster_file::draw(&self.file, "from the members", "not saved yet", theme, writer);
-            }
-            Stage::Saved(_) => {
-                cluster_file::draw(&self.file, "from the members", "saved", theme, writer);
-            }
-        }
+        let (area, buf) = writer.take(writer.rows_left());
+        let has_room = area.width >= SUPPORT_ROOM.0 && area.height >= SUPPORT_ROOM.1;
+        let (area, support) =
+            split_bottom(area, if has_room { cells(SUPPORT.len()) + FRAME_ROWS } else { 0 });
+        let rows = SUPPORT.map(|(kind, works)| theme.labeled(kind, 28, works));
+        Panel::new("What works afterwards").draw(theme, support, buf).lines(rows);
+        let writer = RowWriter::new(area, buf);
+        let Some(file) = self.stage.file() else { return draw_overview(theme, writer) };
+        let state =
+            if matches!(self.stage, Stage::Saved { .. }) { "saved" } else { "not saved yet" };
+        cluster_file::draw(file, "from the members", state, theme, writer);
+    }
+
+    fn wants_picture(&self) -> bool {
+        // Beside a cluster that was found, the example would be taken for it.
+        matches!(self.stage, Stage::Asking)
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
@@ -285,7 +310,7 @@ impl Page for Import {
         let current = match self.stage {
             Stage::Asking => 0,
             Stage::Found { .. } => 1,
-            Stage::Saved(_) => 2,
+            Stage::Saved { .. } => 2,
         };
         let steps = ["Login", "Keys", "Open"].into_iter().enumerate();
         steps.map(|(index, name)| (StepStatus::for_index(index, current), name)).collect()

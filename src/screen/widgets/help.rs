@@ -1,6 +1,11 @@
 //! The help overlay (`?`): key bindings, an etcd glossary, and a legend of symbols.
 
-use ratatui::text::{Line, Span};
+use ratatui::{
+    buffer::Buffer,
+    layout::{Margin, Rect},
+    text::{Line, Span},
+    widgets::{Clear, Widget},
+};
 
 use super::{
     header::cells,
@@ -18,15 +23,51 @@ use crate::{
 };
 
 const DESCRIPTION_COLUMN: usize = 10;
+/// Wide enough for the legend, and for most definitions in one line.
+const DIALOG_WIDTH: u16 = 96;
+/// The least of the page that stays visible around the dialog.
+const DIALOG_MARGIN: Margin = Margin::new(6, 2);
 
-/// Lists the keys of the page below, which work once the help is closed.
+/// The middle of `area`, if the whole help fits there. Otherwise, the help replaces the page.
+pub(crate) fn dialog_area(model: &Model, theme: &Theme, area: Rect) -> Option<Rect> {
+    let rows = lines(model, theme, (DIALOG_WIDTH - FRAME_COLUMNS).into()).len();
+    // A blank row and the legend follow the text.
+    let (height, room) = (cells(rows + 2) + FRAME_ROWS, area.inner(DIALOG_MARGIN));
+    let x = room.x + room.width.checked_sub(DIALOG_WIDTH)? / 2;
+    let y = room.y + room.height.checked_sub(height)? / 2;
+    Some(Rect::new(x, y, DIALOG_WIDTH, height))
+}
+
+pub(crate) fn draw_dialog(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    Clear.render(area.outer(Margin::new(1, 0)), buf);
+    let mut writer = panel().draw(theme, area, buf);
+    writer.lines(lines(model, theme, writer.width()));
+    writer.blank();
+    writer.line(legend(theme, writer.width()));
+}
+
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
-    let mut inner = Panel::new("Keys on this page").active(true).fill(theme, &mut writer, 1);
-    let title = [Line::default(), Span::styled("Glossary", theme.strong).into()];
-    let glossary = title.into_iter().chain(glossary(theme, inner.width()).into_iter().flatten());
-    let lines = key_lines(model, theme).into_iter().chain(glossary);
-    inner.lines(lines.skip(model.scroll_offset));
+    let mut inner = panel().fill(theme, &mut writer, 1);
+    let lines = lines(model, theme, inner.width());
+    let skip = model.scroll_offset.min(lines.len().saturating_sub(inner.rows_left()));
+    inner.lines(lines.into_iter().skip(skip));
     inner.overflow_hint(theme.muted("… PgDn: more keys and a glossary"));
+    writer.put(1, legend(theme, writer.width().saturating_sub(1)));
+}
+
+fn panel() -> Panel {
+    Panel::new("Keys on this page").active(true)
+}
+
+/// The keys of the page below, which work once the help is closed, and the glossary.
+fn lines(model: &Model, theme: &Theme, cells: usize) -> Vec<Line<'static>> {
+    let mut lines = key_lines(model, theme);
+    lines.extend([Line::default(), Span::styled("Glossary", theme.strong).into()]);
+    lines.extend(glossary(theme, cells).into_iter().flatten());
+    lines
+}
+
+fn legend(theme: &Theme, cells: usize) -> Line<'static> {
     let legend = [
         (theme.ok(), "done"),
         (theme.error(), "failed"),
@@ -39,11 +80,11 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     ];
     let mut line = Line::default();
     for (symbol, word) in legend {
-        if line.width() + word.len() + 3 < writer.width() {
-            line.extend([" ".into(), symbol, theme.muted(format!(" {word} "))]);
+        if line.width() + word.len() + 2 <= cells {
+            line.extend([symbol, theme.muted(format!(" {word}  "))]);
         }
     }
-    writer.line(line);
+    line
 }
 
 /// Fills the rest of an area with as many whole entries of the glossary as fit.
@@ -67,18 +108,30 @@ pub(crate) fn glossary_rows(theme: &Theme, width: u16) -> u16 {
     cells(entries.iter().map(Vec::len).sum()) + FRAME_ROWS
 }
 
+/// Neighbors with the same label, such as `↑` and `↓`, share a line.
 fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
     let key_hints = key_hints::hints_without_overlay(model);
-    let keys = KEYS.iter().filter_map(|key| {
-        let binding = key_hints.iter().find(|hint| hint.commands.contains(&key.command))?;
-        let label = match binding.help_for(key.command) {
+    let mut rows: Vec<(String, &str)> = Vec::new();
+    for key in KEYS {
+        let Some(hint) = key_hints.iter().find(|hint| hint.commands.contains(&key.command)) else {
+            continue;
+        };
+        let label = match hint.help_for(key.command) {
             "" => key.description,
             label => label,
         };
-        let name = Span::styled(text::pad_to_width(key.name, DESCRIPTION_COLUMN), theme.accent);
-        Some(Line::from(vec![name, label.to_owned().into()]))
-    });
-    keys.collect()
+        let fits =
+            |names: &str| text::width(names) + 1 + text::width(key.name) < DESCRIPTION_COLUMN;
+        match rows.last_mut() {
+            Some((names, last)) if *last == label && fits(names) => names.extend([" ", key.name]),
+            _ => rows.push((key.name.to_owned(), label)),
+        }
+    }
+    let line = |(names, label): (String, &str)| {
+        let names = Span::styled(text::pad_to_width(&names, DESCRIPTION_COLUMN), theme.accent);
+        Line::from(vec![names, label.to_owned().into()])
+    };
+    rows.into_iter().map(line).collect()
 }
 
 /// The lines of each entry. In a narrow area, a definition is below its term.

@@ -39,20 +39,20 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
         return draw(model, theme, RowWriter::new(area, buf));
     }
     draw(model, theme, RowWriter::new(text, buf));
-    let (shows_cluster, has_run) =
-        (model.current_page().shows_cluster(), !model.run.nodes.is_empty());
+    let (has_picture, has_run) =
+        (model.current_page().wants_picture(), !model.run.nodes.is_empty());
     let wanted = spare.height.saturating_sub(help::glossary_rows(theme, area.width));
-    let rows = match (shows_cluster, has_run) {
-        (true, true) if model.succeeded() => facts::PANEL_ROWS,
-        (true, _) => 0,
-        (false, _) => wanted.clamp(cluster_panel::rows(area.width).min(13), MAX_PICTURE_ROWS),
+    let rows = match (has_picture, has_run) {
+        (false, true) if model.succeeded() => facts::PANEL_ROWS,
+        (false, _) => 0,
+        (true, _) => wanted.clamp(cluster_panel::rows(area.width).min(13), MAX_PICTURE_ROWS),
     };
     let is_alone = rows > 0 && spare.height < rows + MIN_SPARE_ROWS;
     let (top, glossary) = split_top(spare, if is_alone { spare.height } else { rows });
-    match (shows_cluster, has_run) {
-        (true, _) => facts::draw_panel(model, theme, top, buf),
-        (false, true) => cluster_panel::draw(model, theme, top, buf),
-        (false, false) => sketch::draw(model, theme, top, buf),
+    match (has_picture, has_run) {
+        (false, _) => facts::draw_panel(model, theme, top, buf),
+        (true, true) => cluster_panel::draw(model, theme, top, buf),
+        (true, false) => sketch::draw(model, theme, top, buf),
     }
     help::draw_glossary(theme, &mut RowWriter::new(glossary, buf));
 }

@@ -84,7 +84,11 @@ pub(crate) fn wrap_code(line: &str, cells: usize) -> Vec<String> {
     let mut remaining = line.to_owned();
     while width(&remaining) > cells {
         let min_offset = if lines.is_empty() { indent } else { inset.len() };
-        let Some(offset) = break_offset(&remaining, cells, min_offset) else { break };
+        // A backslash that continues a command stays with the word before it.
+        let is_whole = |offset: &usize| remaining.get(*offset..) != Some("\\");
+        let offset = |cells| break_offset(&remaining, cells, min_offset);
+        let earlier = || offset(cells.saturating_sub(2));
+        let Some(offset) = offset(cells).filter(is_whole).or_else(earlier) else { break };
         let rest = remaining.split_off(offset);
         lines.push(remaining.trim_end().to_owned());
         remaining = format!("{inset}{}", rest.trim_start_matches(' '));
@@ -200,6 +204,7 @@ mod tests {
             ("  --key=/etc/etcd/key.pem", 20, vec!["  --key=", "    /etc/etcd/key.pe", "    m"]),
             ("a=1.1.1.1,2.2.2.2,3.3.3.3", 18, vec!["a=1.1.1.1,2.2.2.2,", "  3.3.3.3"]),
             ("日本語", 4, vec!["日本", "  語"]),
+            ("apt-get install -y \\", 18, vec!["apt-get install", "  -y \\"]),
         ] {
             assert_eq!(wrap_code(line, cells), expected, "{line:?} in {cells}");
         }

@@ -34,7 +34,7 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
     let role = if page.ended.is_some() { theme.good } else { theme.busy };
     let [done, rest] =
         theme.bar(page.percent.into(), 100, progress.width().saturating_sub(6), role);
-    progress.line(Line::from(vec![done, rest, format!(" {:>3} %", page.percent).into()]));
+    progress.line(Line::from(vec![done, rest, format!(" {:>4}%", page.percent).into()]));
     progress.line(match page.ended {
         Some(_) => Line::from(vec![theme.ok(), " the machines are up".into()]),
         None => theme.muted(text::fit(&page.task, progress.width())).into(),

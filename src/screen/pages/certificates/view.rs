@@ -37,6 +37,15 @@ const NO_FOLDER_HELP: [&str; 2] = [
      .p12, under any names. quorate finds out what each file is, and whether etcd would accept it.",
 ];
 
+const NEW_FILES: [(&str, &str); 4] = [
+    ("ca.pem", "the CA's certificate; every node gets it"),
+    ("ca-key.pem", "signs certificates; stays on this computer"),
+    ("kubernetes.pem", "the members' certificate; every node gets it"),
+    ("kubernetes-key.pem", "its private key; every node gets it"),
+];
+/// The longest row of [`NEW_FILES`], in cells.
+const NEW_FILES_WIDTH: usize = 67;
+
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let has = |choice| focus_order(cx).contains(&Focus::Choice(choice));
     let rows = 1 + usize::from(has(Choice::Request)) + usize::from(has(Choice::OtherFolder));
@@ -71,10 +80,7 @@ fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         writer.blank();
     }
     match &cx.certificates.folder {
-        Folder::Unset => NO_FOLDER_HELP.iter().for_each(|text| {
-            writer.paragraph(text);
-            writer.blank();
-        }),
+        Folder::Unset => draw_new_files(theme, writer),
         Folder::Reading(_) => writer.message(theme.running(), "reading every file"),
         Folder::Failed(_, message) => writer.message(theme.error(), message),
         Folder::Read(_, contents) => {
@@ -84,6 +90,21 @@ fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             writer.overflow_hint(theme.more("w"));
         }
     }
+}
+
+fn draw_new_files(theme: &Theme, writer: &mut RowWriter<'_>) {
+    let [created, own] = NO_FOLDER_HELP;
+    writer.paragraph(created);
+    writer.blank();
+    let needed = NEW_FILES.len() + 1 + text::wrap(own, writer.width(), "", "").len();
+    if needed <= writer.rows_left() && writer.width() >= NEW_FILES_WIDTH {
+        for (name, purpose) in NEW_FILES {
+            let name = Span::styled(format!("  {name:21}"), theme.strong);
+            writer.line(vec![name, theme.muted(purpose)]);
+        }
+        writer.blank();
+    }
+    writer.paragraph(own);
 }
 
 fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {

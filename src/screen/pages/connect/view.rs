@@ -14,7 +14,7 @@ use crate::{
         Context,
         widgets::{
             cluster_overview,
-            panel::{FRAME_ROWS, Panel},
+            panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
             questions,
             row_writer::RowWriter,
             text::{self, capitalize},
@@ -25,6 +25,8 @@ use crate::{
 
 /// The rows that a long list leaves for the name's panel.
 const NAME_PANEL_ROWS: usize = 3;
+/// The least that is worth a panel below a result, with the frames of both, in rows.
+const MIN_SPARE_ROWS: usize = 10;
 
 pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let clients = page.clients();
@@ -67,8 +69,7 @@ fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Sp
 pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some((client, result)) = &page.result else { return };
     let panel = Panel::new(format!("Connect {client}")).active(true);
-    let mut writer = panel.fill(theme, &mut writer, 0);
-    let width = writer.width();
+    let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
     let lines = match result {
         Ok(outcome) => outcome_lines(outcome, cx, theme, width),
         Err(error) => {
@@ -78,7 +79,13 @@ pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut write
             lines
         }
     };
-    writer.lines(lines.into_iter().skip(cx.scroll_offset));
+    if lines.len() + MIN_SPARE_ROWS <= writer.rows_left() {
+        panel.around(theme, &mut writer, lines.len()).lines(lines);
+        return cluster_overview::draw(cx, theme, &mut writer);
+    }
+    let mut writer = panel.fill(theme, &mut writer, 0);
+    let skip = cx.scroll_offset.min(lines.len().saturating_sub(writer.rows_left()));
+    writer.lines(lines.into_iter().skip(skip));
     writer.overflow_hint(theme.more("PgDn"));
 }
 
