@@ -11,7 +11,7 @@ use crate::machines::support::{
 
 /// What a member's settings say before and after it has joined, and that the two other lines are there.
 const SETTLED: &str = "\
-sort /etc/default/etcd | grep -v '^ETCD_INITIAL_CLUSTER\\(_STATE\\)\\?=' | sha256sum
+sort /etc/default/etcd | grep -v -e '^ETCD_INITIAL_CLUSTER\\(_STATE\\)\\?=' -e '^# Rewritten after the join' | sha256sum
 grep -c '^ETCD_INITIAL_CLUSTER\\(_STATE\\)\\?=' /etc/default/etcd
 ";
 
@@ -29,7 +29,7 @@ fn killed_when(lab: &Lab, packages: bool, what: &str, when: impl Fn(&RunEvent) -
     for node in lab.nodes() {
         for line in lab.run_on(node, &sums).lines() {
             // The package's own settings are comments alone, and whole as well. Those of a member that
-            // has not joined yet differ in two lines.
+            // has not joined yet differ in two lines and a comment.
             let settings = line.ends_with(" /etc/default/etcd");
             let right = whole[node].contains(line)
                 || line == comments
