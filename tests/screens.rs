@@ -164,6 +164,14 @@ fn pages() {
 /// The keys that lead from the review, past the Preflight lesson, to Certificates.
 const TO_CERTIFICATES: &[(u64, &[KeyCode])] = &[(800, &[KeyCode::Enter, KeyCode::Enter])];
 
+#[test]
+fn the_panel_of_all_nodes_leaves_none_out() {
+    let model = play(HEALTHY, TO_CERTIFICATES, 500);
+    let screen = draw(&model, 120, 40).backend().to_string();
+    let (_, panel) = screen.split_once("All nodes").expect("the panel");
+    assert!((1..=5).all(|number| panel.contains(&format!("│ icc-etcd-{number} "))), "{screen}");
+}
+
 /// Guided mode: the lesson of a finished step, and a step before, during and after its run.
 #[test]
 fn step_by_step() {

@@ -57,19 +57,20 @@ pub(crate) fn draw_selected_or_all(cx: &Context, theme: &Theme, area: Rect, buf:
     }
 }
 
-/// Each node with its latest task.
+/// Each node with its latest task. If not all of those fit, the nodes get equal shares of the rows.
 pub(crate) fn draw_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let mut writer = Panel::new("All nodes").draw(theme, area, buf);
-    let width = writer.width();
-    for (index, node) in cx.run.nodes.iter().enumerate() {
-        let task = current_task(cx, node).map(|task| task_lines(task, theme, width));
-        let lines = task.unwrap_or_else(|| survey_lines(node, theme, width));
+    let (width, rows) = (writer.width(), writer.rows_left());
+    let entry = |(index, node): (usize, &NodeState)| {
         let (_, style) = theme.pointer(index == cx.node);
-        if lines.len() < writer.rows_left() {
-            writer.line(Span::styled(node.plan.name.to_string(), style.patch(theme.strong)));
-            writer.lines(lines);
-        }
-    }
+        let name = Line::styled(node.plan.name.to_string(), style.patch(theme.strong));
+        let task = current_task(cx, node).map(|task| task_lines(task, theme, width));
+        [vec![name], task.unwrap_or_else(|| survey_lines(node, theme, width))].concat()
+    };
+    let entries: Vec<_> = cx.run.nodes.iter().enumerate().map(entry).collect();
+    let all_fit = entries.iter().map(Vec::len).sum::<usize>() <= rows;
+    let share = if all_fit { rows } else { (rows / entries.len()).max(1) };
+    writer.lines(entries.into_iter().flat_map(|lines| lines.into_iter().take(share)));
 }
 
 /// The task that is running on the node, or else the one that ran last.

@@ -144,12 +144,17 @@ impl Dashboard<'_> {
         let has_side_details = right.width >= 44 && right.height >= details_rows + MIN_PANEL_ROWS;
         let (picture, details) =
             split_bottom(right, if has_side_details { details_rows } else { 0 });
-        // During a problem, the menu has the next step.
+        // During a problem, the menu has the next step, and the history helps more.
         let is_well = live::if_unhealthy(self.cx).is_none();
-        let (picture, next_steps) =
-            split_bottom(picture, if is_well && picture.height >= 28 { 10 } else { 0 });
+        let has_journal = live::has_vitals(self.cx) && live::journal::has_panel(self.cx);
+        let has_spare = picture.height >= 28 && (is_well || has_journal);
+        let (picture, spare) = split_bottom(picture, if has_spare { 10 } else { 0 });
         cluster_panel::draw(self.cx, self.theme, picture, self.buf);
-        self.next_steps(next_steps);
+        if is_well {
+            self.next_steps(spare);
+        } else {
+            history::draw(self.cx, self.theme, spare, self.buf);
+        }
         self.details(details);
         let chart_rows =
             if left.height < 2 * MIN_PANEL_ROWS { left.height } else { (left.height / 2).min(15) };
@@ -161,13 +166,12 @@ impl Dashboard<'_> {
         } else {
             self.details(charts);
         }
-        let has_journal = live::journal::has_panel(self.cx);
-        if !live::has_vitals(self.cx) || !has_journal && !is_well {
-            history::draw(self.cx, self.theme, rest, self.buf);
-        } else if !has_journal {
-            self.next_steps(rest);
-        } else if !rest.is_empty() {
+        if has_journal {
             journal::draw(self.cx, self.theme, RowWriter::new(rest, self.buf));
+        } else if is_well && live::has_vitals(self.cx) {
+            self.next_steps(rest);
+        } else {
+            history::draw(self.cx, self.theme, rest, self.buf);
         }
     }
 
