@@ -2,6 +2,7 @@
 
 use std::{
     io::{self, PipeReader, PipeWriter},
+    iter,
     os::fd::AsFd,
     sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel},
     thread,
@@ -22,6 +23,9 @@ const JOIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// With a zero timeout, crossterm 0.29 would not poll at all. It is built with `use-dev-tty`,
 /// because its default backend delays the rest of a long paste until the next key.
 const MIN_POLL_TIMEOUT: Duration = Duration::from_millis(1);
+/// crossterm checks its timeout before its buffer, so a thread that is preempted during a poll is told
+/// that there is no key. The buffered keys would then wait for the next one.
+const POLL_ATTEMPTS: usize = 3;
 
 /// Reads the terminal until dropped.
 pub(crate) struct Input {
@@ -68,7 +72,7 @@ fn forward(messages: &SyncSender<Msg>, stop_rx: &PipeReader) -> io::Result<()> {
                 return Ok(());
             }
         }
-        while event::poll(MIN_POLL_TIMEOUT)? {
+        while has_event(|| event::poll(MIN_POLL_TIMEOUT))? {
             if let Some(msg) = translate(event::read()?)
                 && messages.send(msg).is_err()
             {
@@ -78,11 +82,29 @@ fn forward(messages: &SyncSender<Msg>, stop_rx: &PipeReader) -> io::Result<()> {
     }
 }
 
+fn has_event(poll: impl FnMut() -> io::Result<bool>) -> io::Result<bool> {
+    let mut results = iter::repeat_with(poll).take(POLL_ATTEMPTS);
+    results.find(|result| !matches!(result, Ok(false))).unwrap_or(Ok(false))
+}
+
 fn translate(event: Event) -> Option<Msg> {
     match event {
         Event::Key(key) => Some(Msg::Key(key)),
         Event::Paste(text) => Some(Msg::Paste(text)),
         Event::Resize(columns, rows) => Some(Msg::Resized(columns, rows)),
         Event::FocusGained | Event::FocusLost | Event::Mouse(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_poll_that_was_preempted_strands_no_key() {
+        let mut results = [false, true].into_iter();
+        assert!(has_event(|| Ok(results.next().unwrap())).unwrap());
+        assert!(!has_event(|| Ok(false)).unwrap());
+        assert!(has_event(|| Err(io::ErrorKind::BrokenPipe.into())).is_err());
     }
 }
