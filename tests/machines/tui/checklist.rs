@@ -109,20 +109,26 @@ pub(crate) fn follow_checklist(
         let is_alone = screen.contains("✓ starts at boot") && screen.contains("Not stuck");
         is_alone || screen.contains("All done.")
     };
+    let is_true = |goal: &str| inspect(node, &format!("{ETCDCTL}{}\n", confirmation(goal)));
     let confirm = |goal: &str, screen: &str| {
-        let script = format!("{ETCDCTL}{}\n", confirmation(goal));
-        assert!(inspect(node, &script), "{goal:?} is not true on {node}:\n{screen}");
+        assert!(is_true(goal), "{goal:?} is not true on {node}:\n{screen}");
     };
-    let mut reached = Vec::new();
+    let (mut reached, mut ticked) = (Vec::new(), Vec::new());
     loop {
         session.wait_until("a command to type", STEP_TIMEOUT_FACTOR, |screen| {
             is_over(screen) || shown_command(screen).is_some() && is_at_prompt(screen)
         });
         let screen = session.text();
         assert!(screen.contains(&format!("root@{node}")), "{screen}");
-        for goal in goals(&screen, "✓ ") {
-            confirm(&goal, &screen);
+        if let Some(goal) = goals(&screen, "✓ ").into_iter().find(|goal| !is_true(goal)) {
+            // The rows of a check arrive one by one, so a frame can still have a tick that the last
+            // command has made false. Any other false tick fails.
+            assert!(ticked.contains(&goal), "{goal:?} is not true on {node}:\n{screen}");
+            let what = format!("end of the false tick for {goal:?}");
+            session.wait_until(&what, 1, |now| !goals(now, "✓ ").contains(&goal));
+            continue;
         }
+        ticked = goals(&screen, "✓ ");
         let Some(command) = shown_command(&screen).filter(|_| !is_over(&screen)) else {
             return reached;
         };

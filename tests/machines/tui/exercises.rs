@@ -184,10 +184,21 @@ pub(super) fn repair_by_hand(
 ) {
     session.press("s");
     let node = shell_node(session);
-    for (index, step) in fault.steps.iter().enumerate() {
-        session.wait_longer(&format!("✗ {}", step.goal), STEP_TIMEOUT_FACTOR);
+    // systemd keeps restarting a failed etcd, so this step can pass as soon as the cause is gone.
+    let restart = fault.steps.iter().position(|step| step.goal == "etcd is running");
+    if let Some(index) = restart {
+        session.wait_longer("✗ etcd is running", STEP_TIMEOUT_FACTOR);
         observe(&node, index, false);
-        session.press(&format!("{F3}\r"));
+    }
+    for (index, step) in fault.steps.iter().enumerate() {
+        let open = format!("✗ {}", step.goal);
+        if restart != Some(index) {
+            session.wait_longer(&open, STEP_TIMEOUT_FACTOR);
+            observe(&node, index, false);
+        }
+        if session.text().contains(&open) {
+            session.press(&format!("{F3}\r"));
+        }
         session.wait_longer(&format!("✓ {}", step.goal), STEP_TIMEOUT_FACTOR);
         observe(&node, index, true);
     }
