@@ -109,6 +109,8 @@ pub(crate) fn members_join_and_leave_the_leader_included(lab: &Lab) {
     let stay: Vec<_> =
         (1..=7).map(|n| format!("icc-etcd-{n}")).filter(|n| *n != leaves && n != other).collect();
     let fewer = Members::of(lab, &stay);
+    // A folder without the lock may not undo the addition.
+    fs::copy(seven.lock(), fewer.lock()).expect("cluster.lock");
     fewer
         .up(lab, &[])
         .assert_exit(0)
