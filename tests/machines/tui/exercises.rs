@@ -186,20 +186,22 @@ pub(super) fn repair_by_hand(
     let node = shell_node(session);
     // systemd keeps restarting a failed etcd, so this step can pass as soon as the cause is gone.
     let restart = fault.steps.iter().position(|step| step.goal == "etcd is running");
-    if let Some(index) = restart {
-        session.wait_longer("✗ etcd is running", STEP_TIMEOUT_FACTOR);
-        observe(&node, index, false);
-    }
     for (index, step) in fault.steps.iter().enumerate() {
-        let open = format!("✗ {}", step.goal);
-        if restart != Some(index) {
-            session.wait_longer(&open, STEP_TIMEOUT_FACTOR);
+        let (open, done) = (format!("✗ {}", step.goal), format!("✓ {}", step.goal));
+        let may_be_done = index > 0 && restart == Some(index);
+        session.wait_until(&open, STEP_TIMEOUT_FACTOR, |screen| {
+            screen.contains(&open) || may_be_done && screen.contains(&done)
+        });
+        if !may_be_done {
             observe(&node, index, false);
         }
-        if session.text().contains(&open) {
+        if restart == Some(index + 1) {
+            observe(&node, index + 1, false);
+        }
+        if !session.text().contains(&done) {
             session.press(&format!("{F3}\r"));
         }
-        session.wait_longer(&format!("✓ {}", step.goal), STEP_TIMEOUT_FACTOR);
+        session.wait_longer(&done, STEP_TIMEOUT_FACTOR);
         observe(&node, index, true);
     }
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
