@@ -100,13 +100,15 @@ fn from_json(fields: &Map<String, Value>) -> (Level, String, String) {
     (level, text("msg").to_owned(), others.collect::<Vec<_>>().join(" "))
 }
 
-/// Up to 3.4, etcd logs `DATE TIME W | package: message`. systemd's lines have no level.
+/// Up to 3.4, etcd logs `DATE TIME W | package: message`, and 3.4's Raft library logs
+/// `raftDATE TIME WARN: message`. systemd's lines have no level.
 fn from_text(text: &str) -> (Level, String, String) {
-    let (head, message) = text.split_once(" | ").unwrap_or(("", text));
+    let separator = if text.starts_with("raft") { ": " } else { " | " };
+    let (head, message) = text.split_once(separator).unwrap_or(("", text));
     let level = match head.rsplit(' ').next() {
-        Some("W") => Level::Warning,
-        Some("E" | "C") => Level::Error,
-        Some("I" | "N" | "D") => Level::Info,
+        Some("W" | "WARN") => Level::Warning,
+        Some("E" | "C" | "ERROR" | "FATAL") => Level::Error,
+        Some("I" | "N" | "D" | "INFO" | "DEBUG") => Level::Info,
         _ => return (Level::Info, text.to_owned(), String::new()),
     };
     (level, message.to_owned(), String::new())
@@ -136,6 +138,8 @@ mod tests {
             ),
             (r#"{"level":"fatal","msg":"failed","stacktrace":"cut he"#, Level::Error, "failed", ""),
             ("2026-01-01 10:00:00.1 C | etcdmain: no WAL", Level::Error, "etcdmain: no WAL", ""),
+            ("raft2026/01/01 10:00:00 INFO: raft.node: a", Level::Info, "raft.node: a", ""),
+            ("raft2026/01/01 10:00:00 WARN: a stepped down", Level::Warning, "a stepped down", ""),
             ("Started etcd.service", Level::Info, "Started etcd.service", ""),
         ] {
             assert_eq!(entry(line), (level, message.to_owned(), fields.to_owned()));
