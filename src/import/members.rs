@@ -4,7 +4,6 @@ use super::Node;
 use crate::{
     cluster::{ClusterId, MemberId},
     event::observation::KnownMember,
-    plan::Access,
     survey::{Facts, facts::RunningEtcd},
 };
 
@@ -32,21 +31,8 @@ pub(super) fn first_list(facts: &Facts) -> Option<RunningEtcd> {
         }
     }
     // A member that quorate has set up names only itself, whatever the size of its cluster.
-    (members.len() > 1 && members.iter().any(|member| member.id == id)).then_some(RunningEtcd {
-        cluster,
-        id,
-        version: None,
-        index: 0,
-        members,
-        leader: None,
-        quorum: false,
-        revision: None,
-        db_bytes: 0,
-        is_full: false,
-        is_corrupt: false,
-        access: Access::Open,
-        tls_error: None,
-    })
+    (members.len() > 1 && members.iter().any(|member| member.id == id))
+        .then(|| RunningEtcd::without_status(cluster, id, members))
 }
 
 /// Whether a node's etcd can be the listed member.

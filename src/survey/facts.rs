@@ -233,6 +233,26 @@ pub struct RunningEtcd {
 }
 
 impl RunningEtcd {
+    /// A member that has reported no status, so only its IDs and its member list are known.
+    #[must_use]
+    pub fn without_status(cluster: ClusterId, id: MemberId, members: Vec<KnownMember>) -> Self {
+        Self {
+            cluster,
+            id,
+            version: None,
+            index: 0,
+            members,
+            leader: None,
+            quorum: false,
+            revision: None,
+            db_bytes: 0,
+            is_full: false,
+            is_corrupt: false,
+            access: Access::Open,
+            tls_error: None,
+        }
+    }
+
     /// Whether this is the unused single-member cluster that Debian's package starts.
     #[must_use]
     pub fn is_fresh(&self) -> bool {

@@ -6,7 +6,6 @@ use super::fake_host::config;
 use crate::{
     cluster::{ClusterId, MemberId, Release},
     engine::scheduler::progress::RunProgress,
-    plan::Access,
     steps::ExistingCluster,
     survey::{Facts, facts::RunningEtcd},
 };
@@ -16,21 +15,8 @@ fn facts(sign: char) -> Facts {
     let mut facts = Facts::assumed(Release::Bookworm);
     if sign != 'x' {
         facts.unit.insert("ActiveState".to_owned(), "active".to_owned());
-        facts.running = Some(RunningEtcd {
-            cluster: ClusterId(1),
-            id: MemberId(1),
-            version: None,
-            index: 20,
-            members: Vec::new(),
-            leader: None,
-            quorum: sign == '+',
-            revision: None,
-            db_bytes: 0,
-            is_full: false,
-            is_corrupt: false,
-            access: Access::Open,
-            tls_error: None,
-        });
+        let etcd = RunningEtcd::without_status(ClusterId(1), MemberId(1), Vec::new());
+        facts.running = Some(RunningEtcd { quorum: sign == '+', ..etcd });
     }
     facts
 }
