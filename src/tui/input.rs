@@ -23,8 +23,8 @@ const JOIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// With a zero timeout, crossterm 0.29 would not poll at all. It is built with `use-dev-tty`,
 /// because its default backend delays the rest of a long paste until the next key.
 const MIN_POLL_TIMEOUT: Duration = Duration::from_millis(1);
-/// crossterm checks its timeout before its buffer, so a thread that is preempted during a poll is told
-/// that there is no key. The buffered keys would then wait for the next one.
+/// crossterm checks its timeout before its buffer, so a poll that is preempted can miss buffered keys.
+/// They would then wait for the next key.
 const POLL_ATTEMPTS: usize = 3;
 
 /// Reads the terminal until dropped.
