@@ -14,7 +14,7 @@ use std::{
 
 use quorate::{
     cluster::Release,
-    practice::{self, Options},
+    runtime::practice::{self, Options},
 };
 
 use self::table::Row;

@@ -4,8 +4,8 @@
 use divan::{Bencher, black_box};
 use quorate::{
     event::{RunEvent, TaskId},
-    record::Record,
-    screen::{Model, Msg, update, view},
+    logic::record::Record,
+    ui::screen::{Model, Msg, update, view},
 };
 use ratatui::{Terminal, backend::TestBackend};
 

@@ -19,10 +19,12 @@ use std::{
 
 use quorate::{
     cluster::{MemberName, Release},
-    practice::{self, Options, RunningLab},
-    ssh::{
-        Call, Cancel, Host, Upload, connect::HostSpec, keys::KeyCache, prompt::NoPrompter,
-        ssh_host::SshHost,
+    runtime::{
+        practice::{self, Options, RunningLab},
+        ssh::{
+            Call, Cancel, Host, Upload, connect::HostSpec, keys::KeyCache, prompt::NoPrompter,
+            ssh_host::SshHost,
+        },
     },
 };
 
@@ -98,7 +100,7 @@ fn spec(dir: &Path, (name, address): &(MemberName, std::net::Ipv4Addr)) -> HostS
         known_hosts: Some(dir.join("known_hosts")),
         accept_new_host_keys: false,
         replaced: false,
-        network: quorate::ssh::network::Network::Host,
+        network: quorate::runtime::ssh::network::Network::Host,
     }
 }
 

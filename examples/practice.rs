@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use quorate::{
     cluster::Release,
-    practice::{self, Options},
+    runtime::practice::{self, Options},
 };
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {

@@ -13,9 +13,11 @@ use std::{
 
 use quorate::{
     event::{Ended, RunEvent},
-    record::Record,
-    screen::{Context, Exit, Model, RunCommand, RunMode, view},
-    tui,
+    logic::record::Record,
+    ui::{
+        screen::{Context, Exit, Model, RunCommand, RunMode, view},
+        terminal,
+    },
 };
 
 fn main() -> io::Result<ExitCode> {
@@ -29,19 +31,23 @@ fn main() -> io::Result<ExitCode> {
     let run_mode = if practice { RunMode::Practice } else { RunMode::Live };
     let (events, event_rx) = channel();
     let (commands, command_rx) = channel();
-    let (_prompter, questions) = tui::prompter();
+    let (_prompter, questions) = terminal::prompter();
     let feed_mode = mode.clone();
     thread::Builder::new()
         .name("player".to_owned())
         .spawn(move || feed(log, &events, &command_rx, &feed_mode))?;
-    let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
+    let appearance = terminal::detect_appearance(|name| std::env::var(name).ok());
     let model = Model::from(Context { mode: run_mode, appearance, ..Context::default() });
-    let link = tui::RunLink { events: event_rx, commands, questions, services: None };
-    let outcome =
-        tui::run_screen_with(&mut tui::Session::default(), model, link, |model, frame| {
+    let link = terminal::RunLink { events: event_rx, commands, questions, services: None };
+    let outcome = terminal::run_screen_with(
+        &mut terminal::Session::default(),
+        model,
+        link,
+        |model, frame| {
             assert!(mode != "draw" || model.run.ended.is_none(), "as the test asked: draw");
             view(model, frame);
-        })?;
+        },
+    )?;
     Ok(ExitCode::from(u8::from(outcome.exit == Exit::Terminated)))
 }
 

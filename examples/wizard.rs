@@ -8,18 +8,22 @@ use std::{
 
 use quorate::{
     cluster::{Member, file},
-    engine::{ConnectFailure, Connection, Connector},
-    practice,
-    screen::{
-        Context, Job, JobProgress, JobResult, Model, PageId, input::form::Completion,
-        pages::welcome::MenuItem,
+    runtime::{
+        engine::{ConnectFailure, Connection, Connector},
+        practice,
+        ssh::{Cancel, connect::AuthMethod, scripted::ScriptedHost},
     },
-    ssh::{Cancel, connect::AuthMethod, scripted::ScriptedHost},
-    tui,
+    ui::{
+        screen::{
+            Context, Job, JobProgress, JobResult, Model, PageId, input::form::Completion,
+            pages::welcome::MenuItem,
+        },
+        terminal,
+    },
 };
 
 /// The survey output of a fresh machine.
-const SURVEY: &str = include_str!("../src/survey/samples/survey-fresh.txt");
+const SURVEY: &str = include_str!("../src/logic/survey/samples/survey-fresh.txt");
 
 struct FakeConnector;
 
@@ -27,8 +31,11 @@ impl Connector for FakeConnector {
     fn connect(&self, member: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         if member.address.to_string().ends_with(".33") {
             let reason = "no answer within 10 s".to_owned();
-            let finding =
-                quorate::findings::found("no-way-in", Some(&member.name), &[("reason", &reason)]);
+            let finding = quorate::logic::findings::found(
+                "no-way-in",
+                Some(&member.name),
+                &[("reason", &reason)],
+            );
             return Err(Box::new(ConnectFailure { reason, retryable: true, finding }));
         }
         let host = Box::new(ScriptedHost::default().expect("survey", 0, SURVEY));
@@ -41,8 +48,8 @@ impl Connector for FakeConnector {
 #[derive(Default)]
 struct FakeServices(Mutex<String>);
 
-impl tui::Services for FakeServices {
-    fn provides(&self, _: tui::Service) -> bool {
+impl terminal::Services for FakeServices {
+    fn provides(&self, _: terminal::Service) -> bool {
         false
     }
 
@@ -56,7 +63,9 @@ impl tui::Services for FakeServices {
             Job::Scan { .. } => {
                 JobResult::HostChecked(practice::check(&practice::Options::default()))
             }
-            Job::TryLogin(request) => tui::try_login(&FakeConnector, &request, cancel, progress)?,
+            Job::TryLogin(request) => {
+                terminal::try_login(&FakeConnector, &request, cancel, progress)?
+            }
             Job::ReadFolder(request) => {
                 let result = Err(format!("No folder {}.", request.folder));
                 JobResult::FolderRead { request, result }
@@ -76,16 +85,16 @@ impl tui::Services for FakeServices {
 }
 
 fn main() -> io::Result<()> {
-    let (_prompter, questions) = tui::prompter();
-    let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
+    let (_prompter, questions) = terminal::prompter();
+    let appearance = terminal::detect_appearance(|name| std::env::var(name).ok());
     let model = Model::from(Context { page: PageId::Welcome, appearance, ..Context::default() });
     let services = Arc::new(FakeServices::default());
-    let link = tui::WizardLink {
+    let link = terminal::WizardLink {
         questions,
         prompts_enabled: Arc::default(),
         services: Arc::clone(&services) as Arc<_>,
     };
-    let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, link)?;
+    let (exit, mut model) = terminal::wizard(&mut terminal::Session::default(), model, link)?;
     let text = services.0.lock().unwrap_or_else(PoisonError::into_inner);
     let output = match model.menu_choice.take() {
         Some(MenuItem::NewCluster(_)) => text.clone(),

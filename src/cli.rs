@@ -3,6 +3,7 @@
 mod args;
 mod commands;
 mod error;
+pub mod exit;
 mod interactive;
 mod logging;
 mod support;
@@ -23,9 +24,9 @@ use self::{
     },
 };
 use crate::{
-    exit::Exit,
-    practice::{Options, default_dir},
-    steps::Request,
+    cli::exit::Exit,
+    logic::steps::Request,
+    runtime::practice::{Options, default_dir},
 };
 
 /// Turns bare machines into a highly available, TLS-secured etcd cluster, and shows every step.

@@ -20,7 +20,10 @@ use std::{
 
 use clap::Parser;
 use quorate::{
-    cli::Cli, cluster::file, history::narration::Narration, practice, training::exercise::Exercise,
+    cli::Cli,
+    cluster::file,
+    logic::training::exercise::Exercise,
+    runtime::{history::narration::Narration, practice},
 };
 use support::commands::{Needs, blocks, documents, lines, root, text};
 use tempfile::TempDir;
@@ -288,17 +291,31 @@ fn no_file_names_the_place_where_it_was_written() {
     assert!(looked_at > 50, "only {looked_at} files were found");
 }
 
-/// The modules at the top of the library, each with the text of all its files but comments.
+/// The folders of `src` that only group modules. `app` and `cli` count as one module each.
+const GROUPS: [&str; 4] = ["base", "logic", "runtime", "ui"];
+
+/// The names of the Rust files directly in `folder`, without their extension.
+fn module_names(folder: &Path) -> BTreeSet<String> {
+    let files = fs::read_dir(folder).unwrap().flatten();
+    let names = files.filter_map(|f| Some(f.file_name().to_str()?.strip_suffix(".rs")?.to_owned()));
+    names.filter(|name| !matches!(name.as_str(), "lib" | "main")).collect()
+}
+
+/// Each module's path, such as `logic::plan`, and the text of all its files without comments.
 fn modules() -> Vec<(String, String)> {
     let src = root().join("src");
-    let names = fs::read_dir(&src).unwrap().flatten().filter_map(|entry| {
-        let name = entry.file_name().into_string().unwrap();
-        name.strip_suffix(".rs").map(str::to_owned)
+    let paths = module_names(&src).into_iter().flat_map(|name| {
+        if GROUPS.contains(&name.as_str()) {
+            module_names(&src.join(&name)).iter().map(|inner| format!("{name}::{inner}")).collect()
+        } else {
+            vec![name]
+        }
     });
-    let names = names.filter(|name| !matches!(name.as_str(), "lib" | "main"));
-    names
-        .map(|name| (name.clone(), code(&src.join(&name).with_extension("rs"), &src.join(&name))))
-        .collect()
+    let with_code = |path: String| {
+        let folder = src.join(path.replace("::", "/"));
+        (path, code(&folder.with_extension("rs"), &folder))
+    };
+    paths.map(with_code).collect()
 }
 
 fn code(file: &Path, folder: &Path) -> String {
@@ -314,63 +331,101 @@ fn code(file: &Path, folder: &Path) -> String {
     all.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n")
 }
 
-/// After `crate::`, `crate::steps::Task` and `use crate::{script::Task, event}` both know `lab`.
-fn known(code: &str, after: &str) -> BTreeSet<String> {
-    let word = |text: &str| text.chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
-    let mut known = BTreeSet::new();
-    for after in code.split(after).skip(1) {
-        let Some(list) = after.strip_prefix('{') else {
-            known.insert(word(after));
-            continue;
-        };
-        let (mut depth, mut begins) = (0, true);
-        for (at, c) in list.char_indices() {
+/// Every path in `code` that follows `prefix`. A `use` tree gives one path for each of its leaves.
+fn paths_after(code: &str, prefix: &str) -> BTreeSet<String> {
+    let mut paths = BTreeSet::new();
+    for (at, _) in code.match_indices(prefix) {
+        let (mut parents, mut path) = (Vec::<String>::new(), String::new());
+        for c in code[at + prefix.len()..].chars() {
             match c {
-                '{' => depth += 1,
-                '}' if depth == 0 => break,
-                '}' => depth -= 1,
-                ',' if depth == 0 => begins = true,
-                _ if begins && c.is_alphanumeric() => {
-                    known.insert(word(list.get(at..).unwrap()));
-                    begins = false;
+                '{' if path.is_empty() || path.ends_with("::") => parents.push(path.clone()),
+                _ if c.is_alphanumeric() || matches!(c, '_' | ':') => path.push(c),
+                _ if parents.is_empty() => break,
+                ',' | '}' => {
+                    let parent = if c == '}' { parents.pop() } else { parents.last().cloned() };
+                    if Some(&path) != parent.as_ref() {
+                        paths.insert(path);
+                    }
+                    path = parents.last().cloned().unwrap_or_default();
                 }
+                // Keeps `a as b` from reading as one name.
+                ' ' if !path.is_empty() && !path.ends_with("::") => path.push_str("::"),
                 _ => {}
             }
         }
+        paths.extend((!path.is_empty()).then_some(path));
     }
-    known
+    paths
+}
+
+/// The first name of each path that follows `prefix`.
+fn names_after(code: &str, prefix: &str) -> BTreeSet<String> {
+    let paths = paths_after(code, prefix);
+    paths.iter().map(|path| path.split("::").next().unwrap().to_owned()).collect()
 }
 
 #[test]
-fn no_module_knows_another_than_the_map_says() {
+fn a_use_tree_is_read_to_its_leaves() {
+    let code = "use crate::{a::{b, c::D},\n    e,\n};\nfn f() -> crate::g::H { crate::i() }";
+    assert_eq!(Vec::from_iter(paths_after(code, "crate::")), ["a::b", "a::c::D", "e", "g::H", "i"]);
+}
+
+/// The entries of the tree that ARCHITECTURE.md opens with, from the lowest layer to the highest.
+fn layers() -> Vec<String> {
     let map = text("ARCHITECTURE.md");
-    let row = |line: &str| {
-        let cells: Vec<_> = line.split('|').map(str::trim).collect();
-        let [_, module, knows, ..] = cells.as_slice() else { return None };
-        let name = module.strip_prefix('`')?.strip_suffix('`')?;
-        let knows: BTreeSet<_> = knows.split('`').skip(1).step_by(2).map(str::to_owned).collect();
-        Some((name.to_owned(), knows))
-    };
+    let tree = map.split("```text\nsrc/\n").nth(1).unwrap().split("```").next().unwrap();
+    let names = tree.lines().flat_map(|line| line.trim().split("   ").next().unwrap().split(' '));
+    names.map(|name| name.replace('/', "")).collect()
+}
+
+#[test]
+fn the_tree_in_the_architecture_shows_all_of_src() {
+    assert_eq!(BTreeSet::from_iter(layers()), module_names(&root().join("src")));
+}
+
+#[test]
+fn no_module_uses_a_higher_layer_or_more_than_its_row_allows() {
+    let (map, layers, modules) = (text("ARCHITECTURE.md"), layers(), modules());
+    let short_name = |path: &str| path.rsplit("::").next().unwrap().to_owned();
+    let layer = |path: &str| layers.iter().position(|name| path.split("::").next() == Some(name));
+    let table = map.split("\n## Layers\n").nth(1).unwrap().split("\n## ").next().unwrap();
     let mut rows = BTreeMap::new();
-    for (module, knows) in map.lines().filter_map(row) {
-        // This rules out cycles.
-        let below: Vec<_> = knows.iter().filter(|other| !rows.contains_key(*other)).collect();
-        let is_module = root().join("src").join(&module).with_extension("rs").exists();
-        assert!(!is_module || below.is_empty(), "{module} uses {below:?}, which are below it");
-        rows.insert(module, knows);
+    let mut previous_layer = None;
+    for line in table.lines().filter(|line| line.starts_with("| `")) {
+        let cells: Vec<_> = line.split('|').map(str::trim).collect();
+        let module = cells[1].trim_matches('`');
+        assert!(modules.iter().any(|(path, _)| path == module), "src has no module {module}");
+        assert!(layer(module) >= previous_layer, "the row of {module} is not in its layer");
+        previous_layer = layer(module);
+        let allowed: BTreeSet<_> = match cells[2] {
+            "all above" => rows.keys().cloned().collect(),
+            names => names.split('`').skip(1).step_by(2).map(str::to_owned).collect(),
+        };
+        // This rules out cycles, and imports from a higher layer.
+        let below: Vec<_> = allowed.iter().filter(|other| !rows.contains_key(*other)).collect();
+        assert!(below.is_empty(), "{module} may use {below:?}, which are below it");
+        assert!(rows.insert(short_name(module), allowed).is_none(), "two are named {module}");
     }
-    let modules = modules();
-    assert!(modules.len() > 8);
+    assert!(modules.len() > 30);
     for (module, code) in &modules {
-        let allowed = rows.get(module).unwrap_or_else(|| panic!("{module} has no row in the map"));
-        if module == "cli" {
-            continue;
+        let allowed = rows.get(&short_name(module));
+        let allowed = allowed.unwrap_or_else(|| panic!("{module} has no row in the table"));
+        for path in paths_after(code, "crate::") {
+            let is_used = |(other, _): &&(String, String)| {
+                format!("{path}::").starts_with(&format!("{other}::"))
+            };
+            let (used, _) = modules.iter().find(is_used).unwrap_or_else(|| panic!("{path}"));
+            assert!(used == module || allowed.contains(&short_name(used)), "{module} uses {used}");
         }
-        for other in known(code, "crate::") {
-            let is_module = modules.iter().any(|(name, _)| *name == other);
-            let fine = other == *module || allowed.contains(&other);
-            assert!(!is_module || fine, "{module} knows {other}, which the map does not say");
-        }
+    }
+}
+
+/// `super::` in a module's first file would reach its neighbors, past the test above.
+#[test]
+fn a_module_names_its_neighbors_from_the_crate_root() {
+    for (module, _) in modules() {
+        let file = text(&format!("src/{}.rs", module.replace("::", "/")));
+        assert!(!file.contains("\nuse super::"), "{module}");
     }
 }
 
@@ -410,8 +465,8 @@ fn rustix_names(code: &str) -> BTreeSet<&str> {
 #[test]
 fn only_the_platform_module_uses_what_macos_lacks() {
     let portable: BTreeSet<_> = PORTABLE_RUSTIX.split_whitespace().collect();
-    let posix = ("platform::posix".to_owned(), text("src/platform/posix.rs"));
-    let others = modules().into_iter().filter(|(name, _)| name != "platform");
+    let posix = ("platform::posix".to_owned(), text("src/base/platform/posix.rs"));
+    let others = modules().into_iter().filter(|(name, _)| name != "base::platform");
     let mut used = BTreeSet::new();
     for (module, code) in others.chain([posix]) {
         for linux_only in ["target_os", "os::linux", "libc::"] {
@@ -427,24 +482,21 @@ fn only_the_platform_module_uses_what_macos_lacks() {
 /// A page opens another one by returning an effect, and knows only what all pages share.
 #[test]
 fn no_page_knows_another() {
-    let folder = root().join("src/screen/pages");
-    let files = fs::read_dir(&folder).unwrap().flatten();
-    let names = files.filter_map(|f| Some(f.file_name().to_str()?.strip_suffix(".rs")?.to_owned()));
-    let names: BTreeSet<_> = names.collect();
+    let folder = root().join("src/ui/screen/pages");
+    let names = module_names(&folder);
     assert!(names.len() > 10);
     for name in &names {
         let code = code(&folder.join(name).with_extension("rs"), &folder.join(name));
         let all: BTreeSet<_> =
-            ["super::", "pages::"].iter().flat_map(|after| known(&code, after)).collect();
+            ["super::", "pages::"].iter().flat_map(|after| names_after(&code, after)).collect();
         let others: Vec<_> = all.intersection(&names).filter(|other| *other != name).collect();
         assert!(others.is_empty(), "{name} uses {others:?}");
     }
 }
 
-/// A path in backticks that begins at a folder of the repository.
 #[test]
 fn no_page_chooses_its_own_colors_or_borders() {
-    let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src/screen/pages")];
+    let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src/ui/screen/pages")];
     let forbidden = [
         "Color",
         "Modifier::",
@@ -480,6 +532,7 @@ fn no_page_chooses_its_own_colors_or_borders() {
     assert!(files > 20, "{files}");
 }
 
+/// A path in backticks that begins at a folder of the repository.
 #[test]
 fn every_file_that_is_named_is_there() {
     let mut seen = 0;

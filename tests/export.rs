@@ -21,9 +21,9 @@ use std::{
 
 use assert_cmd::cargo::cargo_bin;
 use quorate::{
-    export::frames::{RenderOptions, render_frames, render_picture},
-    history::run_log_reader::chapters,
-    record::Record,
+    logic::record::Record,
+    runtime::history::run_log_reader::chapters,
+    ui::export::frames::{RenderOptions, render_frames, render_picture},
 };
 use ratatui::buffer::Buffer;
 

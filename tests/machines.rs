@@ -175,7 +175,7 @@ fn main() -> ExitCode {
         let (pool, interrupted) = (Arc::clone(&pool), Arc::clone(&interrupted));
         let kind = if test.fixture.in_gate { "gate" } else { "" };
         let trial = Trial::test(test.name.clone(), move || {
-            if quorate::practice::needs_root() {
+            if quorate::runtime::practice::needs_root() {
                 return Err("practice machines need root".into());
             }
             if interrupted.load(Ordering::Relaxed) {

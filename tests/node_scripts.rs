@@ -15,44 +15,46 @@ use quorate::{
     cluster::{
         Cluster, ClusterId, Digest, Etcd, EtcdVersion, MemberId, Release, etcd::Source, file,
     },
-    diagnose::{common_mistakes, compare_nodes, evidence},
     event::Step,
-    plan::{Change, ChangeKind},
-    reconcile::{
-        self,
-        tls_switch::{self, NodeStep},
-    },
-    render::{plan_text::Basis, puppet, shell_script},
-    script::{LocalFile, Script, Task},
-    steps::{
-        Assignment, NodeContext, NodeFiles, NodeInputs, Operation, SurveyedNode,
-        backup::{
-            restore, save, schedule,
-            snapshot::{Snapshot, SnapshotContent},
-            status::Scope,
+    logic::{
+        diagnose::{common_mistakes, compare_nodes, evidence},
+        plan::{Change, ChangeKind},
+        reconcile::{
+            self,
+            tls_switch::{self, NodeStep},
         },
-        firewall::FirewallPlan,
-        install::{
-            peer_copy::{self, Deb, MissingItem, PeerCopy},
-            tarball,
+        render::{plan_text::Basis, puppet, shell_script},
+        script::{LocalFile, Script, Task},
+        steps::{
+            Assignment, NodeContext, NodeFiles, NodeInputs, Operation, SurveyedNode,
+            backup::{
+                restore, save, schedule,
+                snapshot::{Snapshot, SnapshotContent},
+                status::Scope,
+            },
+            firewall::FirewallPlan,
+            install::{
+                peer_copy::{self, Deb, MissingItem, PeerCopy},
+                tarball,
+            },
+            members,
+            node_lock::NodeLock,
+            start,
         },
-        members,
-        node_lock::NodeLock,
-        start,
-    },
-    survey::{
-        self, Facts,
-        facts::{Data, OtherDataDir},
-        firewall::Firewall,
-        inspect, local_etcd,
-        obstacles::LocalUnit,
-        process::Process,
-        records::{FileVersion, RestoreRecord},
-    },
-    training::{
-        drill,
-        exercise::{self, Placeholders},
-        manual,
+        survey::{
+            self, Facts,
+            facts::{Data, OtherDataDir},
+            firewall::Firewall,
+            inspect, local_etcd,
+            obstacles::LocalUnit,
+            process::Process,
+            records::{FileVersion, RestoreRecord},
+        },
+        training::{
+            drill,
+            exercise::{self, Placeholders},
+            manual,
+        },
     },
 };
 
@@ -62,9 +64,9 @@ const MODULES: [&str; 7] =
 
 /// These predate the check and do not pass it. Do not add to the list.
 const LEGACY: [&str; 3] = [
-    include_str!("../src/survey/survey.sh"),
-    include_str!("../src/render/shell_script/frame.sh"),
-    include_str!("../src/render/shell_script/verify.sh"),
+    include_str!("../src/logic/survey/survey.sh"),
+    include_str!("../src/logic/render/shell_script/frame.sh"),
+    include_str!("../src/logic/render/shell_script/verify.sh"),
 ];
 
 const CHANGE_KINDS: [ChangeKind; 28] = {
@@ -155,8 +157,8 @@ fn configurations() -> [Arc<Etcd>; 3] {
 fn machines(cluster: &Cluster, etcd: &Arc<Etcd>, operation: &Operation) -> [SurveyedNode; 3] {
     let fresh = Facts::assumed(Release::Bookworm);
     let mut member =
-        Facts::parse(include_str!("../src/survey/samples/survey-running.txt"), 0).unwrap();
-    let status = include_str!("../src/survey/samples/status-3.5.json");
+        Facts::parse(include_str!("../src/logic/survey/samples/survey-running.txt"), 0).unwrap();
+    let status = include_str!("../src/logic/survey/samples/status-3.5.json");
     let status = format!(r#"own status [{{"Endpoint":"own","Status":{status}}}]"#);
     member.running = local_etcd::parse(&status, "own");
     member.inspection.revision = Some(7);

@@ -14,7 +14,7 @@ use std::{
 
 use quorate::{
     cluster::{Digest, Release, file},
-    practice::{self, Error, Options, State},
+    runtime::practice::{self, Error, Options, State},
 };
 
 const SUBNET: &str = "198.18.31";

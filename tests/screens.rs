@@ -66,13 +66,15 @@ mod wizard;
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step},
-    export::svg,
-    record::Record,
-    screen::{
-        Appearance, Context, Effect, Model, Msg, Overlay, RunCommand, RunMode, update, view,
-        widgets::exit_summary,
+    logic::record::Record,
+    runtime::ssh::prompt::Prompt,
+    ui::{
+        export::svg,
+        screen::{
+            Appearance, Context, Effect, Model, Msg, Overlay, RunCommand, RunMode, update, view,
+            widgets::exit_summary,
+        },
     },
-    ssh::prompt::Prompt,
 };
 use ratatui::{Terminal, backend::TestBackend};
 

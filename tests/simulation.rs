@@ -16,7 +16,7 @@ use std::{
 };
 
 use model::history::{self, Ending};
-use quorate::plan::{Rule, Rules};
+use quorate::logic::plan::{Rule, Rules};
 
 const HISTORIES: Range<u64> = 0..4_000;
 
@@ -112,7 +112,7 @@ fn difficult_histories_end_well() {
 }
 
 /// Histories that once failed, and are too rare for the sample. The tests in
-/// `src/reconcile/tests/` have their decisive states, which no change to the model affects.
+/// `src/logic/reconcile/tests/` have their decisive states, which no change to the model affects.
 #[test]
 fn rare_histories_end_well() {
     for seed in [4050, 4207, 6204, 8670, 12149, 12968, 18299, 19629] {

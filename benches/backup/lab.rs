@@ -11,7 +11,7 @@ use std::{
     time::Instant,
 };
 
-use quorate::practice::{self, Options};
+use quorate::runtime::practice::{self, Options};
 
 pub(crate) type Result<T> = std::result::Result<T, Box<dyn Error>>;
 

@@ -7,7 +7,7 @@ use std::{
 
 use quorate::{
     cluster::Release,
-    practice::{self, Options},
+    runtime::practice::{self, Options},
 };
 
 use super::Result;

@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use quorate::{event::RunEvent, record::Record};
+use quorate::{event::RunEvent, logic::record::Record};
 
 use super::Result;
 

@@ -18,7 +18,7 @@ mod table;
 
 use std::{error::Error, fs, path::Path, time::Instant};
 
-use quorate::history::run_log_reader::RunLogReader;
+use quorate::runtime::history::run_log_reader::RunLogReader;
 
 use self::{
     long::Shape,

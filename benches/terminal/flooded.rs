@@ -14,12 +14,18 @@ use std::{
 
 use quorate::{
     cluster::Member,
-    engine::{self, ConnectFailure, Connection, Connector, RunConfig, vault::Vault},
     event::Intent,
-    screen::{Context, Model},
-    spec::Spec,
-    ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
-    tui,
+    logic::spec::Spec,
+    runtime::{
+        engine::{self, ConnectFailure, Connection, Connector, RunConfig, vault::Vault},
+        ssh::{
+            ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, connect::AuthMethod,
+        },
+    },
+    ui::{
+        screen::{Context, Model},
+        terminal,
+    },
 };
 
 use super::Result;
@@ -62,19 +68,19 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
     };
     let said = env::var_os(COUNT_FILE_VAR).map(PathBuf::from).unwrap_or_default();
     let run = engine::start(config, Arc::new(FakeConnector { count_file: said }))?;
-    let (_prompter, questions) = tui::prompter();
+    let (_prompter, questions) = terminal::prompter();
     let (events, arriving) = channel();
     let orders = run.commands.clone();
     thread::spawn(move || {
         // Sending fails once the screen has closed.
         run.events.iter().map(|record| events.send(record).is_ok()).take_while(|sent| *sent).count()
     });
-    let link = tui::RunLink { events: arriving, commands: orders, questions, services: None };
+    let link = terminal::RunLink { events: arriving, commands: orders, questions, services: None };
     let model = Model::from(Context {
-        appearance: tui::detect_appearance(|name| env::var(name).ok()),
+        appearance: terminal::detect_appearance(|name| env::var(name).ok()),
         ..Context::default()
     });
-    tui::run_screen(&mut tui::Session::default(), model, link)?;
+    terminal::run_screen(&mut terminal::Session::default(), model, link)?;
     Ok(())
 }
 

@@ -25,8 +25,8 @@ use std::{
 };
 
 use quorate::{
-    record::Record,
-    screen::{Model, Msg, update, view},
+    logic::record::Record,
+    ui::screen::{Model, Msg, update, view},
 };
 use ratatui::{Terminal, backend::TestBackend};
 use rustix::time::{ClockId, clock_gettime};

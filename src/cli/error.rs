@@ -4,7 +4,7 @@ use std::path::Path;
 
 use color_eyre::eyre::Report;
 
-use crate::{cluster::file::FileError, exit::Exit, practice::Error as MachinesError};
+use crate::{cli::exit::Exit, cluster::file::FileError, runtime::practice::Error as MachinesError};
 
 /// A user error and its exit code.
 #[derive(Debug, thiserror::Error)]

@@ -28,23 +28,29 @@ use super::support::{
     machines::{network, ssh_connector},
 };
 use crate::{
-    engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
+    cli::exit::Exit,
     event::{Ended, Intent},
-    exit::Exit,
-    history::{self, run_log::RunLog, runs},
+    logic::{
+        record::Record,
+        steps::{Operation, Request},
+    },
     pki::{Authority, describe::issuer},
-    record::Record,
-    screen::{self, Capabilities, Context, Model, OpenedFrom, RunMode, live},
-    ssh::network::Network,
-    steps::{Operation, Request},
-    tui,
+    runtime::{
+        engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
+        history::{self, run_log::RunLog, runs},
+        ssh::network::Network,
+    },
+    ui::{
+        screen::{self, Capabilities, Context, Model, OpenedFrom, RunMode, live},
+        terminal,
+    },
 };
 
 /// The wizard's SSH login. The run reuses it, so that nothing is asked twice.
 pub(super) struct SharedLogin {
     pub connector: Arc<SshConnector>,
     /// Routes the connector's prompts to the current screen.
-    pub relay: Arc<tui::PrompterSlot>,
+    pub relay: Arc<terminal::PrompterSlot>,
 }
 
 /// What to do after a run in the TUI.
@@ -73,7 +79,7 @@ struct Session<'a> {
 /// Shows one run after another until the user leaves. All of them share one log, and each reads
 /// the files again.
 pub(super) fn run_loop(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
     config: &RunConfig,
     accept_new: bool,
@@ -101,7 +107,7 @@ pub(super) fn run_loop(
             edits: &edits,
             opens_drill,
         };
-        let tui::Outcome { exit, ended, request } =
+        let terminal::Outcome { exit, ended, request } =
             run_once(terminal, &loaded, next.clone(), session, &mut log)?;
         opens_drill = exit == screen::Exit::CheckForDrill;
         let succeeded = matches!(ended, Some(Ended::Well | Ended::WithFindings));
@@ -156,12 +162,12 @@ pub(super) fn run_loop(
 }
 
 fn run_once(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
     mut config: RunConfig,
     Session { accept_new, login, back, edits, opens_drill }: Session<'_>,
     shared_log: &mut Option<RunLog>,
-) -> Result<tui::Outcome> {
+) -> Result<terminal::Outcome> {
     let now = jiff::Timestamp::now();
     set_start_time(&mut config, now);
     let _lock = claim_cluster(loaded, &config)?;
@@ -172,7 +178,7 @@ fn run_once(
         let earlier = runs::newest_first(log.path());
         history::exercises::so_far(earlier.filter(|run| run.has_same_cluster(&started)))
     });
-    let (prompter, questions) = tui::prompter();
+    let (prompter, questions) = terminal::prompter();
     let connector = if let Some(login) = login {
         login.relay.set(Some(Arc::new(prompter)));
         login.connector.with_login(loaded.cluster.login.clone())
@@ -206,18 +212,19 @@ fn run_once(
         live: live::State::resume(earlier_exercises.unwrap_or_default()),
         practice_dir: loaded.custom_practice_dir(),
         is_rootless: network(loaded) != Network::Host,
-        appearance: tui::detect_appearance(|name| std::env::var(name).ok()),
+        appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(now)),
         capabilities: Capabilities { renew, back, ..Capabilities::for_intent(intent) },
         ..Context::default()
     });
-    let link = tui::RunLink {
+    let link = terminal::RunLink {
         events,
         commands: commands.clone(),
         questions,
         services: Some(Arc::new(services)),
     };
-    let outcome = tui::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
+    let outcome =
+        terminal::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
     if outcome.ended.is_none() {
         // The run may take a while to stop, unless it only waits at its plan.
         if !matches!(outcome.exit, screen::Exit::Back | screen::Exit::Check) {

@@ -3,28 +3,34 @@
 use std::{env, fmt::Write, fs, net::SocketAddr, process::Command, sync::Arc, time::Duration};
 
 use crate::{
+    cli::exit::Exit,
     cluster::Member,
-    engine::{
-        self, ConnectFailure, Connection, Connector, RunConfig,
-        tests::fake_host::{self, FakeCluster, FakeConnector},
-    },
     event::{Ended, Intent, RunEvent},
-    exit::Exit,
-    export::{
-        frames::{RenderOptions, render_still},
-        transcript,
+    logic::{
+        findings::{
+            catalog::tests::{REWORD_VARIABLE, every_diagnosis},
+            found,
+        },
+        record::Record,
     },
-    findings::{
-        catalog::tests::{REWORD_VARIABLE, every_diagnosis},
-        found,
+    runtime::{
+        engine::{
+            self, ConnectFailure, Connection, Connector, RunConfig,
+            tests::fake_host::{self, FakeCluster, FakeConnector},
+        },
+        ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream},
     },
-    plain::summary,
-    record::Record,
-    screen::{
-        Capabilities, Context,
-        pages::cluster::{choices, failure::FailurePanel},
+    ui::{
+        export::{
+            frames::{RenderOptions, render_still},
+            transcript,
+        },
+        plain::summary,
+        screen::{
+            Capabilities, Context,
+            pages::cluster::{choices, failure::FailurePanel},
+        },
     },
-    ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream},
 };
 
 /// The folder with the logs to replay, and for the results.

@@ -1,4 +1,4 @@
-//! The programs that quorate can connect to a cluster. Other modules import them from [`crate::spec`].
+//! The programs that quorate can connect to a cluster. Other modules import them from [`crate::logic::spec`].
 
 use std::{fmt, str::FromStr};
 

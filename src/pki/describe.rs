@@ -8,7 +8,7 @@ use openssl::{
     x509::{X509, X509NameRef},
 };
 
-use crate::sanitize;
+use crate::base::sanitize;
 
 /// Longer names are truncated. A DNS name has at most 253 characters.
 const MAX_NAME_CHARS: usize = 253;

@@ -6,7 +6,7 @@ use openssl::base64::decode_block;
 use zeroize::Zeroizing;
 
 use super::{cost, parse::SEQUENCE};
-use crate::{cluster::Secret, sanitize};
+use crate::{base::sanitize, cluster::Secret};
 
 /// The line width of PEM (RFC 7468, 2).
 const PEM_WIDTH: usize = 64;

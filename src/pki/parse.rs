@@ -16,7 +16,7 @@ use openssl::{
 use zeroize::Zeroizing;
 
 use super::{cost, embedded, pem};
-use crate::{cluster::Secret, sanitize};
+use crate::{base::sanitize, cluster::Secret};
 
 /// Every supported DER format starts with this tag (X.690, 8.9).
 pub(super) const SEQUENCE: u8 = 0x30;

@@ -11,7 +11,7 @@ use openssl::{
 use zeroize::Zeroizing;
 
 use super::cost;
-use crate::{cluster::Secret, sanitize};
+use crate::{base::sanitize, cluster::Secret};
 
 /// Why etcd could not read a certificate or key file. Messages follow "the CA file ", "the
 /// certificate file " or "the key file ".

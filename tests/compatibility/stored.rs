@@ -15,9 +15,9 @@ use quorate::{
         Ended, Intent, RunEvent, RunState, Stamped, StepOutcome, TaskOutcome, state::TaskState,
         table,
     },
+    logic::record::Record,
     pki::{Pairs, issue_for},
-    record::Record,
-    screen::{
+    ui::screen::{
         Context, Model, Msg, PageId, answers::draft::Draft, pages::welcome::MenuItem, update, view,
     },
 };
@@ -310,7 +310,7 @@ fn half_finished_wizards_go_on_with_every_answer() {
 #[test]
 fn the_connected_applications_are_still_known() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-fb63a35");
-    let known = quorate::history::connections::read(&folder.join("cluster.toml")).unwrap();
+    let known = quorate::runtime::history::connections::read(&folder.join("cluster.toml")).unwrap();
     let [patroni] = &known[..] else { panic!("{known:?}") };
     assert_eq!(
         (&*patroni.client.label(), &patroni.folder),

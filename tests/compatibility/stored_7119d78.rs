@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use quorate::{
     cluster::{EtcdVersion, etcd::Source, file},
     event::{Ended, table},
-    history::cluster_lock,
-    screen::{PageId, answers::draft::Draft},
+    runtime::history::cluster_lock,
+    ui::screen::{PageId, answers::draft::Draft},
 };
 
 use super::stored::{folded, resume_draft, screen, text};

@@ -21,9 +21,9 @@ use std::{
 use quorate::{
     cluster::file,
     event::{Ended, table},
-    export::frames::{Frame, RenderOptions, render_frames, render_still},
-    history::cluster_lock,
-    record::Record,
+    logic::record::Record,
+    runtime::history::cluster_lock,
+    ui::export::frames::{Frame, RenderOptions, render_frames, render_still},
 };
 use ratatui::buffer::Cell;
 

@@ -9,7 +9,7 @@ use std::{
 
 use serde_json::{Value, json};
 
-use quorate::export::frames::{RenderOptions, render_frames};
+use quorate::ui::export::frames::{RenderOptions, render_frames};
 
 use super::{HEALTHY, chapters, demo_frames, events, exported, last_screen, read, rows};
 

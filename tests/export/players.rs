@@ -2,7 +2,7 @@
 
 use std::{path::Path, time::Duration};
 
-use quorate::export::frames::{RenderOptions, render_frames};
+use quorate::ui::export::frames::{RenderOptions, render_frames};
 
 use super::{HEALTHY, NO_PACKAGES, events, exported, last_screen, read, rows, session::Session};
 

@@ -3,9 +3,11 @@
 use quorate::{
     cluster::Identity,
     event::RunEvent,
-    record::{Detail, Record},
-    steps::OperationKind,
-    student::Student,
+    logic::{
+        record::{Detail, Record},
+        steps::OperationKind,
+        student::Student,
+    },
 };
 
 use super::{quorate, read, root};

@@ -4,15 +4,15 @@ use std::{net::IpAddr, time::Duration};
 
 use crossterm::event::KeyCode;
 use quorate::{
-    screen::{
-        JobResult, Model, Msg, PageId,
-        answers::nodes::{LoginResult, LoginStage},
-        update,
-    },
-    ssh::{
+    runtime::ssh::{
         host_keys::EntryLocation,
         prompt::{HostKeyStatus, PresentedHostKey, Prompt},
         ssh_config::UserSource,
+    },
+    ui::screen::{
+        JobResult, Model, Msg, PageId,
+        answers::nodes::{LoginResult, LoginStage},
+        update,
     },
 };
 

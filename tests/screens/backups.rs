@@ -5,21 +5,23 @@ use std::sync::Arc;
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::Digest,
-    screen::{
+    logic::{
+        script::LocalFile,
+        steps::{
+            Operation,
+            backup::{
+                snapshot::{Snapshot, SnapshotContent},
+                status::{BackupEntry, BackupStatus},
+            },
+        },
+        survey::records::TimerState,
+    },
+    ui::screen::{
         Effect, Exit, Job, JobProgress, JobResult, Model, Msg, PageId, RunCommand,
         backups::{BackupJob, BackupReport},
         pages::cluster::{ClusterAction, choices},
         update,
     },
-    script::LocalFile,
-    steps::{
-        Operation,
-        backup::{
-            snapshot::{Snapshot, SnapshotContent},
-            status::{BackupEntry, BackupStatus},
-        },
-    },
-    survey::records::TimerState,
 };
 
 use super::{HEALTHY, draw, key, model_at, snapshot};

@@ -4,8 +4,8 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
     event::{Finding, RunEvent, Severity, Step, TaskId, TaskPlan},
-    record::{Detail, Entry, Record, guidance::ManualMode},
-    screen::{Appearance, Effect, Model, Msg, PageId, RunCommand, pages::guided, update},
+    logic::record::{Detail, Entry, Record, guidance::ManualMode},
+    ui::screen::{Appearance, Effect, Model, Msg, PageId, RunCommand, pages::guided, update},
 };
 
 use super::{HEALTHY, draw, key, play, snapshot, ui_text};

@@ -7,7 +7,7 @@ use quorate::{
         Authority, Need, Pair, Subject,
         sort::{File, Sorted},
     },
-    screen::{
+    ui::screen::{
         Effect, Job, JobResult, Model, Msg, PageId,
         answers::certificates::{CHECKS, Folder, FolderContents, FolderRequest, Source, source},
         input::form::Completion,

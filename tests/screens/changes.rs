@@ -1,7 +1,7 @@
 //! *Make changes*: what can be done to a running cluster.
 
 use crossterm::event::KeyCode;
-use quorate::screen::{
+use quorate::ui::screen::{
     Effect, Exit, Model, Msg, PageId, operations,
     pages::cluster::{ClusterAction, choices},
     update,

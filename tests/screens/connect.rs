@@ -5,13 +5,15 @@ use std::path::Path;
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::{EtcdVersion, MemberName},
-    connect::{
-        Client, Connection,
-        outcome::{Answer, CertificateChange, Outcome, Proof, Route},
-        settings::Settings,
+    logic::{
+        connect::{
+            Client, Connection,
+            outcome::{Answer, CertificateChange, Outcome, Proof, Route},
+            settings::Settings,
+        },
+        spec::Application,
     },
-    screen::{Effect, Job, JobResult, Model, Msg, PageId, update},
-    spec::Application,
+    ui::screen::{Effect, Job, JobResult, Model, Msg, PageId, update},
 };
 
 use super::{AGREES, key, model_at, snapshot, ui_text, words};

@@ -5,21 +5,22 @@ use std::{collections::HashSet, fs, io::Write, sync::LazyLock};
 
 use proptest::prelude::*;
 use quorate::{
-    export::{
-        frames::{RenderOptions, render_frames, render_picture},
-        report, transcript,
-    },
-    history::{
+    logic::{record::Record, run_view::RunView},
+    runtime::history::{
         narration::Narration,
         run_log_reader::{RunLogError, RunLogReader},
         timeline::Timeline,
     },
-    record::Record,
-    screen::{
-        Model,
-        replay::{self, State},
+    ui::{
+        export::{
+            frames::{RenderOptions, render_frames, render_picture},
+            report, transcript,
+        },
+        screen::{
+            Model,
+            replay::{self, State},
+        },
     },
-    view::RunView,
 };
 
 use super::draw;

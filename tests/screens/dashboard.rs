@@ -6,14 +6,14 @@ mod scene;
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberId,
-    screen::{
+    logic::steps::backup::status::{BackupEntry, BackupStatus},
+    ui::screen::{
         Appearance, Effect, Job, JobResult, Model, PageId,
         backups::BackupReport,
         live::{outlook::Outlook, vitals::MAX_SAMPLES},
         pages::cluster::{ClusterAction, choices},
         status_line,
     },
-    steps::backup::status::{BackupEntry, BackupStatus},
 };
 
 use self::scene::{LONG, SHORT, Scene};

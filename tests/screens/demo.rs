@@ -3,12 +3,14 @@
 use std::convert::Infallible;
 
 use quorate::{
-    export::frames::{RenderOptions, render_frames},
-    history::{run_log_reader::RunLogReader, timeline::Timeline},
-    record::Record,
-    screen::{
-        Model,
-        replay::{self, State},
+    logic::record::Record,
+    runtime::history::{run_log_reader::RunLogReader, timeline::Timeline},
+    ui::{
+        export::frames::{RenderOptions, render_frames},
+        screen::{
+            Model,
+            replay::{self, State},
+        },
     },
 };
 use ratatui::buffer::{Buffer, Cell};

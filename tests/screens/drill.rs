@@ -4,8 +4,8 @@
 use crossterm::event::KeyCode;
 use quorate::{
     event::{Ended, RunEvent, Step, drill::Drilled},
-    record::Record,
-    screen::{
+    logic::record::Record,
+    ui::screen::{
         Dialog, DrillStep, Effect, Exit, Job, JobResult, Model, Msg, PageId, ReplaySource,
         RunCommand, RunMode,
         pages::{

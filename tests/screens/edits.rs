@@ -5,14 +5,12 @@ use std::path::Path;
 use crossterm::event::KeyCode;
 use quorate::{
     event::{Finding, Severity},
-    findings::found,
-    screen::{
+    logic::{findings::found, spec::Spec, steps::Operation},
+    ui::screen::{
         Context, Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, Overlay, PageId, RunCommand,
         edits::{ClusterFile, EditJob, EditKind, EditReport},
         update,
     },
-    spec::Spec,
-    steps::Operation,
 };
 
 use super::{
@@ -335,7 +333,7 @@ fn an_upgrade_does_not_propose_the_folder_of_the_old_release() {
 fn the_plan_to_add_a_member_does_not_warn_that_it_is_missing() {
     let (mut model, node) = (Model::default(), "icc-etcd-3".parse().expect("a name"));
     for line in include_str!("repair.ndjson").lines() {
-        let record: quorate::record::Record = serde_json::from_str(line).expect("an event");
+        let record: quorate::logic::record::Record = serde_json::from_str(line).expect("an event");
         let is_ready = record.event == quorate::event::RunEvent::Ready;
         if is_ready {
             model.run.state.findings.push(found("not-a-member", Some(&node), &[]).look().finding());

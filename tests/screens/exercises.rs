@@ -4,28 +4,34 @@ use std::{collections::BTreeSet, time::Duration};
 
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
-    engine::etcd::RequestError,
     event::{Ended, Hint, Intent, RunEvent},
-    export::{
-        frames::{RenderOptions, render_still},
-        report::{self, Detail},
+    logic::{
+        record::{Entry, Record, exercise::ExerciseAction},
+        training::exercise::{self, Exercise},
     },
-    history::{exercises, runs},
-    record::{Entry, Record, exercise::ExerciseAction},
-    screen::{
-        Capabilities, Context, Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, PageId,
-        RunCommand, RunMode,
-        live::{
-            self, Attempt,
-            exercise::{ExerciseJob, ExerciseReport},
+    runtime::{
+        engine::etcd::RequestError,
+        history::{exercises, runs},
+        ssh::https::TlsFault,
+    },
+    ui::{
+        export::{
+            frames::{RenderOptions, render_still},
+            report::{self, Detail},
         },
-        pages::cluster::{ClusterAction, choices},
-        replay::{self, nested::LoadedReplay},
-        update,
-        widgets::exit_summary,
+        screen::{
+            Capabilities, Context, Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, PageId,
+            RunCommand, RunMode,
+            live::{
+                self, Attempt,
+                exercise::{ExerciseJob, ExerciseReport},
+            },
+            pages::cluster::{ClusterAction, choices},
+            replay::{self, nested::LoadedReplay},
+            update,
+            widgets::exit_summary,
+        },
     },
-    ssh::https::TlsFault,
-    training::exercise::{self, Exercise},
 };
 
 use super::{AGREES, HEALTHY, NO_PACKAGES, draw, live::status, snapshot, ui_text, words};
@@ -615,7 +621,7 @@ fn after_a_check_practice_machines_can_be_drilled_and_reset_but_live_ones_cannot
     lab.press(&"icc-etcd".chars().map(Char).chain([Enter]).collect::<Vec<_>>());
     assert_eq!(lab.exit, Some(Exit::StartOver));
     lab.model.mode = RunMode::Live;
-    let offered = quorate::screen::pages::cluster::choices(&lab.model);
+    let offered = quorate::ui::screen::pages::cluster::choices(&lab.model);
     assert!(
         !offered.contains(&ClusterAction::Drill) && !offered.contains(&ClusterAction::StartOver)
     );

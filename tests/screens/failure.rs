@@ -4,12 +4,11 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
     event::{Remedy, RunEvent, Step},
-    record::Record,
-    screen::{
+    logic::{record::Record, steps::Operation},
+    ui::screen::{
         Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, StepStatus,
         pages::cluster::failure::FailureAction, problems, update,
     },
-    steps::Operation,
 };
 
 use super::{NO_PACKAGES, draw, key, snapshot};
@@ -82,7 +81,7 @@ fn the_odd_one_out() {
 fn the_ways_out_always_have_their_rows() {
     let mut model = failure();
     model.capabilities.archive = true;
-    model.mode = quorate::screen::RunMode::Practice;
+    model.mode = quorate::ui::screen::RunMode::Practice;
     for finding in &mut model.run.state.findings {
         finding.cause = "One thing after another. ".repeat(8);
         finding.remedy = "Do this, then that. ".repeat(8);
@@ -228,7 +227,7 @@ fn a_mark_is_typed() {
 #[test]
 fn there_is_no_time_to_lose_while_members_are_down() {
     let running = |count| NO_PACKAGES.replacen("\"there\":[]", "\"there\":[\"etcd runs\"]", count);
-    let says = |log: &str| quorate::screen::status_line(&super::model_at(log, u64::MAX));
+    let says = |log: &str| quorate::ui::screen::status_line(&super::model_at(log, u64::MAX));
     assert!(says(&running(0)).ends_with("You have all the time you want."));
     assert_eq!(says(&running(2)), "At most 2 of 5 members are up, and writes need 3.");
     // Four processes may or may not be a quorum.

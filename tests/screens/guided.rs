@@ -3,12 +3,14 @@
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step},
-    plan::ChangeKind,
-    record::{
-        Detail, Entry, Record,
-        guidance::{Part, Pause, PausedChange},
+    logic::{
+        plan::ChangeKind,
+        record::{
+            Detail, Entry, Record,
+            guidance::{Part, Pause, PausedChange},
+        },
     },
-    screen::{Effect, Model, Msg, PageId, RunCommand, update},
+    ui::screen::{Effect, Model, Msg, PageId, RunCommand, update},
 };
 
 use super::{draw, key, progress::REPAIR, snapshot, ui_text};

@@ -3,12 +3,14 @@
 use std::convert::Infallible;
 
 use quorate::{
-    export::frames::{RenderOptions, render_frames},
-    record::Record,
-    view::{
-        cluster::{ClusterHealth, MemberState},
-        history::{MAX_MOMENTS, Transition},
+    logic::{
+        record::Record,
+        run_view::{
+            cluster::{ClusterHealth, MemberState},
+            history::{MAX_MOMENTS, Transition},
+        },
     },
+    ui::export::frames::{RenderOptions, render_frames},
 };
 use ratatui::buffer::Cell;
 

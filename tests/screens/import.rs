@@ -1,7 +1,7 @@
 //! *Open an existing cluster*.
 
 use crossterm::event::KeyCode;
-use quorate::screen::{
+use quorate::ui::screen::{
     Effect, Exit, Job, JobResult, Model, Msg, PageId,
     importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
     pages::welcome::MenuItem,

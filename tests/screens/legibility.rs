@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crossterm::event::KeyCode;
-use quorate::screen::{
+use quorate::ui::screen::{
     Appearance, Model, Msg, Overlay, PageId, input::keymap::Command, update,
     widgets::row_writer::OVERFLOW_NOTICE,
 };

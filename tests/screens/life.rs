@@ -5,14 +5,15 @@ use std::time::Duration;
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
     event::RunEvent,
-    export::frames::{RenderOptions, render_still},
-    record::Record,
-    screen::{
-        Capabilities, Effect, Model, Msg, PageId, RunCommand, RunMode,
-        replay::{State, open},
-        update, view,
+    logic::{record::Record, run_view::RunView},
+    ui::{
+        export::frames::{RenderOptions, render_still},
+        screen::{
+            Capabilities, Effect, Model, Msg, PageId, RunCommand, RunMode,
+            replay::{State, open},
+            update, view,
+        },
     },
-    view::RunView,
 };
 use ratatui::{Terminal, backend::TestBackend};
 

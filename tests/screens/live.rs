@@ -4,18 +4,19 @@ use std::time::Duration;
 
 use crossterm::event::KeyCode;
 use quorate::{
-    engine::etcd::RequestError,
-    findings::found,
-    record::Record,
-    screen::{
+    logic::{
+        findings::found,
+        record::Record,
+        status::{DownCause, MemberStatus, Readings, Status},
+        training::exercise,
+    },
+    runtime::{engine::etcd::RequestError, ssh::https::TlsFault},
+    ui::screen::{
         Artifact, Dialog, Effect, Exit, Job, JobResult, Model, Msg,
         live::outlook::Outlook,
         pages::cluster::{ClusterAction, choices},
         update,
     },
-    ssh::https::TlsFault,
-    status::{DownCause, MemberStatus, Readings, Status},
-    training::exercise,
 };
 
 use super::{AGREES, HEALTHY, draw, model_at, snapshot};

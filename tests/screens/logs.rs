@@ -5,8 +5,8 @@ use std::{fs, path::Path};
 
 use quorate::{
     event::table,
-    history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
-    screen::{
+    runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
+    ui::screen::{
         Model,
         replay::{self, State},
     },

@@ -5,10 +5,12 @@ use std::sync::Arc;
 use crossterm::event::KeyCode;
 use quorate::{
     event::{Ended, Observation, RunEvent},
-    findings::{Fix, found},
-    record::{Detail, Entry, Record},
-    screen::{Effect, Exit, Model, Msg, RunCommand, update},
-    steps::{Consents, Operation, OperationKind, Request},
+    logic::{
+        findings::{Fix, found},
+        record::{Detail, Entry, Record},
+        steps::{Consents, Operation, OperationKind, Request},
+    },
+    ui::screen::{Effect, Exit, Model, Msg, RunCommand, update},
 };
 
 use super::{

@@ -3,12 +3,16 @@
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Step, drill::Drilled},
-    export::{
-        frames::{RenderOptions, render_still},
-        report,
+    logic::record::Record,
+    ui::{
+        export::{
+            frames::{RenderOptions, render_still},
+            report,
+        },
+        screen::{
+            Context, Effect, Job, JobResult, Model, Msg, PageId, RunCommand, RunMode, update,
+        },
     },
-    record::Record,
-    screen::{Context, Effect, Job, JobResult, Model, Msg, PageId, RunCommand, RunMode, update},
 };
 use ratatui::buffer::Cell;
 

@@ -2,12 +2,14 @@
 
 use quorate::{
     event::RunEvent,
-    export::{
-        frames::{RenderOptions, render_still},
-        transcript,
+    logic::record::Record,
+    ui::{
+        export::{
+            frames::{RenderOptions, render_still},
+            transcript,
+        },
+        screen::PageId,
     },
-    record::Record,
-    screen::PageId,
 };
 
 use super::{HEALTHY, model_at, replay::replayed, snapshot, ui_text, words};

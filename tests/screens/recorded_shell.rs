@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use crossterm::event::KeyCode;
 use quorate::{
-    export::frames::{RenderOptions, render_still},
-    record::Record,
-    screen::{
-        Effect, Model, Msg, PageId, RunCommand, RunMode, pages::guided::GuidedChoice, update,
+    logic::record::Record,
+    ui::{
+        export::frames::{RenderOptions, render_still},
+        screen::{
+            Effect, Model, Msg, PageId, RunCommand, RunMode, pages::guided::GuidedChoice, update,
+        },
     },
 };
 

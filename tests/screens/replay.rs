@@ -4,14 +4,13 @@ use crossterm::event::KeyCode;
 use proptest::prelude::*;
 use quorate::{
     event::{Looked, RunEvent, Step},
-    history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
-    record::Record,
-    screen::{
+    logic::{record::Record, run_view::RunView},
+    runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
+    ui::screen::{
         Effect, Model, Msg, Overlay, PageId,
         replay::{self, SeekResult, State, StateUpdate},
         update,
     },
-    view::RunView,
 };
 
 use super::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, key, snapshot, ui_text};

@@ -6,14 +6,16 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Cluster, Release, file},
     event::{Observation, RunEvent, Step},
-    record::Record,
-    render::plan_text::{Basis, PlanText},
-    screen::{
+    logic::{
+        record::Record,
+        render::plan_text::{Basis, PlanText},
+        steps::{NodeFiles, Operation},
+        survey::Facts,
+    },
+    ui::screen::{
         Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, update,
         widgets::exit_summary,
     },
-    steps::{NodeFiles, Operation},
-    survey::Facts,
 };
 
 use super::{HEALTHY, NO_PACKAGES, draw, key, snapshot, ui_text};
@@ -207,7 +209,7 @@ fn what_changes_in_an_existing_cluster_comes_first() {
 fn cleaning_a_full_disk_is_in_the_review() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let node = "icc-etcd-3".parse().expect("a name");
-    let finding = quorate::findings::found(
+    let finding = quorate::logic::findings::found(
         "apt-cache-full",
         Some(&node),
         &[("space", &"no space"), ("cache_mb", &900)],
@@ -234,7 +236,8 @@ fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {
 fn the_costs_of_a_change_are_in_the_review_in_full() {
     let mut model = review(HEALTHY, numbered(|_| ()));
     let changes = vec!["Restart icc-etcd-1".to_owned(); 9];
-    let cost = |id| RunEvent::Found { finding: quorate::findings::found(id, None, &[]).finding() };
+    let cost =
+        |id| RunEvent::Found { finding: quorate::logic::findings::found(id, None, &[]).finding() };
     let listed = RunEvent::Seen { what: Observation::Changes { changes } };
     for event in [listed, cost("writes-pause"), cost("clients-need-new-ca")] {
         let ms = model.run.ms;

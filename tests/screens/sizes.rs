@@ -5,8 +5,10 @@ use std::thread;
 use crossterm::event::KeyCode;
 use quorate::{
     event::RunEvent,
-    record::Record,
-    screen::{Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::exit_summary},
+    logic::record::Record,
+    ui::screen::{
+        Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::exit_summary,
+    },
 };
 
 use super::{

@@ -1,7 +1,7 @@
 //! Every warning can be read in full: on the page, or after `w`.
 
 use crossterm::event::KeyCode;
-use quorate::{event::Finding, screen::Model};
+use quorate::{event::Finding, ui::screen::Model};
 
 use super::{HEALTHY, NO_PACKAGES, key, model_at, snapshot, ui_text, words};
 

@@ -2,10 +2,14 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
+    base::platform,
     cluster::{Etcd, EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
-    platform,
-    practice::{self, Check, Verdict},
-    screen::{
+    logic::survey::Facts,
+    runtime::{
+        practice::{self, Check, Verdict},
+        ssh::connect::AuthMethod,
+    },
+    ui::screen::{
         Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, Model, Msg, OpenedFrom,
         PageId,
         answers::{
@@ -17,8 +21,6 @@ use quorate::{
         pages::welcome::{ClusterSummary, MenuItem},
         update,
     },
-    ssh::connect::AuthMethod,
-    survey::Facts,
 };
 
 use super::{FOREIGN_DATA, NO_PACKAGES, draw, key, model_at, snapshot, ui_text};
@@ -681,7 +683,7 @@ fn machines_that_exist_are_started_not_built() {
     assert!(screen.contains("Starting the machines") && !screen.contains("Building"), "{screen}");
     let mut model = welcome();
     let known = &mut model.pages.welcome.known[0];
-    quorate::screen::pages::welcome::SWITCHED_OFF.clone_into(&mut known.summary);
+    quorate::ui::screen::pages::welcome::SWITCHED_OFF.clone_into(&mut known.summary);
     let item = MenuItem::KnownCluster(known.name.clone(), known.unfinished);
     model.pages.welcome.select(&model.cx, &item);
     assert!(super::ui_text(&model).contains("Starts the machines, then checks"));

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use quorate::{
     cluster::MemberName,
-    plan::{Action, CaStage, ChangeKind, Round, Rule},
-    steps::Assignment,
+    logic::{
+        plan::{Action, CaStage, ChangeKind, Round, Rule},
+        steps::Assignment,
+    },
 };
 
 use super::{

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use quorate::{cluster::MemberName, plan::Action, reconcile::Approval, steps::Assignment};
+use quorate::{
+    cluster::MemberName,
+    logic::{plan::Action, reconcile::Approval, steps::Assignment},
+};
 
 use super::{
     names::{host, member_id},

@@ -2,7 +2,7 @@
 //!
 //! The operator does what quorate prints, and nothing else.
 
-use quorate::{
+use quorate::logic::{
     plan::Reason,
     record::change::{Difference, Subject},
     steps::{Operation, request::Defragment},

@@ -1,6 +1,6 @@
 //! Models the defragmentation of a database that its history has filled.
 
-use quorate::steps::{Operation, request::Defragment};
+use quorate::logic::steps::{Operation, request::Defragment};
 
 use super::{
     checks::check_restart,

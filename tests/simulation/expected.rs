@@ -1,6 +1,6 @@
 //! The oracle: decides from the whole model whether quorate must be able to repair the cluster.
 
-use quorate::plan::{Action, Reason};
+use quorate::logic::plan::{Action, Reason};
 
 use super::{
     members::{Member, Members},

@@ -1,6 +1,6 @@
 //! A random history: a cluster is set up, things happen to it, and `quorate up` runs in between.
 
-use quorate::{
+use quorate::logic::{
     plan::{Reason, Rules},
     steps::Operation,
 };

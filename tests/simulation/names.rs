@@ -11,7 +11,7 @@ use std::{
 use quorate::{
     cluster::{self, Cluster, ClusterId, EtcdVersion, Identity, Login, MemberId},
     event::observation::KnownMember,
-    steps::members::placeholder_url,
+    logic::steps::members::placeholder_url,
 };
 
 use super::{

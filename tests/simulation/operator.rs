@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 
 use quorate::{
     cluster::{Cluster, Digest, MemberName},
-    plan::{Action, Change, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
-    reconcile::{
-        self, Advice, Approval, Assessment, Inputs, KnownCluster, LocalNames, assignments,
+    logic::{
+        plan::{Action, Change, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
+        reconcile::{
+            self, Advice, Approval, Assessment, Inputs, KnownCluster, LocalNames, assignments,
+        },
+        record::change::PlannedChange,
+        steps::{Assignment, Operation, Request, SurveyedNode},
     },
-    record::change::PlannedChange,
-    steps::{Assignment, Operation, Request, SurveyedNode},
 };
 
 use super::{

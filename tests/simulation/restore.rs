@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 
 use quorate::{
     cluster::{ClusterId, Digest},
-    plan::{ChangeKind, Reason},
-    script::LocalFile,
-    steps::{
-        Assignment, Operation,
-        backup::snapshot::{Snapshot, SnapshotContent},
+    logic::{
+        plan::{ChangeKind, Reason},
+        script::LocalFile,
+        steps::{
+            Assignment, Operation,
+            backup::snapshot::{Snapshot, SnapshotContent},
+        },
+        survey::records::RestoreRecord,
     },
-    survey::records::RestoreRecord,
 };
 
 use super::{

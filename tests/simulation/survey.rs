@@ -8,14 +8,16 @@ use std::{
 use quorate::{
     cluster::{Cluster, Etcd, MemberName, backup::BackupPolicy},
     event::{Step, TaskId},
-    plan::{Access, CertificateState, Trust},
-    reconcile::addresses_to_query,
-    steps::{NodeInputs, SurveyedNode, start::START_TASK},
-    survey::{
-        Facts,
-        facts::{Data, OtherDataDir, Replacement, RunningEtcd, Tls},
-        process::{Process, UNIT},
-        records::{InstalledSchedule, TimerState},
+    logic::{
+        plan::{Access, CertificateState, Trust},
+        reconcile::addresses_to_query,
+        steps::{NodeInputs, SurveyedNode, start::START_TASK},
+        survey::{
+            Facts,
+            facts::{Data, OtherDataDir, Replacement, RunningEtcd, Tls},
+            process::{Process, UNIT},
+            records::{InstalledSchedule, TimerState},
+        },
     },
 };
 

@@ -2,7 +2,7 @@
 
 use quorate::{
     cluster::ClusterId,
-    survey::records::{FileVersion, ReplacedValue},
+    logic::survey::records::{FileVersion, ReplacedValue},
 };
 
 use super::{

@@ -9,10 +9,12 @@ use std::{
 
 use quorate::{
     cluster::{Login, Member},
-    engine::{Connector, connector::ssh::SshConnector},
-    ssh::{
-        Cancel,
-        prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
+    runtime::{
+        engine::{Connector, connector::ssh::SshConnector},
+        ssh::{
+            Cancel,
+            prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
+        },
     },
 };
 

@@ -7,7 +7,7 @@ use std::{
 
 use quorate::{
     cluster::Secret,
-    ssh::{
+    runtime::ssh::{
         Call, Cancel, Host, HostError, ScriptOutput,
         connect::{ConnectError, HostSpec},
         keys::KeyCache,

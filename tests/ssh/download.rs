@@ -2,7 +2,7 @@
 
 use quorate::{
     cluster::Digest,
-    ssh::{Call, Host, HostError, ssh_host::SshHost},
+    runtime::ssh::{Call, Host, HostError, ssh_host::SshHost},
 };
 
 use super::{

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::ssh::{
+use quorate::runtime::ssh::{
     Cancel,
     connect::{ConnectError, HostSpec},
     keys::KeyCache,
@@ -30,7 +30,7 @@ fn spec(server: &Hostile, folder: &tempfile::TempDir) -> HostSpec {
         known_hosts: Some(folder.path().join("known_hosts")),
         accept_new_host_keys: true,
         replaced: false,
-        network: quorate::ssh::network::Network::Host,
+        network: quorate::runtime::ssh::network::Network::Host,
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use quorate::ssh::{
+use quorate::runtime::ssh::{
     connect::ConnectError,
     prompt::{Prompt, Reply},
 };

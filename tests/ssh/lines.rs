@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use quorate::ssh::{
+use quorate::runtime::ssh::{
     Call, Cancel, Host, HostError, ScriptOutput, Stream, keys::KeyCache, ssh_host::SshHost,
 };
 

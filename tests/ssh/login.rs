@@ -6,7 +6,7 @@ use std::{
     thread,
 };
 
-use quorate::ssh::{
+use quorate::runtime::ssh::{
     Call, Cancel, Host,
     connect::{AuthMethod, ConnectError, HostSpec, RootAccess},
     keys::KeyCache,

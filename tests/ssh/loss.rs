@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use quorate::ssh::{Call, Host, HostError};
+use quorate::runtime::ssh::{Call, Host, HostError};
 use rustix::process::{Signal, kill_process};
 
 use super::{

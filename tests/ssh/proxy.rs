@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, time::Duration};
 
-use quorate::ssh::{connect::HostSpec, ssh_host::SshHost};
+use quorate::runtime::ssh::{connect::HostSpec, ssh_host::SshHost};
 
 use super::{
     client::{FakePrompter, connect},

@@ -12,7 +12,7 @@ use std::{
     thread,
 };
 
-use quorate::ssh::connect::HostSpec;
+use quorate::runtime::ssh::connect::HostSpec;
 use tempfile::TempDir;
 
 /// alice's login and sudo password. erin logs in with it too, plus a one-time code.
@@ -126,7 +126,7 @@ impl Server {
             known_hosts: Some(self.file("known_hosts")),
             accept_new_host_keys: false,
             replaced: false,
-            network: quorate::ssh::network::Network::Host,
+            network: quorate::runtime::ssh::network::Network::Host,
         }
     }
 

@@ -5,7 +5,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::ssh::shell::{self, Exit, ShellEnd, ShellEvent, ShellHandle, ShellInput, Size};
+use quorate::runtime::ssh::shell::{
+    self, Exit, ShellEnd, ShellEvent, ShellHandle, ShellInput, Size,
+};
 use rustix::process::{Signal, kill_process};
 
 use super::{
@@ -14,7 +16,7 @@ use super::{
     server::{PASSWORD, Server},
 };
 use crate::support::quickest::quickest;
-use quorate::ssh::connect::HostSpec;
+use quorate::runtime::ssh::connect::HostSpec;
 
 const SIZE: Size = Size { cols: 80, rows: 24 };
 

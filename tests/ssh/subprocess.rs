@@ -2,7 +2,7 @@
 
 use std::{env, fs, process::Command};
 
-use quorate::ssh::connect::HostSpec;
+use quorate::runtime::ssh::connect::HostSpec;
 
 use super::server::Server;
 
@@ -44,6 +44,6 @@ pub(crate) fn spec(user: &str) -> HostSpec {
         known_hosts: Some(format!("{folder}/known_hosts").into()),
         accept_new_host_keys: false,
         replaced: false,
-        network: quorate::ssh::network::Network::Host,
+        network: quorate::runtime::ssh::network::Network::Host,
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{fs, thread};
 
-use quorate::ssh::{
+use quorate::runtime::ssh::{
     Cancel,
     connect::{ConnectError, RootAccess},
     keys::KeyCache,

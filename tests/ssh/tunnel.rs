@@ -13,7 +13,7 @@ use openssl::{
 };
 use quorate::{
     cluster::Secret,
-    ssh::{
+    runtime::ssh::{
         Host, HostError,
         https::{HttpsError, Request, TlsClient},
         ssh_host::SshHost,

@@ -10,7 +10,7 @@ use std::{
 
 use quorate::{
     cluster::Digest,
-    ssh::{Cancel, Host, HostError, Upload, ssh_host::SshHost},
+    runtime::ssh::{Cancel, Host, HostError, Upload, ssh_host::SshHost},
 };
 use rustix::process::{Signal, kill_process};
 

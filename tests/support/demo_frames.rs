@@ -1,6 +1,6 @@
 //! What every form of the recorded run must show, second by second.
 
-use quorate::history::narration::Narration;
+use quorate::runtime::history::narration::Narration;
 
 /// Each chapter's title, and texts of which each of its frames has at least one.
 const EVIDENCE: &[(&str, &[&str])] = &[

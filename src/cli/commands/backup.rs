@@ -10,19 +10,19 @@ use color_eyre::eyre::{Result, eyre};
 use serde_json::json;
 
 use crate::{
-    backup::{self, Backup, BackupError},
+    base::units::{age, bytes},
     cli::{
         args::{GlobalArgs, Target},
         error::refusal_error,
+        exit::Exit,
         support::{
             backups::{self, rehearse, with_progress_bar},
             launch::{load_cluster, plain_connector},
         },
     },
-    exit::Exit,
-    plain::lines::Paint,
-    steps::backup::status::BackupStatus,
-    units::{age, bytes},
+    logic::steps::backup::status::BackupStatus,
+    runtime::backup::{self, Backup, BackupError},
+    ui::plain::lines::Paint,
 };
 
 #[derive(Debug, Args)]

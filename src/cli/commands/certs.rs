@@ -17,14 +17,14 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
+        exit::Exit,
         support::{find::find, renewal},
     },
-    exit::Exit,
     pki::{
         Authority, BadAuthority, Verdict, extra_names, files, gitignore, inspect_files,
         missing::{Issued, OldCertificates, Wanted},
     },
-    plain::lines::Paint,
+    ui::plain::lines::Paint,
 };
 
 #[derive(Debug, Subcommand)]

@@ -11,6 +11,7 @@ use color_eyre::eyre::Result;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
+        exit::Exit,
         support::{
             backups,
             launch::{load_cluster, plain_connector, run_config, run_engine},
@@ -18,8 +19,7 @@ use crate::{
         },
     },
     event::{Ended, Intent},
-    exit::Exit,
-    plain::Reporter,
+    ui::plain::Reporter,
 };
 
 #[derive(Debug, Args)]

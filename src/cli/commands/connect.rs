@@ -18,6 +18,7 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
+        exit::Exit,
         support::{
             connecting::{self, Request},
             find::{LoadedCluster, find},
@@ -27,15 +28,16 @@ use crate::{
         },
     },
     cluster::ClusterName,
-    connect::{
-        Client,
-        outcome::{Level, Outcome},
-        profile,
+    logic::{
+        connect::{
+            Client,
+            outcome::{Level, Outcome},
+            profile,
+        },
+        spec::Application,
     },
-    exit::Exit,
-    history::connections,
-    plain::lines::Paint,
-    spec::Application,
+    runtime::history::connections,
+    ui::plain::lines::Paint,
 };
 
 #[derive(Debug, Args)]

@@ -15,10 +15,10 @@ use signal_hook::{consts::SIGINT, flag};
 
 use super::certs;
 use crate::{
-    backup::{self, Nodes},
     cli::{
         args::{GlobalArgs, Target},
         error::refusal_error,
+        exit::Exit,
         support::{
             backups,
             find::LoadedCluster,
@@ -28,19 +28,20 @@ use crate::{
         },
     },
     cluster::{Identity, Member},
-    enable_tls::{Survivor, TlsSwitch},
-    engine::{
-        RunConfig,
-        evaluate::{Overview, before_tls_switch},
-        node_locks::NodeLocks,
-        observe::survey_all,
-    },
     event::{Intent, table::predicted},
-    exit::Exit,
-    findings::Diagnosis,
-    history::cluster_lock::{self, ClusterLock},
-    plain::{ask, lines},
-    survey::Facts,
+    logic::{findings::Diagnosis, survey::Facts},
+    runtime::{
+        backup::{self, Nodes},
+        enable_tls::{Survivor, TlsSwitch},
+        engine::{
+            RunConfig,
+            evaluate::{Overview, before_tls_switch},
+            node_locks::NodeLocks,
+            observe::survey_all,
+        },
+        history::cluster_lock::{self, ClusterLock},
+    },
+    ui::plain::{ask, lines},
 };
 
 /// How long the old members may take to elect a leader after a rollback.

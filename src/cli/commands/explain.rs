@@ -5,7 +5,10 @@ use std::io::{self, Write};
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use crate::{cli::error::usage_error, exit::Exit, findings};
+use crate::{
+    cli::{error::usage_error, exit::Exit},
+    logic::findings,
+};
 
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArgs {

@@ -12,23 +12,22 @@ use color_eyre::eyre::Result;
 
 use super::replay::{open_log, open_narration};
 use crate::{
-    atomic_file,
+    base::{atomic_file, units::elapsed},
     cli::{
         args::GlobalArgs,
         error::usage_error,
+        exit::Exit,
         support::{artifacts, user_files::read_text},
     },
-    exit::Exit,
-    export::{
+    logic::record::Record,
+    runtime::history::{find, narration, run_log_reader::Chapter, runs},
+    ui::export::{
         anonymous, cast,
         frames::{RenderOptions, render_frames, render_picture},
         html,
         report::{self, Detail},
         start_event, svg, title, transcript,
     },
-    history::{find, narration, run_log_reader::Chapter, runs},
-    record::Record,
-    units::elapsed,
 };
 
 /// Limits the frame rate of an animated SVG, to keep the file small.

@@ -13,17 +13,19 @@ use serde_json::json;
 use crate::{
     cli::{
         args::GlobalArgs,
+        exit::Exit,
         support::{
             importing::{PendingImport, import_error},
             machines::print_note,
         },
     },
     cluster::Login,
-    engine::connector::ssh::SshConnector,
-    exit::Exit,
-    import::Entry,
-    plain::{ask, lines::Paint},
-    ssh::prompt::{NoPrompter, Prompter},
+    runtime::{
+        engine::connector::ssh::SshConnector,
+        import::Entry,
+        ssh::prompt::{NoPrompter, Prompter},
+    },
+    ui::plain::{ask, lines::Paint},
 };
 
 #[derive(Debug, Args)]

@@ -7,14 +7,14 @@ use color_eyre::eyre::{Result, bail};
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
+        exit::Exit,
         support::{
             launch::{load_cluster, plain_connector, run_config, run_engine},
             terminal_table::terminal_table,
         },
     },
     event::{Ended, Intent},
-    exit::Exit,
-    plain::{
+    ui::plain::{
         OutputOptions, Reporter, Verbosity,
         lines::{Paint, format_finding},
         summary,

@@ -14,6 +14,7 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
+        exit::Exit,
         support::{
             artifacts,
             find::LoadedCluster,
@@ -24,18 +25,19 @@ use crate::{
         },
     },
     cluster::{Cluster, Identity, MemberName, Release},
-    engine::{RunConfig, Vault, VaultError, evaluate, observe},
     event::{Finding, Intent, Severity},
-    exit::Exit,
-    plain::{ask, lines},
-    plan::Rules,
-    reconcile::{Assessment, Inputs},
-    render::{
-        plan_text::{Basis, PlanText},
-        puppet, shell_script,
+    logic::{
+        plan::Rules,
+        reconcile::{Assessment, Inputs},
+        render::{
+            plan_text::{Basis, PlanText},
+            puppet, shell_script,
+        },
+        steps::{NodeContext, NodeFiles, Request, SurveyedNode, firewall::FirewallPlan},
+        survey::{Facts, records::FileVersion},
     },
-    steps::{NodeContext, NodeFiles, Request, SurveyedNode, firewall::FirewallPlan},
-    survey::{Facts, records::FileVersion},
+    runtime::engine::{RunConfig, Vault, VaultError, evaluate, observe},
+    ui::plain::{ask, lines},
 };
 
 #[derive(Debug, Args)]

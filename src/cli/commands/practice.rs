@@ -15,9 +15,11 @@ use color_eyre::eyre::{Result, WrapErr};
 
 use super::up::{self, UpArgs};
 use crate::{
+    base::platform,
     cli::{
         args::{GlobalArgs, Target},
         error::{exit_code_for, usage_error},
+        exit::Exit,
         interactive::wizard,
         support::{
             find::CLUSTER_FILE,
@@ -28,15 +30,14 @@ use crate::{
         },
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
-    exit::Exit,
-    platform,
-    practice::{self, Mode, Options, State},
-    ssh::{
-        Cancel,
-        network::{Network, SocketServer, pass_socket},
+    logic::{steps::Request, student::Student},
+    runtime::{
+        practice::{self, Mode, Options, State},
+        ssh::{
+            Cancel,
+            network::{Network, SocketServer, pass_socket},
+        },
     },
-    steps::Request,
-    student::Student,
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);

@@ -14,18 +14,20 @@ use crate::{
     cli::{
         args::GlobalArgs,
         error::usage_error,
+        exit::Exit,
         support::{terminal_table::terminal_table, user_files::read_text},
     },
     event::{Ended, RunEvent},
-    exit::Exit,
-    history::{
+    runtime::history::{
         find,
         narration::Narration,
         run_log_reader::{RunLogError, RunLogReader},
     },
-    plain::Reporter,
-    screen::{self, Context, Model},
-    tui::{self, ReplayOptions},
+    ui::{
+        plain::Reporter,
+        screen::{self, Context, Model},
+        terminal::{self, ReplayOptions},
+    },
 };
 
 /// The unedited log of a real run on practice machines.
@@ -140,7 +142,7 @@ pub(crate) fn demo(global: &GlobalArgs, pace: &PlaybackArgs) -> Result<Exit> {
 }
 
 /// Plays the demo in the wizard's terminal session.
-pub(crate) fn play_demo(terminal: &mut tui::Session) -> Result<Exit> {
+pub(crate) fn play_demo(terminal: &mut terminal::Session) -> Result<Exit> {
     let (log, narration) = open_demo()?;
     let pace = PlaybackArgs { speed: 1.0, idle: None, stops: false };
     play_in_tui(terminal, log, narration, &pace, false)
@@ -166,7 +168,7 @@ fn play(
     follow: bool,
 ) -> Result<Exit> {
     if global.wants_tui() {
-        play_in_tui(&mut tui::Session::default(), log, narration, pace, follow)
+        play_in_tui(&mut terminal::Session::default(), log, narration, pace, follow)
     } else {
         play_plain(global, log, follow)
     }
@@ -178,7 +180,7 @@ fn play(
     reason = "clap checks the range"
 )]
 fn play_in_tui(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     log: RunLogReader,
     narration: Narration,
     pace: &PlaybackArgs,
@@ -198,12 +200,12 @@ fn play_in_tui(
     let zone = jiff::tz::TimeZone::system();
     let started_at = log.started().at.parse().unwrap_or_else(|_| jiff::Timestamp::now());
     let model = Model::from(Context {
-        appearance: tui::detect_appearance(|name| std::env::var(name).ok()),
+        appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(started_at)),
         ..Context::default()
     });
     let exit =
-        tui::replay(terminal, model, log, &showing).wrap_err("failed to use the terminal")?;
+        terminal::replay(terminal, model, log, &showing).wrap_err("failed to use the terminal")?;
     Ok(if exit == screen::Exit::Terminated { Exit::Stopped } else { Exit::Success })
 }
 

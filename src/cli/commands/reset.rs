@@ -9,13 +9,13 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::refusal_error,
+        exit::Exit,
         support::launch::{load_cluster, run_config, run_plain},
     },
     cluster::ClusterName,
     event::Intent,
-    exit::Exit,
-    plain::ask,
-    steps::Operation,
+    logic::steps::Operation,
+    ui::plain::ask,
 };
 
 #[derive(Debug, Args)]

@@ -11,10 +11,10 @@ use color_eyre::eyre::Result;
 
 use super::up::{self, ConsentArgs};
 use crate::{
-    backup::{self, Nodes},
     cli::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
+        exit::Exit,
         support::{
             backups::{self, rehearse, with_progress_bar},
             find::LoadedCluster,
@@ -23,10 +23,12 @@ use crate::{
         },
     },
     cluster::MemberName,
-    exit::Exit,
-    plain::lines::Paint,
-    script::quote,
-    steps::{Consents, Operation, Request},
+    logic::{
+        script::quote,
+        steps::{Consents, Operation, Request},
+    },
+    runtime::backup::{self, Nodes},
+    ui::plain::lines::Paint,
 };
 
 #[derive(Debug, Args)]

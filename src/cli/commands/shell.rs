@@ -15,6 +15,7 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::usage_error,
+        exit::Exit,
         support::{
             find::{LoadedCluster, find},
             launch::open_vault,
@@ -22,16 +23,19 @@ use crate::{
         },
     },
     cluster::{Member, MemberName},
-    diagnose::common_mistakes,
-    engine::observe::{self, ObservedStep},
     event::Step,
-    exit::Exit,
-    plain::{ask, lines::Paint},
-    screen::widgets::text,
-    steps::verify,
-    training::{
-        checklist::checklist_item,
-        lesson::{Block, lesson_for},
+    logic::{
+        diagnose::common_mistakes,
+        steps::verify,
+        training::{
+            checklist::checklist_item,
+            lesson::{Block, lesson_for},
+        },
+    },
+    runtime::engine::observe::{self, ObservedStep},
+    ui::{
+        plain::{ask, lines::Paint},
+        screen::widgets::text,
     },
 };
 

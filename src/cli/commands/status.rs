@@ -16,6 +16,7 @@ use serde_json::json;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
+        exit::Exit,
         support::{
             backups, client_expiry,
             find::LoadedCluster,
@@ -26,20 +27,20 @@ use crate::{
         },
     },
     cluster::{Identity, Member},
-    engine::{
+    event::observation::MemberSeen,
+    logic::{
+        findings::Diagnosis,
+        reconcile::{unfinished_restore, unfinished_upgrade},
+        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+        steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
+        survey::endpoint::{Endpoint, Port},
+    },
+    pki::{Bundle, Verdict},
+    runtime::engine::{
         connector::ssh::SshConnector,
         status::{LogIn, StatusReader, log_in},
     },
-    event::observation::MemberSeen,
-    exit::Exit,
-    findings::Diagnosis,
-    pki::{Bundle, Verdict},
-    plain::lines::Paint,
-    reconcile::{unfinished_restore, unfinished_upgrade},
-    screen::widgets::text::bytes_of,
-    status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
-    steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
-    survey::endpoint::{Endpoint, Port},
+    ui::{plain::lines::Paint, screen::widgets::text::bytes_of},
 };
 
 /// The longest wait for a login and a look at etcd's unit, on a node whose member is down.

@@ -8,6 +8,7 @@ use color_eyre::eyre::Result;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
+        exit::Exit,
         interactive,
         support::{
             artifacts,
@@ -17,11 +18,10 @@ use crate::{
         },
     },
     cluster::{ClusterId, MemberName},
-    engine::{RunConfig, config::ReviewedPlan, connector::ssh::SshConnector},
     event::Intent,
-    exit::Exit,
-    steps::{Consents, Operation, Request, request::Defragment},
-    tui,
+    logic::steps::{Consents, Operation, Request, request::Defragment},
+    runtime::engine::{RunConfig, config::ReviewedPlan, connector::ssh::SshConnector},
+    ui::terminal,
 };
 
 #[derive(Clone, Debug, Default, Args)]
@@ -151,7 +151,7 @@ pub(super) fn launch(
     if config.approved || !global.wants_tui() {
         return run_plain_with(global, loaded, config, connector);
     }
-    let mut terminal = tui::Session::default();
+    let mut terminal = terminal::Session::default();
     Ok(match interactive::run_loop(&mut terminal, loaded, &config, accept_new, None)? {
         interactive::NextAction::Exit(exit) => exit,
         // There is no wizard to return to.

@@ -5,15 +5,17 @@ use std::{path::PathBuf, sync::Arc};
 use color_eyre::eyre::Result;
 
 use crate::{
-    backup::{self, Nodes, Progress},
     cli::support::{backups, find::LoadedCluster},
-    engine::connector::ssh::SshConnector,
     event::words::capitalize,
-    screen::backups::{BackupJob, BackupReport},
-    steps::backup::{
+    logic::steps::backup::{
         snapshot::Snapshot,
         status::{BackupEntry, BackupStatus},
     },
+    runtime::{
+        backup::{self, Nodes, Progress},
+        engine::connector::ssh::SshConnector,
+    },
+    ui::screen::backups::{BackupJob, BackupReport},
 };
 
 pub(super) fn run(

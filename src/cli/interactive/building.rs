@@ -12,11 +12,13 @@ use std::{
 use color_eyre::eyre::{Result, WrapErr};
 
 use crate::{
+    base::sanitize,
     cli::support::machines::{BuildEvent, ensure_startable, privileged_command, to_args},
-    practice::{self, Mode, Options, State},
-    sanitize,
-    screen::{self, Context, Model},
-    tui,
+    runtime::practice::{self, Mode, Options, State},
+    ui::{
+        screen::{self, Context, Model},
+        terminal,
+    },
 };
 
 pub(crate) enum BuildOutcome {
@@ -30,7 +32,7 @@ pub(crate) enum BuildOutcome {
 
 /// Builds the machines, unless they are already up.
 pub(crate) fn build(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     options: &Options,
     model: &Model,
 ) -> Result<BuildOutcome> {
@@ -83,7 +85,7 @@ pub(crate) fn build(
 }
 
 fn show_progress(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     model: &Model,
     machines_exist: bool,
     work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), String> + Send + 'static,
@@ -94,8 +96,8 @@ fn show_progress(
         ..Context::default()
     });
     page.pages.building.exist = machines_exist;
-    let (exit, _) =
-        tui::show_build_progress(terminal, page, work).wrap_err("failed to use the terminal")?;
+    let (exit, _) = terminal::show_build_progress(terminal, page, work)
+        .wrap_err("failed to use the terminal")?;
     Ok(match exit {
         screen::Exit::MenuChoice => BuildOutcome::Up,
         screen::Exit::Back => BuildOutcome::Back,

@@ -10,7 +10,7 @@ use std::{
 use color_eyre::eyre::{Result, WrapErr, bail, eyre};
 
 use crate::{
-    atomic_file,
+    base::{atomic_file, sanitize},
     cli::support::{
         find::{self, LoadedCluster},
         launch::open_renewed_vault,
@@ -19,11 +19,10 @@ use crate::{
         user_files::read_text,
     },
     cluster::MemberName,
-    engine::{RunConfig, Vault},
     event::words::capitalize,
     pki::{Verdict, inspect_files},
-    sanitize,
-    screen::edits::{ClusterFile, EditJob, EditReport},
+    runtime::engine::{RunConfig, Vault},
+    ui::screen::edits::{ClusterFile, EditJob, EditReport},
 };
 
 /// The edits to one cluster's files that are not written yet. Clones share them.

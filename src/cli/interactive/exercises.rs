@@ -6,17 +6,21 @@ use std::{
 };
 
 use crate::{
-    backup,
     cli::support::{backups, find::LoadedCluster},
     cluster::{Member, MemberName},
-    engine::{Connector, RunCommand, connector::ssh::SshConnector},
     event::{RunEvent, Step, TaskOutcome, TaskPlan},
+    logic::{
+        record::{Entry, exercise::ExerciseAction},
+        script::Script,
+        training::exercise::Repair,
+    },
     pki::expired_certificate,
-    record::{Entry, exercise::ExerciseAction},
-    screen::live::exercise::{Attempt, ExerciseJob, ExerciseReport},
-    script::Script,
-    ssh::{Call, Cancel, Host, ScriptOutput},
-    training::exercise::Repair,
+    runtime::{
+        backup,
+        engine::{Connector, RunCommand, connector::ssh::SshConnector},
+        ssh::{Call, Cancel, Host, ScriptOutput},
+    },
+    ui::screen::live::exercise::{Attempt, ExerciseJob, ExerciseReport},
 };
 
 pub(super) struct PracticeMachines {

@@ -6,6 +6,7 @@ use color_eyre::eyre::{Report, Result, WrapErr};
 
 use super::edits::PendingEdits;
 use crate::{
+    base::sanitize,
     cli::{
         error::file_line,
         support::{
@@ -13,27 +14,28 @@ use crate::{
             lock_file,
         },
     },
-    engine::RunConfig,
-    sanitize, screen,
-    screen::{Context, Model, PageId, pages::unreadable::Unreadable},
-    tui,
+    runtime::engine::RunConfig,
+    ui::{
+        screen::{self, Context, Model, PageId, pages::unreadable::Unreadable},
+        terminal,
+    },
 };
 
 /// Updates `loaded` and `config` from the files and their `edits`. If one is unusable, waits for the user to correct
 /// it, and returns `false` if they quit instead. The members in `gone` are left out.
 pub(super) fn reload(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     loaded: &mut LoadedCluster,
     config: &mut RunConfig,
     edits: &PendingEdits,
     gone: &[String],
 ) -> Result<bool> {
     while let Err(error) = read_files(loaded, config, edits, gone) {
-        let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
+        let appearance = terminal::detect_appearance(|name| std::env::var(name).ok());
         let mut model =
             Model::from(Context { page: PageId::Unreadable, appearance, ..Context::default() });
         model.pages.unreadable = describe(&error, &loaded.file);
-        let exit = tui::show_page(terminal, model).wrap_err("failed to use the terminal")?;
+        let exit = terminal::show_page(terminal, model).wrap_err("failed to use the terminal")?;
         if exit != screen::Exit::Rerun {
             return Ok(false);
         }

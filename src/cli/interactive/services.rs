@@ -7,23 +7,29 @@ use std::{
 
 use super::{backups, edits::PendingEdits, exercises::PracticeMachines};
 use crate::{
+    base::sanitize,
     cli::{
         commands::{export, replay},
         support::{artifacts, connecting, find::LoadedCluster, launch::run_config, renewal},
     },
-    connect::{Client, outcome::Outcome},
-    engine::{
-        self, RunCommand, Vault,
-        connector::ssh::SshConnector,
-        status::{LogIn, StatusReader, log_in},
-    },
     event::Intent,
-    history::{connections, run_log_reader::RunLogReader},
-    sanitize,
-    screen::{Artifact, Job, JobProgress, JobResult, ReplaySource, live::outlook::Outlook},
-    ssh::Cancel,
-    tui::{ReplayOptions, Service, Services, ShellOpener},
-    view::RunView,
+    logic::{
+        connect::{Client, outcome::Outcome},
+        run_view::RunView,
+    },
+    runtime::{
+        engine::{
+            self, RunCommand, Vault,
+            connector::ssh::SshConnector,
+            status::{LogIn, StatusReader, log_in},
+        },
+        history::{connections, run_log_reader::RunLogReader},
+        ssh::Cancel,
+    },
+    ui::{
+        screen::{Artifact, Job, JobProgress, JobResult, ReplaySource, live::outlook::Outlook},
+        terminal::{ReplayOptions, Service, Services, ShellOpener},
+    },
 };
 
 pub(super) struct RunServices {

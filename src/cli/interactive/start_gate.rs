@@ -7,7 +7,7 @@ use std::{
 };
 
 use super::edits::PendingEdits;
-use crate::{engine::RunCommand, findings::found, sanitize};
+use crate::{base::sanitize, logic::findings::found, runtime::engine::RunCommand};
 
 /// Returns the screen's end of the run's commands. If the edits cannot be written, the run stops
 /// instead of starting.

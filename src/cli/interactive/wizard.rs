@@ -21,6 +21,7 @@ use crate::{
     cli::{
         args::Target,
         commands::replay,
+        exit::Exit,
         interactive,
         support::{
             find::{CLUSTER_FILE, LoadedCluster, find},
@@ -30,23 +31,24 @@ use crate::{
         },
     },
     cluster::{ClusterName, Login},
-    engine::connector::ssh::SshConnector,
     event::Intent,
-    exit::Exit,
-    history::draft,
     pki::gitignore,
-    practice::Options,
-    screen,
-    screen::{Context, Model, OpenedFrom, PageId, answers::draft::Draft, pages::welcome::MenuItem},
-    ssh::ssh_config,
-    tui,
-    tui::PrompterSlot,
+    runtime::{
+        engine::connector::ssh::SshConnector, history::draft, practice::Options, ssh::ssh_config,
+    },
+    ui::{
+        screen::{
+            self, Context, Model, OpenedFrom, PageId, answers::draft::Draft,
+            pages::welcome::MenuItem,
+        },
+        terminal::{self, PrompterSlot},
+    },
 };
 
 /// Opens the wizard, optionally with the practice machines selected.
 pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
     let mut model = initial_model(options, select_practice);
-    let mut terminal = tui::Session::default();
+    let mut terminal = terminal::Session::default();
     // The wizard and the run share one login, so that each question is asked only once.
     let relay = Arc::new(PrompterSlot::default());
     let connector = SshConnector::new(Login::default(), Arc::clone(&relay) as Arc<_>, false);
@@ -54,9 +56,9 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
     let own_file = Arc::default();
     loop {
         // Never interrupt typing with a prompt: the Access page signals when it accepts prompts.
-        let (prompter, questions) = tui::prompter();
+        let (prompter, questions) = terminal::prompter();
         let accepts_prompts = Arc::new(AtomicBool::new(false));
-        login.relay.set(Some(Arc::new(tui::GatedPrompter::new(
+        login.relay.set(Some(Arc::new(terminal::GatedPrompter::new(
             prompter.clone(),
             Arc::clone(&accepts_prompts),
         ))));
@@ -66,9 +68,9 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
             files: LocalFiles::new(prompter, Arc::clone(&own_file)),
             importer: Importer::default(),
         });
-        let link = tui::WizardLink { questions, prompts_enabled: accepts_prompts, services };
+        let link = terminal::WizardLink { questions, prompts_enabled: accepts_prompts, services };
         let (exit, updated) =
-            tui::wizard(&mut terminal, model, link).wrap_err("failed to use the terminal")?;
+            terminal::wizard(&mut terminal, model, link).wrap_err("failed to use the terminal")?;
         model = updated;
         login.relay.set(None);
         let choice = model.menu_choice.take().filter(|_| exit == screen::Exit::MenuChoice);
@@ -100,7 +102,7 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
     let mut model = Model::from(Context {
         page: PageId::Welcome,
         capabilities: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
-        appearance: tui::detect_appearance(|name| env::var(name).ok()),
+        appearance: terminal::detect_appearance(|name| env::var(name).ok()),
         home: Some(ssh_config::home()),
         ..Context::default()
     });
@@ -134,7 +136,7 @@ fn reopen(mut model: Model, is_up: bool) -> Model {
 
 /// Saves the answers for next time, when the user quits.
 fn save_draft_and_exit(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     model: &Model,
     exit: screen::Exit,
 ) -> Result<Exit> {
@@ -153,7 +155,7 @@ fn save_draft_and_exit(
 }
 
 fn run_practice(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     options: &Options,
     model: &Model,
 ) -> Result<NextAction> {
@@ -170,7 +172,7 @@ fn run_practice(
 }
 
 fn run_known_cluster(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     name: &ClusterName,
     intent: Intent,
     model: &mut Model,
@@ -205,7 +207,7 @@ fn run_known_cluster(
 }
 
 fn open_imported(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     path: &Path,
     login: &SharedLogin,
 ) -> Result<NextAction> {
@@ -216,7 +218,7 @@ fn open_imported(
 }
 
 fn run_new_cluster(
-    terminal: &mut tui::Session,
+    terminal: &mut terminal::Session,
     path: &Path,
     login: &SharedLogin,
 ) -> Result<NextAction> {

@@ -9,7 +9,12 @@ use super::{
     find::{CLUSTER_FILE, LoadedCluster},
     user_files::read_text,
 };
-use crate::{atomic_file, export::report, history::run_log_reader, platform, record::Record};
+use crate::{
+    base::{atomic_file, platform},
+    logic::record::Record,
+    runtime::history::run_log_reader,
+    ui::export::report,
+};
 
 pub(crate) fn plan_file_name(plan_id: &str) -> String {
     format!("plan-{plan_id}.txt")
@@ -151,8 +156,7 @@ mod tests {
     use super::*;
     use crate::{
         cluster::{Etcd, file::tests::lab},
-        render::plan_text::review::differences,
-        spec::Spec,
+        logic::{render::plan_text::review::differences, spec::Spec},
     };
 
     fn cluster_at(file: PathBuf) -> LoadedCluster {

@@ -7,10 +7,12 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use super::{find::LoadedCluster, lock_file};
 use crate::{
-    backup::{self, Nodes, Progress, Rehearsal},
     cli::args::GlobalArgs,
-    engine::connector::ssh::SshConnector,
-    steps::backup::{snapshot::Snapshot, status::BackupStatus},
+    logic::steps::backup::{snapshot::Snapshot, status::BackupStatus},
+    runtime::{
+        backup::{self, Nodes, Progress, Rehearsal},
+        engine::connector::ssh::SshConnector,
+    },
 };
 
 pub(crate) fn nodes(loaded: &LoadedCluster, connector: Arc<SshConnector>) -> Result<Nodes> {

@@ -4,11 +4,13 @@ use std::io;
 
 use super::find::LoadedCluster;
 use crate::{
-    connect::Expiry,
-    findings::{Diagnosis, found},
-    history::connections,
+    logic::{
+        connect::Expiry,
+        findings::{Diagnosis, found},
+        script::quote,
+    },
     pki::{Bundle, client::Client, credentials::read_pair, files, inspect::SOON},
-    script::quote,
+    runtime::history::connections,
 };
 
 pub(crate) struct ClientCertificate {

@@ -20,26 +20,30 @@ use super::{
 use crate::{
     cli::error::{refusal_error, usage_error},
     cluster::{EtcdVersion, Member, MemberName},
-    connect::{
-        Client, Connection,
-        outcome::{CertificateChange, Outcome, Proof},
-        settings::Settings,
+    logic::{
+        connect::{
+            Client, Connection,
+            outcome::{CertificateChange, Outcome, Proof},
+            settings::Settings,
+        },
+        script::quote,
+        spec::Application,
+        steps::verify::history::AUTO_COMPACTION,
+        survey::endpoint::{Endpoint, Port},
     },
-    engine::{
-        connector::ssh::SshConnector,
-        status::{LogIn, StatusReader, client_test::ClientTest, log_in},
-    },
-    history::{connections, last::last_run},
     pki::{
         self, BadAuthority, Set,
         credentials::{self, Credentials, Origin},
         describe, files, pem,
     },
-    script::quote,
-    spec::Application,
-    ssh::https::TlsClient,
-    steps::verify::history::AUTO_COMPACTION,
-    survey::endpoint::{Endpoint, Port},
+    runtime::{
+        engine::{
+            connector::ssh::SshConnector,
+            status::{LogIn, StatusReader, client_test::ClientTest, log_in},
+        },
+        history::{connections, last::last_run},
+        ssh::https::TlsClient,
+    },
 };
 
 pub(crate) struct Request<'a> {

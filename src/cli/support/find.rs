@@ -17,9 +17,8 @@ use crate::{
         error::{file_error, usage_error},
     },
     cluster::{Cluster, Member, MemberName},
-    history::known,
-    practice,
-    spec::Spec,
+    logic::spec::Spec,
+    runtime::{history::known, practice},
 };
 
 pub(crate) const CLUSTER_FILE: &str = "cluster.toml";

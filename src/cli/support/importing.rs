@@ -13,14 +13,16 @@ use super::{
 };
 use crate::{
     cli::error::{refusal_error, usage_error},
-    engine::{
-        connector::ssh::SshConnector,
-        status::{LogIn, StatusReader, log_in},
-    },
     event::words::{count, number},
-    history::known,
-    import::{self, Discovery, Entry, ImportError},
-    screen::importing::{FoundCluster, SavedCluster},
+    runtime::{
+        engine::{
+            connector::ssh::SshConnector,
+            status::{LogIn, StatusReader, log_in},
+        },
+        history::known,
+        import::{self, Discovery, Entry, ImportError},
+    },
+    ui::screen::importing::{FoundCluster, SavedCluster},
 };
 
 /// A cluster that was found, but is not saved yet.

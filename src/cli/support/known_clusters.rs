@@ -17,13 +17,15 @@ use super::{
 use crate::{
     cli::args::Target,
     cluster::ClusterName,
-    engine::status::StatusReader,
     event::{Ended, Intent, RunState, Step},
-    history::{cluster_lock, known, last::last_run},
+    logic::status::Health,
     pki::{Check, Verdict, inspect_files},
-    practice::{Options, is_practice_dir},
-    screen::pages::welcome::{ClusterSummary, SWITCHED_OFF},
-    status::Health,
+    runtime::{
+        engine::status::StatusReader,
+        history::{cluster_lock, known, last::last_run},
+        practice::{Options, is_practice_dir},
+    },
+    ui::screen::pages::welcome::{ClusterSummary, SWITCHED_OFF},
 };
 
 /// Emits each cluster's last recorded status, then its live status as the responses arrive.

@@ -27,19 +27,21 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
+        exit::Exit,
     },
-    engine::{self, RunCommand, RunConfig, Vault, VaultError, connector::ssh::SshConnector},
     event::{Ended, Intent, RunEvent},
-    exit::Exit,
-    history::{
-        known,
-        lock::{self, RunLock},
-        paths::{STATE_DIR_ENV, state_dir},
-        run_log::RunLog,
-    },
     pki::{files, inspect::SOON},
-    plain::{Reporter, ask},
-    ssh::prompt::{NoPrompter, Prompter},
+    runtime::{
+        engine::{self, RunCommand, RunConfig, Vault, VaultError, connector::ssh::SshConnector},
+        history::{
+            known,
+            lock::{self, RunLock},
+            paths::{STATE_DIR_ENV, state_dir},
+            run_log::RunLog,
+        },
+        ssh::prompt::{NoPrompter, Prompter},
+    },
+    ui::plain::{Reporter, ask},
 };
 
 /// Loads the cluster, and prints its warnings to stderr.

@@ -11,11 +11,12 @@ use super::find::LoadedCluster;
 use crate::{
     cli::error::usage_error,
     cluster::Digest,
-    engine::{config::LockFile, vault::Listing},
     event::observation::KnownMember,
-    history::cluster_lock::{self, ClusterLock, LockedMember},
-    reconcile::KnownCluster,
-    survey::records::FileVersion,
+    logic::{reconcile::KnownCluster, survey::records::FileVersion},
+    runtime::{
+        engine::{config::LockFile, vault::Listing},
+        history::cluster_lock::{self, ClusterLock, LockedMember},
+    },
 };
 
 struct StoredLock {

@@ -21,13 +21,17 @@ use crate::{
         error::{refusal_error, usage_error},
     },
     cluster::{Etcd, MemberName, etcd::Source},
-    engine::connector::ssh::SshConnector,
+    logic::{
+        steps::install::tarball::{ARCHITECTURES, archive_name},
+        student::Student,
+    },
     pki::Verdict,
-    plain::{ask, lines::Paint},
-    practice::{self, Check, Mode, Options},
-    ssh::{network::Network, prompt::Prompter},
-    steps::install::tarball::{ARCHITECTURES, archive_name},
-    student::Student,
+    runtime::{
+        engine::connector::ssh::SshConnector,
+        practice::{self, Check, Mode, Options},
+        ssh::{network::Network, prompt::Prompter},
+    },
+    ui::plain::{ask, lines::Paint},
 };
 
 /// Progress of the process that builds the machines, as JSON lines.

@@ -11,13 +11,13 @@ use super::{artifacts::move_aside, find::LoadedCluster};
 use crate::{
     cli::error::refusal_error,
     cluster::MemberName,
-    engine::Vault,
     pki::{
         Authority, Bundle, Set,
         client::Client,
         extra_names, gitignore,
         missing::{OldCertificates, Wanted},
     },
+    runtime::engine::Vault,
 };
 
 pub(crate) const DEFAULT_DAYS: u32 = 365;

@@ -2,7 +2,7 @@
 
 use std::io::{self, IsTerminal};
 
-use crate::{event::RunState, screen::widgets::member_table};
+use crate::{event::RunState, ui::screen::widgets::member_table};
 
 /// The table that fits the terminal. A pipe or a file gets that of `etcdctl`, for scripts.
 pub(crate) fn terminal_table(state: &RunState) -> String {

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::{sanitize, ssh::ssh_config::expand_tilde};
+use crate::{base::sanitize, runtime::ssh::ssh_config::expand_tilde};
 
 const QUOTES: [char; 8] = ['"', '\'', '`', '“', '”', '„', '‘', '’'];
 

@@ -1,4 +1,4 @@
-//! The whole cluster file as one value. Other modules import it from [`crate::spec`].
+//! The whole cluster file as one value. Other modules import it from [`crate::logic::spec`].
 
 use std::{path::Path, sync::Arc};
 

@@ -2,7 +2,7 @@
 
 use std::{env, fs, path::Path, process::Command, time::Duration};
 
-use quorate::ssh::https::Request;
+use quorate::runtime::ssh::https::Request;
 use tempfile::TempDir;
 
 use crate::machines::support::{

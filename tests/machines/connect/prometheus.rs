@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fs, process::Command};
 
-use quorate::script::here_doc;
+use quorate::logic::script::here_doc;
 use tempfile::TempDir;
 
 use crate::machines::support::{

@@ -5,7 +5,7 @@ use std::{fs, net::TcpStream};
 use quorate::{
     cluster::{CLIENT_PORT, Release, Secret},
     event::{RunEvent, TaskOutcome},
-    ssh::https::{Request, TlsClient},
+    runtime::ssh::https::{Request, TlsClient},
 };
 
 use crate::machines::support::{

@@ -6,7 +6,7 @@ use std::{
     thread,
 };
 
-use quorate::ssh::https::Request;
+use quorate::runtime::ssh::https::Request;
 
 use crate::machines::support::{
     lab::{Lab, wait_until},

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::diagnose::LAST_START_LOG;
+use quorate::logic::diagnose::LAST_START_LOG;
 
 use crate::machines::support::{
     firewall::Firewall,

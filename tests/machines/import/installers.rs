@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use quorate::ssh::https::Request;
+use quorate::runtime::ssh::https::Request;
 
 use crate::{
     machines::support::{

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use quorate::plan::Rules;
+use quorate::logic::plan::Rules;
 
 use crate::{
     machines::support::{

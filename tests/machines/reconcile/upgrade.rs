@@ -1,6 +1,6 @@
 //! Upgrades that meet an obstacle.
 
-use quorate::ssh::https::Request;
+use quorate::runtime::ssh::https::Request;
 
 use crate::machines::support::{
     background::BackgroundRun,

@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeMap, env};
 
-use quorate::record::{
+use quorate::logic::record::{
     Detail,
     change::{Cost, Difference, PlannedChange, Subject},
 };

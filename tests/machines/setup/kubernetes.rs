@@ -9,7 +9,7 @@ use std::{
 
 use quorate::{
     cluster::Secret,
-    ssh::https::{HttpsError, Request, Response, TlsClient},
+    runtime::ssh::https::{HttpsError, Request, Response, TlsClient},
 };
 use tempfile::TempDir;
 

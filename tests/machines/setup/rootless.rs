@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path, process::Command};
 
-use quorate::training::exercise;
+use quorate::logic::training::exercise;
 
 use crate::{
     machines::{
@@ -234,7 +234,7 @@ pub(crate) fn what_is_missing_is_named_before_any_download(lab: &Lab) {
 fn copy_scripts(to: &Path) {
     fs::create_dir(to).expect("a folder");
     let mut copy = Command::new("cp");
-    copy.args(["-r", "--parents", "scripts", "src/practice"]).arg(to);
+    copy.args(["-r", "--parents", "scripts", "src/runtime/practice"]).arg(to);
     output_of(copy.current_dir(env!("CARGO_MANIFEST_DIR"))).assert_exit(0);
     output_of(Command::new("chmod").args(["-R", "a+rX"]).arg(to)).assert_exit(0);
 }

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::script::here_doc;
+use quorate::logic::script::here_doc;
 use tempfile::TempDir;
 
 use super::{image, lab::Lab, run::RunOutput, scenario::Scenario};

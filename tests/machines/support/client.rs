@@ -16,7 +16,7 @@ use std::{
 use openssl::base64::encode_block;
 use quorate::{
     cluster::{CLIENT_PORT, Secret},
-    ssh::https::{Connection, Request, TlsClient},
+    runtime::ssh::https::{Connection, Request, TlsClient},
 };
 
 use super::lab::{Lab, wait_until};

@@ -9,7 +9,7 @@ use std::{
 
 use quorate::{
     cluster::{Digest, Release},
-    practice::{self, Options},
+    runtime::practice::{self, Options},
 };
 
 const CACHE: &str = "/var/cache/quorate-test";
@@ -17,10 +17,10 @@ const CACHE: &str = "/var/cache/quorate-test";
 const MARKER: &str = ".quorate-practice";
 /// A change to any of these sources makes the cached images obsolete.
 const RECIPE: &str = concat!(
-    include_str!("../../../src/practice/image.rs"),
-    include_str!("../../../src/practice/image/bootstrap.sh"),
-    include_str!("../../../src/practice/image/repository.rs"),
-    include_str!("../../../src/practice/image/customize.rs"),
+    include_str!("../../../src/runtime/practice/image.rs"),
+    include_str!("../../../src/runtime/practice/image/bootstrap.sh"),
+    include_str!("../../../src/runtime/practice/image/repository.rs"),
+    include_str!("../../../src/runtime/practice/image/customize.rs"),
 );
 
 /// Copies the image `$1` to `$2`, and installs etcd's packages there without starting or enabling etcd.

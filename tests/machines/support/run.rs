@@ -13,7 +13,7 @@ use std::{
 
 use quorate::{
     event::{RunEvent, Step, TaskOutcome},
-    record::Record,
+    logic::record::Record,
 };
 
 /// Longer than any run takes on a busy computer.

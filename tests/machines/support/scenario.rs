@@ -10,7 +10,7 @@ use std::{
 
 use quorate::{
     cluster::{CLIENT_PORT, Secret},
-    ssh::https::{Connection, Request, TlsClient},
+    runtime::ssh::https::{Connection, Request, TlsClient},
 };
 use serde_json::Value;
 use tempfile::TempDir;

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use quorate::{
     event::Step,
-    training::lesson::{Block, lesson},
+    logic::training::lesson::{Block, lesson},
 };
 use tempfile::TempDir;
 

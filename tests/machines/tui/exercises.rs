@@ -5,7 +5,7 @@ use std::{fs, path::Path};
 
 use quorate::{
     cluster::{Cluster, file},
-    training::exercise::{self, Exercise, Repair},
+    logic::training::exercise::{self, Exercise, Repair},
 };
 
 use super::by_hand::{DOWN, F2, F3, STEP_TIMEOUT_FACTOR};

@@ -8,13 +8,15 @@ use std::{
 use quorate::{
     cluster::file,
     event::RunEvent,
-    export::{
+    logic::{
+        record::Record,
+        training::exercise::{self, Exercise, Repair},
+    },
+    pki::expired_certificate,
+    ui::export::{
         frames::{RenderOptions, render_still},
         transcript,
     },
-    pki::expired_certificate,
-    record::Record,
-    training::exercise::{self, Exercise, Repair},
 };
 
 use super::{

@@ -1,6 +1,6 @@
 //! Guided mode follows the plan: a rejoin and a restore, by quorate and by hand.
 
-use quorate::training::exercise;
+use quorate::logic::training::exercise;
 use serde_json::Value;
 
 use super::{

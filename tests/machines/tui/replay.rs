@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::export::frames::{RenderOptions, render_still};
+use quorate::ui::export::frames::{RenderOptions, render_still};
 use ratatui::layout::{Margin, Position, Rect};
 use tempfile::TempDir;
 

@@ -8,10 +8,12 @@ use quorate::{
         Ended, MemberPlan, Observation, RunEvent,
         observation::{KnownMember, MemberSeen, PathSeen},
     },
-    record::Record,
-    screen::{Capabilities, Context, Effect, Job, JobResult, Model, Msg, RunMode, update},
-    status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
-    survey::journal::JournalTail,
+    logic::{
+        record::Record,
+        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+        survey::journal::JournalTail,
+    },
+    ui::screen::{Capabilities, Context, Effect, Job, JobResult, Model, Msg, RunMode, update},
 };
 
 use crate::{HEALTHY, model_at};

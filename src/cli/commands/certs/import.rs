@@ -18,20 +18,20 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
+        exit::Exit,
         support::{
             find::{LoadedCluster, find},
             user_files::parse_path,
         },
     },
     cluster::{Cluster, Secret},
-    exit::Exit,
     pki::{
         Need, Set, gitignore,
         request::request_with_names,
         sort::{Column, File, Sorted},
     },
-    plain::{ask::TerminalPrompter, lines::Paint},
-    ssh::prompt::{Prompt, Prompter, Reply},
+    runtime::ssh::prompt::{Prompt, Prompter, Reply},
+    ui::plain::{ask::TerminalPrompter, lines::Paint},
 };
 
 /// After this many wrong passphrases, a file is skipped.

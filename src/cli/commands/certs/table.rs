@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use crate::{
     pki::{Requirement, Verdict},
-    plain::lines::Paint,
+    ui::plain::lines::Paint,
 };
 
 /// Prints one member's checks, with an explanation and remedy for each problem.

@@ -1,12 +1,14 @@
 //! The plan of a move to TLS, in words: its steps, the outage, and what clients have to change.
 
 use crate::{
+    base::units::bytes,
     cli::support::find::LoadedCluster,
-    enable_tls::Stage,
-    engine::{RunConfig, evaluate::Overview},
     event::words::count,
     pki::client::Client,
-    units::bytes,
+    runtime::{
+        enable_tls::Stage,
+        engine::{RunConfig, evaluate::Overview},
+    },
 };
 
 const STAGES: [(Stage, &str); 5] = [

@@ -4,8 +4,10 @@ use std::fmt::{Display, Write};
 
 use crate::{
     cluster::ClusterName,
-    status::{Health, MemberStatus, Status},
-    steps::backup::status::BackupStatus,
+    logic::{
+        status::{Health, MemberStatus, Status},
+        steps::backup::status::BackupStatus,
+    },
 };
 
 /// Times in Unix seconds. `None`: unknown.
@@ -164,7 +166,7 @@ fn labeled(label: &str, name: impl Display, value: impl Display) -> Sample {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
+    use crate::logic::{
         status::{
             NoAnswer, NoAnswerKind,
             tests::{no_answer, status},

@@ -3,9 +3,9 @@
 use std::fs;
 
 use crate::{
+    base::sanitize,
     cli::{commands::certs::import::describe_read_error, support::user_files::parse_path},
-    sanitize,
-    screen::input::form::Completion,
+    ui::screen::input::form::Completion,
 };
 
 /// The width of the message line on an 80-column screen, in characters.

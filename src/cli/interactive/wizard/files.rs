@@ -11,7 +11,7 @@ use std::{
 };
 
 use crate::{
-    atomic_file,
+    base::atomic_file,
     cli::{
         commands::certs::import::{self, FolderScan},
         support::{
@@ -22,17 +22,19 @@ use crate::{
         },
     },
     cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths},
-    history::cluster_lock,
+    logic::spec::Spec,
     pki::{Need, Pairs, Set, Verdict, gitignore, inspect_files, issue_for, request::request_for},
-    screen::{
-        answers::{
-            certificates::{FolderContents, FolderRequest, Source},
-            etcd::{Answers, SaveError},
+    runtime::history::cluster_lock,
+    ui::{
+        screen::{
+            answers::{
+                certificates::{FolderContents, FolderRequest, Source},
+                etcd::{Answers, SaveError},
+            },
+            widgets::text::capitalize,
         },
-        widgets::text::capitalize,
+        terminal::ScreenPrompter,
     },
-    spec::Spec,
-    tui::ScreenPrompter,
 };
 
 /// The validity of certificates that the wizard issues.

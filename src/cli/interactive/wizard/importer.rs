@@ -5,15 +5,14 @@ use std::sync::{Mutex, PoisonError};
 use color_eyre::eyre::{Result, eyre};
 
 use crate::{
+    base::sanitize,
     cli::support::{
         importing::{PendingImport, import_error},
         user_files::parse_path,
     },
-    engine::connector::ssh::SshConnector,
     event::words::capitalize,
-    import::Entry,
-    sanitize,
-    screen::importing::{ImportJob, ImportReport},
+    runtime::{engine::connector::ssh::SshConnector, import::Entry},
+    ui::screen::importing::{ImportJob, ImportReport},
 };
 
 /// Keeps the cluster that was found last, until a job saves it.

@@ -5,11 +5,15 @@ use std::sync::Arc;
 use super::{complete::complete, files::LocalFiles, importer::Importer};
 use crate::{
     cli::support::known_clusters,
-    engine::connector::ssh::SshConnector,
-    practice::{self, Options},
-    screen::{Job, JobProgress, JobResult},
-    ssh::Cancel,
-    tui::{self, Service, Services},
+    runtime::{
+        engine::connector::ssh::SshConnector,
+        practice::{self, Options},
+        ssh::Cancel,
+    },
+    ui::{
+        screen::{Job, JobProgress, JobResult},
+        terminal::{self, Service, Services},
+    },
 };
 
 pub(super) struct WizardServices {
@@ -40,7 +44,7 @@ impl Services for WizardServices {
                 JobResult::HostChecked(check_host.then(|| practice::check(&self.options))?)
             }
             Job::TryLogin(request) => {
-                tui::try_login(self.connector.as_ref(), &request, cancel, progress)?
+                terminal::try_login(self.connector.as_ref(), &request, cancel, progress)?
             }
             Job::Save { answers, move_aside } => {
                 JobResult::Saved(self.files.save(&answers, move_aside))

@@ -14,10 +14,10 @@ use rustix::io::Errno;
 use zeroize::Zeroizing;
 
 use crate::{
+    base::sanitize,
     cli::support::artifacts::numbered_paths,
     cluster::Secret,
     pki::{parse::may_hold, sort::File},
-    sanitize,
 };
 
 /// Larger than any real certificate file.

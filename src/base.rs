@@ -1,0 +1,7 @@
+//! Small tools that know nothing about clusters: files, the platform, units and untrusted text.
+
+#[expect(clippy::disallowed_methods, reason = "writes files")]
+pub(crate) mod atomic_file;
+pub mod platform;
+pub mod sanitize;
+pub mod units;

@@ -1,0 +1,18 @@
+//! Every decision and every node script. All of it is pure: what the nodes have answered comes in
+//! as data, and what they should run goes out as data.
+
+pub mod connect;
+pub mod diagnose;
+pub mod findings;
+pub mod plan;
+pub mod reconcile;
+pub mod record;
+pub mod render;
+pub mod run_view;
+pub mod script;
+pub mod spec;
+pub mod status;
+pub mod steps;
+pub mod student;
+pub mod survey;
+pub mod training;

@@ -1,0 +1,109 @@
+//! Connects an application to a cluster: its settings, and what is known about the result.
+//!
+//! All applications share one mechanism. What differs is in [`profile`], and in the templates.
+
+pub mod outcome;
+pub mod profile;
+pub mod settings;
+
+use std::{
+    fmt,
+    path::{Path, PathBuf},
+};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    cluster::ClusterName,
+    logic::{script::quote, spec::Application},
+};
+
+const DAY_SECS: i64 = 24 * 60 * 60;
+
+/// One application that uses the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Client {
+    pub kind: Application,
+    /// Tells two of a kind apart. It follows the rules for a cluster's name, for the same reasons.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<ClusterName>,
+}
+
+/// A client that has got its files. A stored format: add fields, but never rename them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Connection {
+    #[serde(flatten)]
+    pub client: Client,
+    /// Where the files were written.
+    pub folder: PathBuf,
+    /// Where the application has its certificate, if the user has chosen that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub install_dir: Option<String>,
+    /// When the certificate expires. The folder may be gone by then.
+    pub expires_unix: i64,
+}
+
+impl Client {
+    /// `patroni`, or `patroni-billing`.
+    #[must_use]
+    pub fn label(&self) -> String {
+        format!("{}{}", self.kind.id(), self.suffix())
+    }
+
+    fn suffix(&self) -> String {
+        self.name.as_ref().map(|name| format!("-{name}")).unwrap_or_default()
+    }
+
+    /// The command that writes or renews this client's files. `cluster` is its argument.
+    #[must_use]
+    pub fn command(&self, cluster: &str) -> String {
+        let name = self.name.as_ref().map(|name| format!(" --name {name}")).unwrap_or_default();
+        format!("quorate connect {} {}{name}", self.kind.id(), quote(cluster))
+    }
+}
+
+impl From<Application> for Client {
+    fn from(kind: Application) -> Self {
+        Self { kind, name: None }
+    }
+}
+
+impl fmt::Display for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.kind)?;
+        self.name.as_ref().map_or(Ok(()), |name| write!(f, " ({name})"))
+    }
+}
+
+/// The time that a certificate has left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Expiry {
+    pub end_unix: i64,
+    pub now_unix: i64,
+}
+
+impl Expiry {
+    /// Whether it has fewer than `days` left.
+    #[must_use]
+    pub fn is_within(self, days: i32) -> bool {
+        self.end_unix.saturating_sub(self.now_unix) < i64::from(days) * DAY_SECS
+    }
+}
+
+/// `expires in 12 days, on 2027-03-01`
+impl fmt::Display for Expiry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let end = jiff::Timestamp::from_second(self.end_unix);
+        let day =
+            end.map_or_else(|_| "an unknown day".to_owned(), |end| end.strftime("%F").to_string());
+        match self.end_unix.saturating_sub(self.now_unix) {
+            ..0 => write!(f, "expired on {day}"),
+            left => write!(f, "expires in {}, on {day}", crate::base::units::age(left)),
+        }
+    }
+}
+
+/// A path as one word of a shell command.
+fn quote_path(path: &Path) -> String {
+    quote(&path.to_string_lossy()).into_owned()
+}

@@ -1,0 +1,221 @@
+//! Fills an application's templates with the cluster's addresses and the certificate's paths.
+
+use std::{
+    fmt::Display,
+    path::{Path, PathBuf},
+};
+
+use super::{Client, profile::ALERTS, quote_path};
+use crate::{
+    cluster::{ClusterName, EtcdVersion, MemberName},
+    logic::{
+        script::{fill, quote},
+        spec::Application,
+    },
+};
+
+pub const CA_FILE: &str = "ca.crt";
+
+/// Everything that the templates refer to.
+#[derive(Clone, Debug)]
+pub struct Settings<'a> {
+    pub client: &'a Client,
+    pub cluster: &'a ClusterName,
+    /// Each member with the `host:port` of its client URL.
+    pub members: Vec<(MemberName, String)>,
+    /// A DNS name that every member's certificate has.
+    pub server_name: Option<String>,
+    /// The oldest member's, if it is known.
+    pub version: Option<EtcdVersion>,
+    /// Where the files are written; absolute.
+    pub folder: &'a Path,
+    pub install_dir: Option<&'a str>,
+}
+
+impl Settings<'_> {
+    /// The name and the content of each file with settings.
+    #[must_use]
+    pub fn files(&self) -> Vec<(&'static str, String)> {
+        let (templates, _) = self.client.templates();
+        templates.iter().map(|(name, template)| (*name, self.fill(name, template))).collect()
+    }
+
+    /// Explains where the files go. Indented lines are file names and commands. `cluster_arg` names
+    /// the cluster in a command.
+    #[must_use]
+    pub fn instructions(&self, cluster_arg: &str) -> String {
+        let (templates, text) = self.client.templates();
+        let mut names = self.tls_files().to_vec();
+        names.extend((self.client.kind == Application::Prometheus).then(|| ALERTS.to_owned()));
+        let width = names.iter().map(String::len).max().unwrap_or_default();
+        let [.., key] = self.tls_files();
+        let row = |name: &String| {
+            let mode = if *name == key { "  (mode 0600)" } else { "" };
+            let path = self.installed(name);
+            format!("  {name:width$}  {}/{mode}\n", path.parent().unwrap_or(&path).display())
+        };
+        let settings: String =
+            templates.iter().take(1).map(|(name, _)| quote_path(&self.folder.join(name))).collect();
+        fill(
+            text,
+            &[
+                ("FILES", &names.iter().map(row).collect::<String>()),
+                ("SETTINGS", &settings),
+                ("CLUSTER", self.cluster),
+                ("CLUSTER_ARG", &quote(cluster_arg)),
+            ],
+        )
+    }
+
+    fn tls_files(&self) -> [String; 3] {
+        let stem = self.client.file_stem();
+        [CA_FILE.to_owned(), format!("{stem}.crt"), format!("{stem}.key")]
+    }
+
+    /// A file's path on the application's machine.
+    fn installed(&self, name: &str) -> PathBuf {
+        let dir = self.install_dir.map(str::to_owned);
+        let dir = dir.or_else(|| self.client.default_install_dir(self.cluster));
+        let dir = dir.map_or_else(|| self.folder.to_owned(), PathBuf::from);
+        // kubeadm keeps Kubernetes's own ca.crt in that folder.
+        let is_taken = self.client.kind == Application::Kubernetes && name == CA_FILE;
+        if is_taken { dir.join("etcd").join(name) } else { dir.join(name) }
+    }
+
+    fn fill(&self, file: &str, template: &str) -> String {
+        let text: fn(&str) -> String = match file.rsplit('.').next() {
+            Some("yaml" | "yml") => yaml_string,
+            _ => shell_word,
+        };
+        let path = |name: &str| text(&self.installed(name).to_string_lossy());
+        let [ca, cert, key] = self.tls_files().map(|name| path(&name));
+        let hosts = || self.members.iter().map(|(_, host)| host);
+        let urls: Vec<_> = hosts().map(|host| format!("https://{host}")).collect();
+        let url_items: String = urls.iter().map(|url| format!("      - {}\n", text(url))).collect();
+        let host_items: String = hosts().map(|host| format!("    - {}\n", text(host))).collect();
+        let target = |(member, host): &(MemberName, String)| {
+            let [host, cluster, member] = [host, self.cluster.as_str(), member.as_str()].map(text);
+            format!(
+                "      - targets: [{host}]\n        labels: {{cluster: {cluster}, member: {member}}}\n"
+            )
+        };
+        // etcdctl speaks the old API by default before 3.4, and warns about the variable from 3.6 on.
+        let is_old = self.version.is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
+        let values: [(_, &dyn Display); 12] = [
+            ("CLUSTER", self.cluster),
+            ("CA", &ca),
+            ("CERT", &cert),
+            ("KEY", &key),
+            ("URLS", &text(&urls.join(","))),
+            ("URL_ITEMS", &url_items),
+            ("HOST_ITEMS", &host_items),
+            ("TARGETS", &self.members.iter().map(target).collect::<String>()),
+            ("RULES", &path(ALERTS)),
+            ("PREFIX", &text(&format!("/{}", self.client.label()))),
+            ("SERVER_NAME", &text(self.server_name.as_deref().unwrap_or_default())),
+            ("API_VERSION", &if is_old { "export ETCDCTL_API=3\n" } else { "" }),
+        ];
+        fill(template, &values)
+    }
+}
+
+/// Quotes all but plain paths and URLs: YAML would read a name such as `no` or `1e3` as another type.
+fn yaml_string(text: &str) -> String {
+    let is_plain = (text.starts_with('/') || text.starts_with("https://"))
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || "/._-:[]".contains(c))
+        && !text.ends_with(':');
+    // Every JSON string is a YAML string.
+    if is_plain { text.to_owned() } else { serde_json::Value::from(text).to_string() }
+}
+
+/// Leaves a list of IPv4 URLs bare, so that it also works where no shell removes quotes.
+fn shell_word(text: &str) -> String {
+    let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "/._-:,".contains(c));
+    if is_plain { text.to_owned() } else { quote(text).into_owned() }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use yaml_rust2::{Yaml, YamlLoader};
+
+    use super::*;
+
+    const HOSTS: [&str; 2] = ["192.0.2.1:2379", "[2001:db8::2]:2379"];
+    const URLS: &str = "https://192.0.2.1:2379,https://[2001:db8::2]:2379";
+    const FOLDER: &str = "/home/jo/a b: #'\"$HOME`id` @CA@";
+
+    /// The files of a client whose names YAML would not read as text.
+    fn files(kind: Application, install_dir: Option<&str>) -> Vec<String> {
+        let settings = Settings {
+            client: &Client { kind, name: Some("no".parse().unwrap()) },
+            cluster: &"1e3".parse().unwrap(),
+            members: ["true", "007"]
+                .into_iter()
+                .zip(HOSTS)
+                .map(|(name, host)| (name.parse().unwrap(), host.to_owned()))
+                .collect(),
+            server_name: Some("null".to_owned()),
+            version: None,
+            folder: Path::new(FOLDER),
+            install_dir,
+        };
+        settings.files().into_iter().map(|(_, content)| content).collect()
+    }
+
+    fn yaml(kind: Application, index: usize) -> Yaml {
+        YamlLoader::load_from_str(&files(kind, Some(FOLDER))[index]).unwrap().remove(0)
+    }
+
+    fn texts(list: &Yaml) -> Vec<&str> {
+        list.as_vec().unwrap().iter().map(|item| item.as_str().unwrap()).collect()
+    }
+
+    #[test]
+    fn names_and_paths_stay_text_in_yaml() {
+        let assert_path =
+            |value: &Yaml, name| assert_eq!(value.as_str(), Some(&*format!("{FOLDER}/{name}")));
+        let kubeadm = &yaml(Application::Kubernetes, 0)["etcd"]["external"];
+        assert_eq!(texts(&kubeadm["endpoints"]).join(","), URLS);
+        assert_path(&kubeadm["caFile"], "etcd/ca.crt");
+
+        let k3s = yaml(Application::K3s, 0);
+        assert_eq!(k3s["datastore-endpoint"].as_str(), Some(URLS));
+        assert_path(&k3s["datastore-keyfile"], "k3s-etcd-client.key");
+
+        let patroni = &yaml(Application::Patroni, 0)["etcd3"];
+        assert_eq!(texts(&patroni["hosts"]), HOSTS);
+        assert_path(&patroni["cert"], "patroni-etcd-client.crt");
+
+        let apisix = &yaml(Application::Apisix, 0)["deployment"]["etcd"];
+        assert_eq!(texts(&apisix["host"]).join(","), URLS);
+        assert_eq!(apisix["prefix"].as_str(), Some("/apisix-no"));
+        assert_eq!(apisix["tls"]["sni"].as_str(), Some("null"));
+
+        let prometheus = yaml(Application::Prometheus, 0);
+        assert_path(&prometheus["rule_files"][0], ALERTS);
+        let target = &prometheus["scrape_configs"][0]["static_configs"][1];
+        assert_eq!(texts(&target["targets"]), HOSTS[1..]);
+        assert_eq!(target["labels"]["member"].as_str(), Some("007"));
+        assert_eq!(target["labels"]["cluster"].as_str(), Some("1e3"));
+        let rule = &yaml(Application::Prometheus, 1)["groups"][0]["rules"][0];
+        assert_eq!(rule["labels"]["cluster"].as_str(), Some("1e3"));
+    }
+
+    #[test]
+    fn names_and_paths_stay_text_in_a_shell() {
+        let script = files(Application::Etcdctl, None).concat()
+            + "printenv ETCDCTL_ENDPOINTS ETCDCTL_CACERT";
+        let output = Command::new("sh").args(["-c", &script]).output().unwrap();
+        assert_eq!(String::from_utf8_lossy(&output.stdout), format!("{URLS}\n{FOLDER}/ca.crt\n"));
+    }
+
+    #[test]
+    fn every_placeholder_is_filled() {
+        for kind in Application::ALL {
+            let text = files(kind, Some("/etc/app")).concat();
+            assert!(!text.contains('@'), "{text}");
+        }
+    }
+}

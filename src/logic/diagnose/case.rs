@@ -1,0 +1,221 @@
+//! Turns the evidence from all nodes into one finding per cause.
+//!
+//! A cause is named only if the evidence shows it. Otherwise, the finding quotes the decisive line,
+//! and leads with how the node differs from the healthy ones.
+
+mod comparison;
+mod network;
+mod paths;
+mod process;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use super::{
+    evidence::{Evidence, UnitState, excerpt},
+    unit,
+};
+use crate::{
+    cluster::{Cluster, MemberName},
+    event::{Step, TaskOutcome, state::NodeState, words::list},
+    logic::{
+        findings::{Diagnosis, found},
+        plan::{ChangeKind, Plan},
+        run_view::RunView,
+        steps::{
+            start::{READY_TASK, START_TASK},
+            verify::measurement::{FailedRequest, Measurements},
+        },
+        survey::Facts,
+    },
+};
+
+/// A command's error is at the end of its output, but often not on the last line.
+const MAX_QUOTED_LINES: usize = 5;
+
+/// Everything that is known at the end of a run.
+#[derive(Clone, Copy)]
+pub struct Case<'a> {
+    pub cluster: &'a Cluster,
+    pub state: &'a RunView,
+    pub measurements: &'a Measurements,
+    pub evidence: &'a BTreeMap<MemberName, Evidence>,
+    pub facts: &'a BTreeMap<MemberName, Facts>,
+    /// What `up` would do now. `None` if `up` has just been tried.
+    pub plan: Option<&'a Plan>,
+    /// The survey's findings with [`Tag::PossibleCause`](crate::logic::findings::Tag::PossibleCause).
+    pub deferred: &'a [Diagnosis],
+}
+
+/// Whether anything has failed that evidence from the nodes could explain.
+#[must_use]
+pub fn needs_evidence(state: &RunView, measurements: &Measurements) -> bool {
+    let answers = |name| state.node(name).is_some_and(|node| node.member.is_some());
+    measurements.values().any(|own| own.failure.is_some() || own.recent_restarts.is_some())
+        || state.nodes.iter().any(|node| {
+            failed_to_start(node)
+                || failed_task(node).is_some() && !has_problem(&state.diagnoses(), node)
+                || node.member.as_ref().is_some_and(|seen| !seen.reads)
+                || node.paths.iter().any(|path| path.fault.is_some() && answers(&path.to))
+        })
+}
+
+/// The title, error and last output of the node's failed task.
+#[must_use]
+pub fn failed_task(node: &NodeState) -> Option<(&str, &str, &[String])> {
+    node.tasks.iter().find_map(|task| match &task.outcome {
+        Some((TaskOutcome::Failed { error, tail }, _)) => {
+            Some((task.plan.title.as_str(), error.as_str(), tail.as_slice()))
+        }
+        _ => None,
+    })
+}
+
+fn has_problem(findings: &[Diagnosis], node: &NodeState) -> bool {
+    let name = Some(&node.plan.name);
+    findings.iter().any(|f| f.is_blocker() && f.node.as_ref() == name)
+}
+
+fn failed_to_start(node: &NodeState) -> bool {
+    node.tasks.iter().any(|task| {
+        task.plan.id.step == Step::Start
+            && [START_TASK, READY_TASK].contains(&task.plan.id.name.as_str())
+            && matches!(task.outcome, Some((TaskOutcome::Failed { .. }, _)))
+    })
+}
+
+impl<'a> Case<'a> {
+    /// Returns the causes of the run's failures, followed by those of the `verdict`'s findings that
+    /// they do not explain.
+    #[must_use]
+    pub fn explain(self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
+        let mut causes: Vec<_> = self.wrong_certificates().into_iter().collect();
+        let (mut waiting, mut members) = (Vec::new(), Vec::new());
+        for node in &self.state.nodes {
+            match self.explain_member(node) {
+                Some(finding) if self.is_waiting(node) => waiting.push(finding),
+                Some(finding) => members.push(finding),
+                None => members.extend(self.explain_task(node)),
+            }
+        }
+        let (network, others): (Vec<_>, Vec<_>) =
+            verdict.into_iter().partition(|f| f.id() == "path");
+        causes.extend(members);
+        for finding in self.explain_network(network) {
+            // One difference can both keep a member out and break its connections.
+            let is_repeated =
+                |cause: &Diagnosis| cause.lead.is_some() && cause.lead == finding.lead;
+            if !causes.iter().any(is_repeated) {
+                causes.push(finding);
+            }
+        }
+        if causes.is_empty() && !self.state.nodes.iter().any(|n| self.has_earlier_cause(n)) {
+            causes = waiting;
+        }
+        let others = self.without_consequences(others, !causes.is_empty());
+        let unrelated = self.merge_deferred(&mut causes);
+        causes.into_iter().chain(unrelated).chain(others).collect()
+    }
+
+    fn without_consequences(self, mut found: Vec<Diagnosis>, has_cause: bool) -> Vec<Diagnosis> {
+        let earlier = self.state.diagnoses();
+        let all = || earlier.iter().chain(&found);
+        let nodes_with = |ids: &[&str]| -> Vec<_> {
+            all().filter(|f| ids.contains(&f.id())).map(|f| f.node.clone()).collect()
+        };
+        let refused = nodes_with(&["foreign-etcd"]);
+        let foreign = nodes_with(&["foreign-etcd", "other-cluster"]);
+        let misaddressed = nodes_with(&network::WRONG_ADDRESS);
+        let explains_election = has_cause || !foreign.is_empty();
+        let lacks_quorum = !nodes_with(&["no-read"]).is_empty();
+        found.retain(|finding| match finding.id() {
+            "no-answer" => finding.node.as_ref().is_none_or(|node| self.failure(node).is_none()),
+            "no-read" => !has_cause && !misaddressed.contains(&finding.node),
+            "no-leader" => !explains_election && !lacks_quorum,
+            "other-cluster" => !refused.contains(&finding.node),
+            "other-members" => !foreign.contains(&finding.node),
+            _ => true,
+        });
+        let add_evidence = |finding: Diagnosis| match finding.node.clone() {
+            Some(node) if matches!(finding.id(), "no-read" | "restart-loop") => {
+                let mut finding = self.lead_with_difference(&node, finding);
+                let line = self.evidence.get(&node).and_then(|own| match own.state() {
+                    UnitState::Failed => own.decisive_line(),
+                    _ => own.last_complaint(),
+                });
+                finding.evidence.extend(line);
+                finding
+            }
+            _ => finding,
+        };
+        found.into_iter().map(add_evidence).collect()
+    }
+
+    fn failure(self, node: &MemberName) -> Option<&'a FailedRequest> {
+        self.measurements.get(node)?.failure.as_ref()
+    }
+
+    /// Whether the run has already reported a problem that stops this node.
+    fn has_earlier_cause(self, node: &NodeState) -> bool {
+        has_problem(&self.state.diagnoses(), node) || has_problem(self.deferred, node)
+    }
+
+    fn wrong_certificates(self) -> Option<Diagnosis> {
+        let names = self.state.nodes.iter().map(|node| &node.plan.name);
+        let names: Vec<_> =
+            names.filter(|name| self.failure(name) == Some(&FailedRequest::OtherAddress)).collect();
+        let first = *names.first()?;
+        let key = if self.plans_change(first) {
+            "no-answer/other-address/repairable"
+        } else {
+            "no-answer/other-address"
+        };
+        Some(found(key, Some(first).filter(|_| names.len() == 1), &[("nodes", &list(&names))]))
+    }
+
+    /// Quotes the error of a failed task that has no finding yet.
+    fn explain_task(self, node: &NodeState) -> Option<Diagnosis> {
+        let (title, error, tail) = failed_task(node)?;
+        if self.has_earlier_cause(node) || failed_to_start(node) {
+            return None;
+        }
+        if let Some(cause) = self.path_of_task(&node.plan.name, title, tail) {
+            return Some(cause);
+        }
+        let texts: Vec<_> = tail.iter().map(String::as_str).collect();
+        if let Some(cause) = unit::cause_in_log(&node.plan.name, &texts) {
+            return Some(cause);
+        }
+        let lines: Vec<_> = tail.iter().filter(|line| !line.trim().is_empty()).collect();
+        let last = lines.iter().skip(lines.len().saturating_sub(MAX_QUOTED_LINES));
+        let finding =
+            found("task-failed", Some(&node.plan.name), &[("task", &title), ("error", &error)]);
+        Some(Diagnosis { evidence: last.map(|line| excerpt(line)).collect(), ..finding })
+    }
+
+    fn has_quorum(self) -> bool {
+        self.state.nodes.iter().any(|node| self.serves(node))
+    }
+
+    /// A run that fails before verification has only its surveys.
+    fn serves(self, node: &NodeState) -> bool {
+        let name = &node.plan.name;
+        let surveyed = || self.facts.get(name)?.running.as_ref().map(|etcd| etcd.quorum);
+        self.failure(name).is_none()
+            && node.member.as_ref().map(|seen| seen.reads).or_else(surveyed) == Some(true)
+    }
+
+    fn plans_change(self, name: &MemberName) -> bool {
+        self.planned_changes(name).next().is_some()
+    }
+
+    fn planned_changes(self, name: &MemberName) -> impl Iterator<Item = ChangeKind> {
+        let index = self.cluster.members.iter().position(|member| member.name == *name);
+        // `up` would refuse because of that problem.
+        let is_refused = self.state.node(name).is_some_and(|node| self.has_earlier_cause(node));
+        let changes = self.plan.filter(|_| !is_refused).into_iter().flat_map(|plan| &plan.changes);
+        let own = changes.filter(move |change| index.is_some_and(|at| change.nodes.contains(&at)));
+        own.map(|change| change.kind)
+    }
+}

@@ -1,0 +1,137 @@
+//! Explains members that cannot connect to each other.
+
+use super::Case;
+use crate::{
+    cluster::{Member, MemberName},
+    event::words::list,
+    logic::{
+        diagnose::evidence::UnitState,
+        findings::{Diagnosis, found},
+    },
+};
+
+/// What the survey reports for an address that is missing, or belongs to another member.
+pub(super) const WRONG_ADDRESS: [&str; 2] = ["address-not-there", "address-taken"];
+
+impl<'a> Case<'a> {
+    /// Replaces the findings about broken `paths` with their causes, where those were seen.
+    pub(super) fn explain_network(self, mut paths: Vec<Diagnosis>) -> Vec<Diagnosis> {
+        let broken = self.broken_pairs();
+        let is_broken = |a: &Member, b: &Member| {
+            broken.iter().any(|pair| [(a, b), (b, a)].contains(&(pair.0, pair.1)))
+        };
+        let mut causes = Vec::new();
+        let mut culprits = Vec::new();
+        for member in &self.cluster.members {
+            let peers: Vec<_> =
+                self.cluster.members.iter().filter(|peer| is_broken(member, peer)).collect();
+            if self.has_wrong_address(member) {
+                culprits.push(member);
+            } else if let Some(finding) = self.wrong_route(member, &peers) {
+                // The headline says what the fault means for the cluster.
+                let effect = paths.iter().find(|path| path.node == finding.node);
+                causes.push(match effect {
+                    Some(path) => Diagnosis { effect: Some(Box::new(path.clone())), ..finding },
+                    None => finding,
+                });
+                culprits.push(member);
+            }
+        }
+        let unexplained: Vec<_> = broken
+            .iter()
+            .filter(|(from, to)| !culprits.contains(from) && !culprits.contains(to))
+            .collect();
+        if unexplained.is_empty() && !culprits.is_empty() {
+            return causes;
+        }
+        if paths.is_empty() {
+            paths.extend(self.blocked_port(&unexplained));
+        }
+        // A node that is part of every broken path is the likely place of the fault.
+        let is_suspect = |member: &&Member| {
+            !unexplained.is_empty()
+                && unexplained.iter().all(|(from, to)| from == member || to == member)
+        };
+        let suspects: Vec<_> = self.cluster.members.iter().filter(is_suspect).collect();
+        let differing = suspects.iter().find(|member| !self.differences(&member.name).is_empty());
+        if let Some(suspect) = differing.or(suspects.first().filter(|_| suspects.len() == 1)) {
+            let mut paths = paths.into_iter();
+            if let Some(mut first) = paths.next() {
+                first.evidence.extend(paths.map(|other| other.finding().says));
+                causes.push(self.lead_with_difference(&suspect.name, first));
+            }
+            return causes;
+        }
+        causes.into_iter().chain(paths).collect()
+    }
+
+    fn has_wrong_address(self, member: &Member) -> bool {
+        let mut own = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(&member.name));
+        own.any(|f| WRONG_ADDRESS.contains(&f.id.as_str()))
+    }
+
+    /// The connections that fail although their target listens.
+    pub(super) fn broken_pairs(self) -> Vec<(&'a Member, &'a Member)> {
+        let is_broken = |from: &Member, to: &Member| {
+            let answers = self.state.node(&to.name).is_some_and(|node| node.member.is_some());
+            let paths = self.state.node(&from.name).into_iter().flat_map(|node| &node.paths);
+            answers && paths.filter(|path| path.to == to.name).any(|path| path.fault.is_some())
+                || self.connection_error(from, to).is_some()
+        };
+        let members = &self.cluster.members;
+        let pairs = members.iter().flat_map(|from| members.iter().map(move |to| (from, to)));
+        pairs.filter(|(from, to)| is_broken(from, to)).collect()
+    }
+
+    fn connection_error(self, from: &Member, to: &Member) -> Option<&'a str> {
+        self.evidence.get(&to.name).filter(|target| target.listens && !target.is_suspended)?;
+        self.evidence.get(&from.name)?.unreached.get(&to.address.ip()).map(String::as_str)
+    }
+
+    /// An unusual route counts only if the peer's route back is not unusual too.
+    fn wrong_route(self, member: &Member, peers: &[&Member]) -> Option<Diagnosis> {
+        let route = |from: &Member, to: &Member| {
+            self.evidence.get(&from.name)?.routes.get(&to.address.ip())
+        };
+        let anomaly = |from: &Member, to: &Member, name: &str| {
+            let is_closed = self.evidence.get(&from.name)?.unreached.contains_key(&to.address.ip());
+            let route = route(from, to)?;
+            if is_closed {
+                route.dead_end(name)
+            } else {
+                route.other_source(from.address.ip(), name)
+            }
+        };
+        let affected: Vec<_> = peers
+            .iter()
+            .filter(|peer| anomaly(member, peer, "").is_some())
+            .filter(|peer| anomaly(peer, member, "").is_none())
+            .collect();
+        let names: Vec<&MemberName> = affected.iter().map(|peer| &peer.name).collect();
+        let anomaly = anomaly(member, affected.first()?, &list(&names))?;
+        let line = |peer: &&&Member| {
+            Some(format!("ip route get {}: {}", peer.address, route(member, peer)?.line))
+        };
+        let finding = found("wrong-route", Some(&member.name), &[("anomaly", &anomaly)]);
+        Some(Diagnosis { evidence: affected.iter().filter_map(line).collect(), ..finding })
+    }
+
+    /// Verification reports only the paths to members that answer, so this covers the others.
+    fn blocked_port(self, pairs: &[&(&Member, &Member)]) -> Option<Diagnosis> {
+        let is_stuck = |member: &Member| {
+            self.evidence.get(&member.name).is_some_and(|own| own.state() == UnitState::Starting)
+        };
+        let pairs = || pairs.iter().filter(|(from, to)| is_stuck(from) || is_stuck(to));
+        let line = |(from, to): &&(&Member, &Member)| {
+            Some(format!("{} → {}: {}", from.name, to.name, self.connection_error(from, to)?))
+        };
+        let evidence: Vec<_> = pairs().filter_map(line).collect();
+        let members = self.cluster.members.iter();
+        let targets = members.filter(|member| pairs().any(|(_, to)| to == member));
+        let targets: Vec<_> = targets.map(|member| &member.name).collect();
+        (!evidence.is_empty()).then(|| Diagnosis {
+            evidence,
+            ..found("peer-port-closed", None, &[("nodes", &list(&targets))])
+        })
+    }
+}

@@ -1,0 +1,88 @@
+//! Explains an error by what was seen of the path that it names.
+
+use super::Case;
+use crate::{
+    cluster::MemberName,
+    logic::{
+        diagnose::evidence::{Evidence, PathProblem, ProblemKind},
+        findings::{Diagnosis, found},
+    },
+};
+
+const RESTART: &str = "; systemctl reset-failed etcd; systemctl restart etcd";
+
+impl Case<'_> {
+    /// Explains etcd's `error` by a problem with the path that it names.
+    pub(super) fn path_of_etcd(
+        self,
+        name: &MemberName,
+        evidence: &Evidence,
+        error: String,
+    ) -> Option<Diagnosis> {
+        let problem = evidence.path_problems.iter().find(|problem| problem.explains(&error))?;
+        let failure = format!("etcd on {name} cannot start");
+        let finding = match problem.kind {
+            ProblemKind::Denied => self.denied(name, evidence, &problem.place)?,
+            ProblemKind::BrokenLink => {
+                self.with_repair(name, evidence, describe(name, problem, &failure, RESTART)?)
+            }
+            _ => describe(name, problem, &failure, RESTART)?,
+        };
+        Some(Diagnosis { evidence: [vec![error], finding.evidence].concat(), ..finding })
+    }
+
+    /// Explains why the task `title` has failed with `output`.
+    pub(super) fn path_of_task(
+        self,
+        name: &MemberName,
+        title: &str,
+        output: &[String],
+    ) -> Option<Diagnosis> {
+        let failure = format!("\"{title}\" failed on {name}");
+        self.evidence.get(name)?.path_problems.iter().find_map(|problem| {
+            let error = output.iter().find(|line| problem.explains(line))?;
+            let finding = describe(name, problem, &failure, "")?;
+            Some(Diagnosis { evidence: vec![super::excerpt(error)], ..finding })
+        })
+    }
+
+    fn denied(self, name: &MemberName, evidence: &Evidence, path: &str) -> Option<Diagnosis> {
+        let actual = evidence.properties.permissions(path)?;
+        let mut others = self.state.nodes.iter().filter(|node| self.serves(node));
+        let usual = others
+            .find_map(|other| self.evidence.get(&other.plan.name)?.properties.permissions(path));
+        let finding = |key, (owner, mode): (&str, &str)| {
+            let (path, actual, owner, mode) = (&path, &actual, &owner, &mode);
+            let values: [(_, &dyn std::fmt::Display); 4] =
+                [("path", path), ("actual", actual), ("owner", owner), ("mode", mode)];
+            found(key, Some(name), &values)
+        };
+        Some(match usual {
+            // Then the user's groups or an ACL differ.
+            Some(usual) if usual == actual => {
+                self.lead_with_difference(name, finding("path-denied", ("", "")))
+            }
+            Some(usual) => finding("path-denied/compared", usual.split_once(' ')?),
+            None => self.with_repair(name, evidence, finding("path-denied", ("", ""))),
+        })
+    }
+}
+
+/// Builds the finding for a problem that affects root too. `then` is appended to its command.
+fn describe(
+    name: &MemberName,
+    problem: &PathProblem,
+    failure: &str,
+    then: &str,
+) -> Option<Diagnosis> {
+    let key = match problem.kind {
+        ProblemKind::ReadOnly => "mount-forbids",
+        ProblemKind::NoExec => "mount-forbids/noexec",
+        ProblemKind::NoInodes => "no-inodes",
+        ProblemKind::Immutable => "file-immutable",
+        ProblemKind::BrokenLink => "broken-link",
+        ProblemKind::Denied => return None,
+    };
+    let path = &problem.place;
+    Some(found(key, Some(name), &[("failure", &failure), ("path", path), ("then", &then)]))
+}

@@ -1,0 +1,146 @@
+//! Explains a member that does not answer, or did not start.
+
+use super::{Case, comparison::also, failed_task, failed_to_start};
+use crate::{
+    cluster::MemberName,
+    event::{Step, state::NodeState},
+    logic::{
+        diagnose::{
+            evidence::{Evidence, Scope, UnitState},
+            unit,
+        },
+        findings::{Diagnosis, Tag, found, has_tag},
+        plan::ChangeKind,
+        steps::verify::measurement::FailedRequest,
+    },
+};
+
+const REPAIRABLE: &str = "no-answer/repairable";
+
+/// The cause in the output of a failed start, which ends with etcd's log.
+fn cause_of_failed_start(node: &NodeState) -> Option<Diagnosis> {
+    let (.., tail) = failed_task(node).filter(|_| failed_to_start(node))?;
+    unit::cause_in_log(&node.plan.name, &tail.iter().map(String::as_str).collect::<Vec<_>>())
+}
+
+impl Case<'_> {
+    pub(super) fn explain_member(self, node: &NodeState) -> Option<Diagnosis> {
+        let name = &node.plan.name;
+        let reason = match self.failure(name) {
+            Some(FailedRequest::Expired { local_copy_too: true }) => {
+                return Some(found("no-answer/expired/renew", Some(name), &[]));
+            }
+            Some(FailedRequest::Expired { .. }) => {
+                return Some(found("no-answer/expired", Some(name), &[]));
+            }
+            Some(FailedRequest::Other(reason)) => Some(reason),
+            None if failed_to_start(node) => None,
+            Some(FailedRequest::OtherAddress) | None => return None,
+        };
+        let mut earlier = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(name));
+        if earlier.any(|f| has_tag(&f.id, Tag::ExplainsOutage)) {
+            return None;
+        }
+        let symptom = |variant: &str| match reason {
+            Some(reason) => {
+                found(&format!("no-answer{variant}"), Some(name), &[("reason", reason)])
+            }
+            None => found(&format!("start-failed{variant}"), Some(name), &[]),
+        };
+        let evidence = self.evidence.get(name);
+        let observed = evidence.and_then(|evidence| self.observed_cause(name, evidence));
+        let cause = match cause_of_failed_start(node) {
+            Some(logged) if logged.has_tag(Tag::ExplainsOutage) => Some(logged),
+            logged => observed.or(logged),
+        };
+        if cause.is_some() || reason.is_none() && self.has_earlier_cause(node) {
+            return cause;
+        }
+        let Some(evidence) = evidence else { return Some(symptom("")) };
+        let mut finding = unit::diagnose(name, evidence, self.has_quorum(), symptom);
+        finding
+            .evidence
+            .extend(evidence.selinux_denial.iter().map(|line| format!("SELinux: {line}")));
+        Some(match evidence.state() {
+            UnitState::Stopped if !evidence.has_bad_unit() => {
+                self.explain_stop(name, evidence, finding, reason.is_some())
+            }
+            UnitState::Stopped | UnitState::Unknown => self.lead_with_difference(name, finding),
+            _ => self.with_repair(name, evidence, self.lead_with_difference(name, finding)),
+        })
+    }
+
+    /// Completes the `finding` of a stopped etcd. `is_untried`: no start has failed in this run.
+    fn explain_stop(
+        self,
+        name: &MemberName,
+        evidence: &Evidence,
+        mut finding: Diagnosis,
+        is_untried: bool,
+    ) -> Diagnosis {
+        // A masked unit lacks all directives.
+        let differences = if evidence.is_masked() { Vec::new() } else { self.differences(name) };
+        // systemd has skipped the start, or etcd has exited without an error.
+        if evidence.was_started && !differences.is_empty() {
+            return self.lead_with_difference(name, finding);
+        }
+        finding.evidence = also(&differences);
+        if is_untried && self.plans_change(name) {
+            finding.with_remedy_of(REPAIRABLE)
+        } else {
+            finding
+        }
+    }
+
+    /// Replaces the remedy with `up`, if that would help.
+    pub(super) fn with_repair(
+        self,
+        name: &MemberName,
+        evidence: &Evidence,
+        finding: Diagnosis,
+    ) -> Diagnosis {
+        if self.up_helps(name, evidence, &finding) {
+            finding.with_remedy_of(REPAIRABLE)
+        } else {
+            finding
+        }
+    }
+
+    /// Whether the member only lacks a quorum: it runs as the others do, or cannot connect to them.
+    pub(super) fn is_waiting(self, node: &NodeState) -> bool {
+        let name = &node.plan.name;
+        let Some(evidence) = self.evidence.get(name) else { return false };
+        let is_starting = evidence.state() == UnitState::Starting;
+        let is_cut_off = self.broken_pairs().iter().any(|(from, _)| from.name == *name);
+        self.observed_cause(name, evidence).or_else(|| cause_of_failed_start(node)).is_none()
+            && (is_cut_off && (is_starting || evidence.has_timed_out())
+                || is_starting && self.differences_in(name, Scope::Process).is_empty())
+    }
+
+    /// A plain start helps only if etcd did not fail by itself, or if its files are corrected first.
+    fn up_helps(self, name: &MemberName, evidence: &Evidence, finding: &Diagnosis) -> bool {
+        let drift = self.facts.get(name).and_then(|facts| facts.drift.as_ref());
+        let corrects_files = drift.into_iter().flatten().any(|(task, _)| task.step != Step::Start);
+        let is_retry = |kind: ChangeKind| kind.starts() || kind == ChangeKind::Restart;
+        let may_recover = evidence.was_killed() && self.differences(name).is_empty();
+        finding.id() != "data-disk-full"
+            && self
+                .planned_changes(name)
+                .any(|kind| corrects_files || may_recover || !is_retry(kind))
+    }
+
+    /// A cause that was seen directly. For a path, etcd's or systemd's error has to confirm it.
+    fn observed_cause(self, name: &MemberName, evidence: &Evidence) -> Option<Diagnosis> {
+        if let Some(cause) = unit::observed_cause(name, evidence) {
+            return Some(cause);
+        }
+        let error = evidence.decisive_line().filter(|_| evidence.state() == UnitState::Failed)?;
+        let is_denied = error.to_lowercase().contains("permission denied");
+        let denial =
+            evidence.selinux_denial.clone().filter(|_| is_denied).map(|denial| Diagnosis {
+                evidence: vec![error.clone(), format!("SELinux: {denial}")],
+                ..found("selinux-denial", Some(name), &[("data", &self.cluster.data_dir.display())])
+            });
+        denial.or_else(|| self.path_of_etcd(name, evidence, error))
+    }
+}

@@ -1,0 +1,188 @@
+//! Detects common mistakes in steps that the user performs manually.
+//!
+//! This module is pure. Its input is the output of the tasks' probes and of one extra read-only
+//! script.
+
+use std::fmt::Display;
+
+use super::LAST_START_LOG;
+use crate::{
+    cluster::{Cluster, Member},
+    event::{Severity, Step},
+    logic::{
+        findings::{self, Diagnosis, Wording},
+        script::Script,
+        steps::configure::env_file,
+    },
+};
+
+/// Prints how long etcd has been starting.
+const LAST_START_SCRIPT: &str = include_str!("last_start.sh");
+
+/// Returns the extra read-only script to run with the probes of `step`.
+#[must_use]
+pub fn probe(step: Step) -> Option<Script> {
+    (step == Step::Start).then(|| Script::new(format!("{LAST_START_SCRIPT}{LAST_START_LOG}")))
+}
+
+/// Finds mistakes in the output of the tasks' probes and of [`probe`], the most likely cause first.
+#[must_use]
+pub fn find(
+    cluster: &Cluster,
+    member: &Member,
+    probes: &[String],
+    start_log: &[String],
+) -> Vec<Diagnosis> {
+    let mut found = check_settings(cluster, member, probes);
+    found.extend(check_stale_settings(member, probes));
+    let waiting_finding = start_log.iter().find_map(|line| check_waiting(member, line));
+    let lines: Vec<_> = probes.iter().chain(start_log).map(String::as_str).collect();
+    let known = findings::journal(&member.name, &lines).into_iter();
+    // Warnings about unreachable peers are expected while the member waits for them to start.
+    found.extend(known.filter(|f| waiting_finding.is_none() || f.severity == Severity::Stop));
+    found.extend(waiting_finding);
+    let mut seen = Vec::new();
+    found.retain(|f| {
+        let new = !seen.contains(&f.id().to_owned());
+        seen.push(f.id().to_owned());
+        new
+    });
+    found
+}
+
+fn check_waiting(member: &Member, line: &str) -> Option<Diagnosis> {
+    let seconds = line.strip_prefix("starts since ")?;
+    Some(finding("start-waits", member, &[("duration", &seconds)], line))
+}
+
+/// Detects an etcd that started before its settings were written, as happens with Debian's package.
+fn check_stale_settings(member: &Member, probes: &[String]) -> Option<Diagnosis> {
+    let line = probes.iter().find(|line| line.starts_with("runs with: "))?;
+    Some(finding("runs-with-older-settings", member, &[], line))
+}
+
+/// Mistakes in the settings that etcd would report unclearly, or only once it starts.
+fn check_settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Diagnosis> {
+    let expected = env_file::settings(cluster, member);
+    let mut found = Vec::new();
+    for line in probes {
+        let Some((key, value)) = line.strip_prefix("is:").and_then(|is| is.trim().split_once('='))
+        else {
+            continue;
+        };
+        let Some((_, expected)) = expected.iter().find(|(known, _)| *known == key) else {
+            continue;
+        };
+        let (id, actual) = if let Some(placeholder) = unfilled_placeholder(value) {
+            ("template-not-filled", placeholder)
+        } else if let Some(url) = urls(value).find(|url| !has_port(url)) {
+            ("peer-url-without-port", url)
+        } else if let Some(url) = urls(value).find(|url| url.starts_with("http://")) {
+            ("http-and-https", url)
+        } else {
+            continue;
+        };
+        let mut mistake = finding(
+            id,
+            member,
+            &[("key", &key), ("actual", &actual), ("expected", expected)],
+            line,
+        );
+        mistake.wording = Wording::Correction;
+        found.push(mistake);
+    }
+    found
+}
+
+/// A placeholder that nothing filled in: a template tag, a shell variable, or an empty value.
+fn unfilled_placeholder(value: &str) -> Option<&str> {
+    if let Some(start) = value.find("<%") {
+        let placeholder = value.get(start..)?;
+        let end = placeholder.find("%>").map_or(placeholder.len(), |index| index + 2);
+        return placeholder.get(..end);
+    }
+    if let Some(start) = value.find('$') {
+        let placeholder = value.get(start..)?;
+        let ends_name =
+            |cluster: char| !(cluster.is_ascii_alphanumeric() || "${_}".contains(cluster));
+        return placeholder.get(..placeholder.find(ends_name).unwrap_or(placeholder.len()));
+    }
+    value.contains("://:").then_some("://: (an address)")
+}
+
+/// Splits a URL list, with or without member names: `a=https://1:2,b=https://3:4`.
+fn urls(value: &str) -> impl Iterator<Item = &str> {
+    value.split(',').filter_map(|part| {
+        let url = part.find("http").and_then(|index| part.get(index..))?;
+        url.contains("://").then_some(url)
+    })
+}
+
+fn has_port(url: &str) -> bool {
+    let host = url.split_once("://").map_or(url, |(_, rest)| rest);
+    let port = host.rsplit_once(':').map(|(_, port)| port.trim_end_matches('/'));
+    port.is_some_and(|port| {
+        !port.is_empty() && port.chars().all(|cluster| cluster.is_ascii_digit())
+    })
+}
+
+fn finding(id: &str, member: &Member, values: &[(&str, &dyn Display)], line: &str) -> Diagnosis {
+    let evidence = vec![line.chars().take(300).collect()];
+    Diagnosis { evidence, ..findings::found(id, Some(&member.name), values) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::file::tests::lab;
+
+    #[test]
+    fn lab_mistakes_are_reported_with_the_correct_value() {
+        let cluster = lab();
+        let member = &cluster.members[0];
+        for (line, id, fragment) in [
+            (
+                "is:        ETCD_LISTEN_PEER_URLS=https://<%= $internal_ip %>:2380",
+                "template-not-filled",
+                "<%= $internal_ip %> was not filled in. It should be https://141.22.30.32:2380",
+            ),
+            (
+                "is:        ETCD_LISTEN_PEER_URLS=https://${INTERNAL_IP}:2380",
+                "template-not-filled",
+                "${INTERNAL_IP} was not",
+            ),
+            ("is:  ETCD_LISTEN_PEER_URLS=https://:2380", "template-not-filled", "not filled in"),
+            (
+                "is:        ETCD_INITIAL_CLUSTER=icc-etcd-1=https://141.22.30.32:2380,\
+                 icc-etcd-4=https://141.22.30.352380",
+                "peer-url-without-port",
+                "https://141.22.30.352380 has no colon before the port",
+            ),
+            ("is:  ETCD_LISTEN_PEER_URLS=http://141.22.30.32:2380", "http-and-https", "not https"),
+            (
+                "/etc/etcd/kubernetes-key.pem cannot be read by etcd: root:root 600",
+                "key-not-readable",
+                "cannot read /etc/etcd/kubernetes-key.pem",
+            ),
+        ] {
+            let found = find(&cluster, member, &[line.to_owned()], &[]);
+            assert_eq!(found.iter().map(Diagnosis::id).collect::<Vec<_>>(), [id], "{line}");
+            assert!(found[0].finding().says.contains(fragment), "{}", found[0].finding().says);
+            assert!(!found[0].finding().remedy.is_empty());
+        }
+        let expected = format!("is: ETCD_INITIAL_CLUSTER={}", cluster.initial_cluster());
+        assert_eq!(find(&cluster, member, &[expected, "is: ETCD_X=$y".to_owned()], &[]), vec![]);
+    }
+
+    #[test]
+    fn waiting_for_a_quorum_hides_connection_warnings() {
+        let cluster = lab();
+        let start_log = [
+            "starts since 14 s",
+            r#"{"level":"warn","msg":"dial tcp 141.22.30.33:2380: connect: connection refused"}"#,
+        ];
+        let found = find(&cluster, &cluster.members[0], &[], &start_log.map(str::to_owned));
+        assert_eq!(found.len(), 1);
+        assert!(found[0].finding().says.ends_with("for 14 s. Not stuck: waiting for the others."));
+    }
+}

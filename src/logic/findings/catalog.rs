@@ -1,0 +1,335 @@
+//! The catalog of known findings, parsed once from the embedded TOML files.
+
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use serde::Deserialize;
+
+use super::{AGAIN_VALUE, CONSENTING_VALUE, Fix, fix::FixKind, pattern};
+use crate::event::Severity;
+
+/// A catalog entry. Its messages may contain `{captures}`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Explanation {
+    pub id: String,
+    pub severity: Severity,
+    #[serde(default)]
+    pub tags: Vec<Tag>,
+    /// Log messages that indicate this finding: literal text and `{captures}`.
+    pub patterns: Vec<String>,
+    /// A message that contains one of these texts has another cause, even if a pattern matches.
+    #[serde(default)]
+    pub unless: Vec<String>,
+    /// The headline, without the final period.
+    pub says: String,
+    pub cause: String,
+    /// The effect on the cluster.
+    pub means: String,
+    pub remedy: String,
+    /// The headline as a lower-case clause, for a row that already names the node.
+    short: Option<String>,
+    #[serde(default)]
+    fixes: Vec<FixKind>,
+    #[serde(default)]
+    report: Overrides,
+    #[serde(default)]
+    variants: BTreeMap<String, Overrides>,
+}
+
+/// More specific messages that [`found`] uses in place of an entry's general ones.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Overrides {
+    says: Option<String>,
+    cause: Option<String>,
+    remedy: Option<String>,
+    short: Option<String>,
+    fixes: Option<Vec<FixKind>>,
+}
+
+/// What a finding means for the program's decisions, whatever its wording.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Tag {
+    /// Follows from another problem, such as a lost quorum from stopped members.
+    Consequence,
+    /// The user accepts it by starting the plan.
+    Cost,
+    /// Says why a member is down, so the diagnosis looks no further.
+    ExplainsOutage,
+    /// Does not change the exit code.
+    Informational,
+    /// About a file on this computer, so the node's differences are irrelevant.
+    Local,
+    /// `check` reports it with its verdict, as it may turn out to be the cause of a failure.
+    PossibleCause,
+    /// Blocks a change, but is only a warning in a read-only run.
+    Refusal,
+    /// No longer true after a successful `up`.
+    ResolvedByUp,
+    /// The node's change was rolled back.
+    Rollback,
+    /// A log line that many causes produce.
+    Symptom,
+}
+
+/// An entry with a key's variants applied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Templates {
+    pub(super) entry: &'static Explanation,
+    pub(super) says: &'static str,
+    pub(super) cause: &'static str,
+    pub(super) remedy: &'static str,
+    pub(super) short: Option<&'static str>,
+    pub(super) fixes: &'static [FixKind],
+}
+
+#[derive(Default, Deserialize)]
+struct CatalogFile {
+    finding: Vec<Explanation>,
+}
+
+/// Log lines are matched in this order, so specific entries come before general ones.
+const FILES: [&str; 10] = [
+    include_str!("../../../assets/findings/backup.toml"),
+    include_str!("../../../assets/findings/etcd.toml"),
+    include_str!("../../../assets/findings/tls.toml"),
+    include_str!("../../../assets/findings/release.toml"),
+    include_str!("../../../assets/findings/machine.toml"),
+    include_str!("../../../assets/findings/seen.toml"),
+    include_str!("../../../assets/findings/existing.toml"),
+    include_str!("../../../assets/findings/change.toml"),
+    include_str!("../../../assets/findings/diagnosis.toml"),
+    include_str!("../../../assets/findings/refusal.toml"),
+];
+
+static ENTRIES: LazyLock<Vec<Explanation>> = LazyLock::new(|| {
+    // The files are embedded, and a test checks that each one parses.
+    let entries = FILES
+        .iter()
+        .flat_map(|text| toml::from_str::<CatalogFile>(text).unwrap_or_default().finding);
+    #[cfg(test)]
+    let entries = entries.map(tests::reword_if_requested);
+    entries.collect()
+});
+
+/// Returns all entries, the most specific first.
+#[must_use]
+pub fn entries() -> &'static [Explanation] {
+    &ENTRIES
+}
+
+/// Returns all finding IDs, sorted.
+#[must_use]
+pub fn ids() -> Vec<&'static str> {
+    let mut ids: Vec<_> = entries().iter().map(|entry| entry.id.as_str()).collect();
+    ids.sort_unstable();
+    ids
+}
+
+/// Returns the entry for `quorate explain`, with "…" in place of its `{captures}`.
+#[must_use]
+pub fn explain(id: &str) -> Option<Explanation> {
+    let mut entry = entry(id)?.clone();
+    let mut values = vec![("node".to_owned(), "a node".to_owned())];
+    values.push(("subject".to_owned(), "a node".to_owned()));
+    values.extend(
+        [AGAIN_VALUE, CONSENTING_VALUE].map(|name| (name.to_owned(), Fix::Up.command(None))),
+    );
+    let fix = entry.fixes.first().map(|kind| kind.for_node(None).command(None));
+    values.extend(fix.map(|command| ("fix".to_owned(), command)));
+    for text in [&mut entry.says, &mut entry.cause, &mut entry.means, &mut entry.remedy] {
+        *text = pattern::fill(text, &values);
+    }
+    Some(entry)
+}
+
+fn entry(id: &str) -> Option<&'static Explanation> {
+    entries().iter().find(|entry| entry.id == id)
+}
+
+/// Whether the entry `id` has the tag. An ID from a newer version has none.
+#[must_use]
+pub fn has_tag(id: &str, tag: Tag) -> bool {
+    entry(id).is_some_and(|entry| entry.tags.contains(&tag))
+}
+
+/// Resolves a key of [`found`](super::found). Without `is_report`, the entry's general messages
+/// apply.
+pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
+    let mut parts = key.split('/');
+    let entry = entry(parts.next()?)?;
+    let Explanation { says, cause, remedy, short, fixes, .. } = entry;
+    let mut templates = Templates { entry, says, cause, remedy, short: short.as_deref(), fixes };
+    let variants = parts.map(|name| entry.variants.get(name));
+    for overrides in is_report.then_some(Some(&entry.report)).into_iter().chain(variants) {
+        let Overrides { says, cause, remedy, short, fixes } = overrides?;
+        templates.says = says.as_deref().unwrap_or(templates.says);
+        templates.cause = cause.as_deref().unwrap_or(templates.cause);
+        templates.remedy = remedy.as_deref().unwrap_or(templates.remedy);
+        templates.short = short.as_deref().or(templates.short);
+        templates.fixes = fixes.as_deref().unwrap_or(templates.fixes);
+    }
+    Some(templates)
+}
+
+/// Suggests a known ID for a misspelled one.
+#[must_use]
+pub fn nearest(id: &str) -> Option<&'static str> {
+    let similarity = |known: &&str| strsim::jaro_winkler(id, known);
+    ids()
+        .into_iter()
+        .filter(|known| similarity(known) > 0.75)
+        .max_by(|one, other| similarity(one).total_cmp(&similarity(other)))
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use std::{
+        fs,
+        path::{Path, PathBuf},
+    };
+
+    use super::*;
+    use crate::{
+        cluster::MemberName,
+        event::Finding,
+        logic::findings::{Diagnosis, Wording, found},
+    };
+
+    /// If set, every letter of every sentence is replaced. The placeholders stay.
+    pub(crate) const REWORD_VARIABLE: &str = "QUORATE_TEST_REWORD";
+
+    pub(super) fn reword_if_requested(mut entry: Explanation) -> Explanation {
+        if std::env::var_os(REWORD_VARIABLE).is_none() {
+            return entry;
+        }
+        let Explanation { says, cause, means, remedy, short, report, variants, .. } = &mut entry;
+        let overrides = variants.values_mut().chain([report]);
+        let overrides =
+            overrides.flat_map(|o| [&mut o.says, &mut o.cause, &mut o.remedy, &mut o.short]);
+        for text in overrides.chain([short]).flatten().chain([says, cause, means, remedy]) {
+            let mut is_name = false;
+            let reword = |c: char| {
+                is_name = c == '{' || is_name && c != '}';
+                if is_name || c == '}' { c } else { 'x' }
+            };
+            *text = text.chars().map(reword).collect();
+        }
+        entry
+    }
+
+    /// Every entry and variant, with a value for each placeholder.
+    pub(crate) fn every_diagnosis(node: &MemberName) -> Vec<Diagnosis> {
+        let keys = entries().iter().flat_map(|entry| {
+            let variants = entry.variants.keys().map(|name| format!("{}/{name}", entry.id));
+            variants.chain([entry.id.clone()])
+        });
+        let diagnose = |key: String| {
+            let Templates { says, cause, remedy, .. } = lookup(&key, true).unwrap();
+            let names = [says, cause, remedy].into_iter().flat_map(pattern::names);
+            let values = names
+                .filter(|name| !["node", "fix", AGAIN_VALUE, CONSENTING_VALUE].contains(name))
+                .map(|name| (name.to_owned(), "1".to_owned()));
+            Diagnosis::new(&key, Some(node), values.collect(), Wording::Report)
+        };
+        keys.map(diagnose).collect()
+    }
+
+    #[test]
+    fn a_remedy_names_the_command_of_its_fix() {
+        for diagnosis in every_diagnosis(&"n1".parse().unwrap()) {
+            let Finding { remedy, id, .. } = diagnosis.finding();
+            // `pki` words the remedy for a certificate.
+            for fix in diagnosis.fixes().iter().filter(|_| id != "certificate-names") {
+                let command = fix.command(None);
+                let verb: Vec<_> = command.split(' ').take(2).collect();
+                assert!(remedy.contains(&verb.join(" ")), "{}: {remedy}", diagnosis.key);
+            }
+        }
+    }
+
+    /// Strings that look like finding IDs, in files that build findings.
+    const NOT_FINDINGS: [&str; 4] =
+        ["auto-compaction-retention", "before-tls", "quota-backend-bytes", "roll-back"];
+
+    /// Returns the path and non-test code of each Rust file under `path`.
+    fn sources(path: &Path) -> Vec<(PathBuf, String)> {
+        if path.file_stem().is_some_and(|stem| stem == "tests") {
+            Vec::new()
+        } else if path.is_dir() {
+            fs::read_dir(path).unwrap().flat_map(|entry| sources(&entry.unwrap().path())).collect()
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            let code = fs::read_to_string(path).unwrap();
+            vec![(path.to_owned(), code.split("mod tests {").next().unwrap().to_owned())]
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Returns the string literals that are passed to `found` or compared with an `id`. Keys are
+    /// also passed in variables, so in a file that builds findings every kebab-case literal counts.
+    fn finding_keys(code: &str) -> Vec<&str> {
+        let builds_findings = code.contains("Diagnosis") && code.contains("found(");
+        let is_word = |word: &str| {
+            !word.is_empty() && word.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9'))
+        };
+        let is_key = |(before, literal): &(&str, &str)| {
+            let is_direct = ["found(", ".id ==", ".id !=", ".id() ==", ".id() !="]
+                .iter()
+                .any(|end| before.trim_end().ends_with(end));
+            literal.split(['-', '/']).all(is_word)
+                && (is_direct || builds_findings && literal.contains(['-', '/']))
+                && !NOT_FINDINGS.contains(literal)
+        };
+        code.split('"').zip(code.split('"').skip(1)).filter(is_key).map(|(_, key)| key).collect()
+    }
+
+    #[test]
+    fn every_finding_in_the_source_is_in_the_catalog() {
+        let mut checked = 0;
+        for (path, code) in sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")) {
+            let path = path.display();
+            assert!(!code.contains("Finding::stop("), "{path}: use `findings::found`");
+            for key in finding_keys(&code) {
+                assert!(lookup(key, true).is_some(), "{path}: {key} is not in assets/findings");
+                checked += 1;
+            }
+        }
+        assert!(checked > 100, "the scan found only {checked} keys");
+    }
+
+    #[test]
+    fn variants_override_only_their_own_messages() {
+        let node = "n1".parse().unwrap();
+        let finding = found("no-answer/failed", Some(&node), &[("reason", &"{odd} …")]).finding();
+        assert_eq!(finding.id, "no-answer");
+        assert_eq!(finding.says, "n1 does not answer its clients: {odd} ….");
+        assert_eq!(finding.cause, "Its etcd has failed.");
+        assert_eq!(lookup("no-answer/typo", true), None);
+    }
+
+    #[test]
+    fn catalog_files_parse_and_ids_are_unique() {
+        for text in FILES {
+            toml::from_str::<CatalogFile>(text).unwrap();
+        }
+        let mut unique = ids();
+        unique.dedup();
+        assert_eq!(unique, ids());
+    }
+
+    #[test]
+    fn explains_known_ids_and_suggests_for_typos() {
+        let entry = explain("waiting-for-quorum").unwrap();
+        assert!(entry.says.starts_with("a node is waiting"), "{}", entry.says);
+        assert_eq!(explain("other-sa"), None);
+        assert_eq!(nearest("other-sa"), Some("other-ca"));
+        assert_eq!(nearest("zzz"), None);
+        for id in ids() {
+            let entry = explain(id).unwrap();
+            let all = [entry.says, entry.cause, entry.means, entry.remedy].concat();
+            assert!(!all.contains('{'), "{all}");
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! Connects the planner to the nodes: facts become an observation, and planned actions become tasks.
+
+pub mod address;
+mod advice;
+mod approval;
+mod describe;
+mod differences;
+mod divergence;
+mod existing;
+mod file_version;
+mod findings;
+mod firewall;
+mod observe;
+mod preflight;
+mod refusal;
+mod rehearsal;
+mod restart_member;
+mod restore;
+mod round;
+mod takeover;
+mod tasks;
+pub mod tls_switch;
+mod unfinished;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+pub use self::{
+    advice::Advice,
+    approval::Approval,
+    describe::{costs, deferred, describe, summary},
+    divergence::outvoted,
+    file_version::TASK_NAME as FILE_VERSION_TASK,
+    findings::{LocalNames, findings, reason},
+    observe::addresses_to_query,
+    preflight::{backup_login, findings as preflight, ignored_settings, unmanageable},
+    round::assignments,
+    takeover::obstacle_in as takeover_obstacle,
+    tasks::{assigned_tasks, probes, tasks},
+    unfinished::{unfinished_restore, unfinished_upgrade},
+};
+use crate::{
+    cluster::{Cluster, ClusterId, Digest, MemberName, firewall::FirewallPolicy},
+    event::observation::KnownMember,
+    logic::{
+        plan::{self, Observed, Plan, Rules, Situation},
+        record::change::Difference,
+        steps::{
+            ExistingCluster, Request, SurveyedNode, backup::v2::V2Api, firewall::FirewallPlan,
+        },
+        survey::records::{FileVersion, ReplacedValue, RestoreRecord},
+    },
+};
+
+/// The content of `cluster.lock`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KnownCluster {
+    pub cluster: ClusterId,
+    pub members: Vec<KnownMember>,
+    /// The Raft index when the members were listed.
+    pub index: Option<u64>,
+    /// The version of the local cluster file at its last run.
+    pub file: Option<FileVersion>,
+}
+
+/// The planner's local inputs: everything that does not come from the nodes.
+#[derive(Clone, Copy, Debug)]
+pub struct Inputs<'a> {
+    pub cluster: &'a Cluster,
+    pub firewall: Option<&'a FirewallPolicy>,
+    pub request: &'a Request,
+    pub known: Option<&'a KnownCluster>,
+    /// Whether the cluster has a lock at all. Practice clusters have none, and no copies either.
+    pub keeps_lock: bool,
+    /// See [`FileVersion::digest`].
+    pub digest: &'a Digest,
+    pub rules: Rules,
+    /// When the run started.
+    pub now_unix: i64,
+}
+
+impl Inputs<'_> {
+    fn firewall_plan(
+        self,
+        existing: Option<&ExistingCluster>,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
+    ) -> FirewallPlan {
+        // A restored cluster has only the file's members.
+        let existing = existing.filter(|_| self.request.operation.snapshot().is_none());
+        let locked = self.known.map(|known| &known.members);
+        let listed = existing.and_then(|existing| existing.members.as_ref().or(locked));
+        FirewallPlan::new(self.cluster, self.firewall, surveys, listed.map_or(&[], Vec::as_slice))
+    }
+}
+
+/// The interpretation of one survey of all nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Assessment {
+    /// `None`: no node belongs to the file's cluster.
+    pub existing: Option<Arc<ExistingCluster>>,
+    pub firewalls: Arc<FirewallPlan>,
+    pub observed: Observed,
+    pub request: plan::ResolvedRequest,
+    pub rules: Rules,
+    /// The new content for `cluster.lock`; `None` if no quorum answers.
+    pub known: Option<KnownCluster>,
+    /// The version that a node records once it has been changed with this file.
+    pub file: FileVersion,
+    /// The replaced values that a node records with it.
+    pub replaced: Vec<ReplacedValue>,
+    /// The values in which the cluster differs from its file.
+    pub differences: Vec<Difference>,
+    /// Those of them that another copy of the file has made, and this one would undo.
+    pub undone: Vec<Difference>,
+    /// The cluster's last restore.
+    pub restored: Option<RestoreRecord>,
+    /// Every ID that the file's cluster is known to have had.
+    pub lineage: Vec<ClusterId>,
+    pub v2_api: V2Api,
+    pub now_unix: i64,
+}
+
+impl Assessment {
+    /// Also adds the existing cluster and the firewall rules to each node's inputs, as its tasks
+    /// depend on them.
+    pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
+        let locked = inputs.known.map(|known| known.cluster);
+        let existing = ExistingCluster::detect(inputs.cluster, all, locked).map(Arc::new);
+        let restored = RestoreRecord::latest(inputs.cluster, all, locked).cloned();
+        for node in all.values_mut() {
+            // In these cases, the planner decides which data may be replaced.
+            node.inputs.may_move_aside |= inputs.request.operation.snapshot().is_some()
+                || restored.as_ref().is_some_and(|record| record.supersedes(&node.facts));
+            node.inputs.existing.clone_from(&existing);
+        }
+        let firewalls = inputs.firewall_plan(existing.as_deref(), all).share(all);
+        let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
+        let serving =
+            existing.as_ref().and_then(|existing| existing::serving_member(all, existing.id));
+        let differences =
+            existing.iter().flat_map(|e| differences::of_cluster(inputs.cluster, e, all));
+        let differences: Vec<_> = differences.collect();
+        let undone = file_version::undone(inputs, all, &differences);
+        let observation = observer.observe(!undone.is_empty());
+        // A folder that would undo something has not caught up.
+        let seen = if observation.older_file {
+            inputs.known.and_then(|known| known.file.clone())
+        } else {
+            Some(FileVersion::with_newest_serial(inputs.digest, all))
+        };
+        let known = serving.map(|etcd| KnownCluster {
+            cluster: etcd.cluster,
+            members: etcd.members.clone(),
+            index: Some(etcd.index),
+            file: seen,
+        });
+        let (file, replaced) = file_version::next_record(inputs.digest, all, &differences);
+        Self {
+            observed: observation,
+            request: observer.request(),
+            lineage: observer.lineage(),
+            v2_api: V2Api::of_cluster(all.values()),
+            restored,
+            now_unix: inputs.now_unix,
+            existing,
+            firewalls,
+            rules: inputs.rules,
+            known,
+            file,
+            replaced,
+            differences,
+            undone,
+        }
+    }
+
+    /// The new content for `cluster.lock`, unless a restore is unfinished. Until then, the old
+    /// cluster ID in the lock tells `status` to ask the nodes.
+    #[must_use]
+    pub fn new_lock(&self) -> Option<&KnownCluster> {
+        self.known.as_ref().filter(|_| self.observed.restore.is_none())
+    }
+
+    #[must_use]
+    pub fn situation(&self) -> Situation<'_> {
+        Situation { observed: &self.observed, request: &self.request, rules: self.rules }
+    }
+
+    #[must_use]
+    pub fn plan(&self) -> Plan {
+        plan::plan(self.situation())
+    }
+}
+
+#[cfg(test)]
+mod tests;

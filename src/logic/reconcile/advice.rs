@@ -1,0 +1,59 @@
+//! Makes a finding's advice fit its run: a complete command, and never one that has just been tried.
+
+use crate::{
+    cluster::ClusterName,
+    logic::{
+        findings::{AGAIN_VALUE, CONSENTING_VALUE, Diagnosis, Fix},
+        plan::ChangeKind,
+        steps::{Operation, Request},
+    },
+};
+
+pub struct Advice<'a> {
+    pub cluster: &'a ClusterName,
+    pub request: &'a Request,
+    /// The changes that the run has finished.
+    pub finished: Vec<ChangeKind>,
+}
+
+impl Advice<'_> {
+    /// The command that continues the run.
+    #[must_use]
+    pub fn command(&self) -> String {
+        self.remaining().command(self.cluster)
+    }
+
+    #[must_use]
+    pub fn adapt(&self, mut diagnosis: Diagnosis) -> Diagnosis {
+        // The catalog's own commands are those of a plain `up`.
+        if *self.request == Request::default() {
+            return diagnosis;
+        }
+        if self.finished.contains(&ChangeKind::Compact) && diagnosis.fixes().contains(&Fix::Compact)
+        {
+            diagnosis = diagnosis.with_remedy_of("quota-needed");
+        }
+        let mut rest = self.remaining();
+        // The finding names every member whose data differs. The others' data must stay.
+        if diagnosis.id() == "data-differs" {
+            rest.consents.move_aside.clear();
+        }
+        let consenting = if rest.operation.takes_consents() { &rest } else { &Request::default() };
+        for (name, request) in [(AGAIN_VALUE, &rest), (CONSENTING_VALUE, consenting)] {
+            diagnosis.values.push((name.to_owned(), request.command(self.cluster)));
+        }
+        diagnosis
+    }
+
+    /// A second recovery would be refused, and a second restore would lose the writes since the first.
+    fn remaining(&self) -> Request {
+        let has = |kind| self.finished.contains(&kind);
+        let mut request = self.request.clone();
+        if has(ChangeKind::ContinueAlone)
+            || has(ChangeKind::Restore) && has(ChangeKind::FinishRestore)
+        {
+            request.operation = Operation::Apply;
+        }
+        request
+    }
+}

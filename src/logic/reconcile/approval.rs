@@ -1,0 +1,88 @@
+//! Keeps a change from correcting anything that the reviewed plan did not show.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::differences::corrective_action;
+use crate::{
+    cluster::{Cluster, MemberName},
+    event::TaskId,
+    logic::{
+        plan::{Action, ChangeKind, Plan},
+        steps::SurveyedNode,
+    },
+};
+
+/// The tasks that the user has approved with a plan.
+#[derive(Clone, Debug, Default)]
+pub struct Approval {
+    /// A node that is not listed gets all its files from the plan, as one that joins does.
+    nodes: BTreeMap<MemberName, Corrections>,
+}
+
+#[derive(Clone, Debug)]
+struct Corrections {
+    /// Their probes failed at the review.
+    tasks: BTreeSet<TaskId>,
+    /// Their tasks follow from the node's differences and changes.
+    implied: Vec<Action>,
+}
+
+impl Approval {
+    #[must_use]
+    pub fn new(
+        cluster: &Cluster,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
+        plan: &Plan,
+    ) -> Self {
+        let nodes = cluster.members.iter().enumerate().filter_map(|(index, member)| {
+            let facts =
+                surveys.get(&member.name).map(|node| &node.facts).filter(|f| !f.interrupted)?;
+            let tasks: BTreeSet<_> = facts.drift.as_ref()?.keys().cloned().collect();
+            let mut implied = Vec::new();
+            for action in tasks.iter().filter_map(corrective_action) {
+                implied.extend(implied_by_correction(action));
+            }
+            for change in plan.changes.iter().filter(|change| change.nodes.contains(&index)) {
+                implied.extend(implied_by_change(change.kind, change.version.is_some())?);
+            }
+            Some((member.name.clone(), Corrections { tasks, implied }))
+        });
+        Self { nodes: nodes.collect() }
+    }
+
+    #[must_use]
+    pub fn covers(&self, node: &MemberName, task: &TaskId) -> bool {
+        self.nodes.get(node).zip(corrective_action(task)).is_none_or(|(approved, action)| {
+            approved.tasks.contains(task) || approved.implied.contains(&action)
+        })
+    }
+}
+
+fn implied_by_correction(action: Action) -> &'static [Action] {
+    match action {
+        // A stopped member gets its certificate and key in other tasks than a running one.
+        Action::WriteCaFiles | Action::WriteCertificates => {
+            &[Action::WriteCaFiles, Action::WriteCertificates, Action::SetPermissions]
+        }
+        Action::Install => &[Action::Install, Action::Enable],
+        _ => &[],
+    }
+}
+
+/// `None`: the change sets the whole node up.
+fn implied_by_change(kind: ChangeKind, installs: bool) -> Option<&'static [Action]> {
+    Some(match kind {
+        ChangeKind::Restore | ChangeKind::TakeOver | ChangeKind::ContinueAlone => return None,
+        _ if kind.joins() => return None,
+        _ if installs => &[
+            Action::Install,
+            Action::ConfigureEtcdctl,
+            Action::WriteMemberSettings,
+            Action::Enable,
+        ],
+        ChangeKind::MoveData => &[Action::SetPermissions, Action::ScheduleBackups],
+        // The node keeps its old address for a while, and its files are valid for that.
+        ChangeKind::BringBackAddress => &[Action::WriteMemberSettings],
+        _ => &[],
+    })
+}

@@ -1,0 +1,257 @@
+//! Describes a plan to the user: old and new values, its costs, and its outcome.
+
+use std::{collections::BTreeMap, fmt::Display};
+
+use super::{
+    Assessment,
+    differences::{self, action_for, corrective_action, failed_probe, flag, merge},
+    firewall, restore, round, takeover,
+};
+use crate::{
+    cluster::{Cluster, Member, MemberName},
+    event::observation::KnownMember,
+    logic::{
+        findings::{Diagnosis, found},
+        plan::{
+            Action, CaStage, Change, ChangeKind, NodeIndex, Plan, Scope, Trust,
+            formatter::PlanFormatter,
+        },
+        record::change::{Cost, Difference, PlannedChange, Subject},
+        steps::{SurveyedNode, backup::v2::V2Api, configure::kept},
+        survey::Facts,
+    },
+};
+
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
+
+/// Lists the differences that each change removes. Each appears once for its node.
+#[must_use]
+pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<PlannedChange> {
+    let names = PlanFormatter::new(cluster);
+    let mut open: BTreeMap<NodeIndex, Vec<Difference>> = BTreeMap::new();
+    let describe = |(serial, change): (usize, &Change)| {
+        let mut differences = membership(cluster, surveys, change);
+        for index in &change.nodes {
+            let Some(member) = cluster.members.get(*index) else { continue };
+            let Some(node) = surveys.get(&member.name) else { continue };
+            let open = open.entry(*index).or_insert_with(|| {
+                let mut own = plan.changes.iter().filter(|later| later.nodes.contains(index));
+                let values =
+                    differences::values(cluster, member, node, own.find_map(|later| later.version));
+                [differences::drift(&node.facts, &values), values].concat()
+            });
+            let mut removed: Vec<_> = open
+                .extract_if(.., |difference| removes(change, &node.facts, difference))
+                .collect();
+            removed.extend(reasons(member, node, change, plan, removed.is_empty()));
+            removed.extend(firewall::differences(&member.name, node, change, plan));
+            for difference in removed {
+                merge(
+                    &mut differences,
+                    Difference { only_on: vec![member.name.clone()], ..difference },
+                );
+            }
+        }
+        for difference in &mut differences {
+            if difference.only_on.len() == change.nodes.len() {
+                difference.only_on.clear();
+            }
+            if change.kind.switches() && difference.cost == Some(Cost::Nothing) {
+                difference.cost =
+                    Some(if change.pauses_writes { Cost::WritePause } else { Cost::Restart });
+            }
+        }
+        differences.sort_by_cached_key(ToString::to_string);
+        let leaves = removed_entry(surveys, change).filter(|_| change.nodes.is_empty());
+        let removes = leaves.map(|entry| entry.name.clone()).filter(|name| !name.is_empty());
+        let title = match &removes {
+            Some(name) => format!("Remove {name}"),
+            None => names.describe_change(change),
+        };
+        PlannedChange { serial, title, differences, removes }
+    };
+    plan.changes.iter().enumerate().map(describe).collect()
+}
+
+/// What the file asks for, and the plan of an operation other than `up` leaves for later.
+#[must_use]
+pub fn deferred(assessment: &Assessment, planned: &[PlannedChange]) -> Vec<Difference> {
+    let planned = || planned.iter().flat_map(|change| &change.differences);
+    let is_open = |difference: &&Difference| {
+        // The review names a member that is not in the file, and how to remove it.
+        let is_extra_member = difference.subject == Subject::Member && difference.new.is_none();
+        !is_extra_member && !planned().any(|other| other.is_same(difference))
+    };
+    assessment.differences.iter().filter(is_open).cloned().collect()
+}
+
+/// Whether the change removes a difference of one of its nodes.
+fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
+    let runs = |wanted| {
+        change.kind.actions().any(|action| match action {
+            Action::Switch => matches!(wanted, Action::WriteCaFiles | Action::WriteMemberSettings),
+            Action::WriteJoinSettings => wanted == Action::WriteMemberSettings,
+            Action::Start => wanted == Action::Enable,
+            action => action == wanted,
+        })
+    };
+    let is_usable = facts.has_usable_certificate();
+    match (&difference.subject, action_for(&difference.subject)) {
+        (Subject::EtcdVersion, _) => change.version.is_some(),
+        (Subject::DataDir, _) => change.kind == ChangeKind::MoveData || change.kind.joins(),
+        (_, Some(Action::WriteCaFiles | Action::WriteCertificates))
+            if change.ca_stage == CaStage::Keep =>
+        {
+            false
+        }
+        (Subject::Certificate | Subject::CertificateNames, _)
+            if change.ca_stage == CaStage::AcceptBoth && is_usable =>
+        {
+            false
+        }
+        (_, action) => action.is_some_and(runs),
+    }
+}
+
+fn removed_entry<'a>(surveys: &'a Surveys, change: &Change) -> Option<&'a KnownMember> {
+    let id = change.about.filter(|_| change.kind == ChangeKind::Remove)?;
+    let members =
+        surveys.values().find_map(|node| node.inputs.existing.as_ref()?.members.as_ref())?;
+    members.iter().find(|known| known.id == id)
+}
+
+/// What a change does to the member list.
+fn membership(cluster: &Cluster, surveys: &Surveys, change: &Change) -> Vec<Difference> {
+    if let Some(entry) = removed_entry(surveys, change) {
+        let leaves = Difference::new(Subject::Member, entry.peer_urls.first().cloned(), None);
+        let former = round::former_member(cluster, entry);
+        let disables = former.map(|_| Difference::new(Subject::FormerMember, None, None));
+        return [leaves].into_iter().chain(disables).collect();
+    }
+    let adds = matches!(change.kind, ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter);
+    let members = change.nodes.iter().filter(|_| adds).filter_map(|n| cluster.members.get(*n));
+    members
+        .map(|new| Difference::new(Subject::Member, None, Some(new.address.peer_url())))
+        .collect()
+}
+
+/// What a change does besides removing differences from the file. `needs_reason` is set if nothing
+/// explains the change yet.
+fn reasons(
+    member: &Member,
+    SurveyedNode { facts, inputs }: &SurveyedNode,
+    change: &Change,
+    plan: &Plan,
+    needs_reason: bool,
+) -> Vec<Difference> {
+    let only = |subject| vec![Difference::new(subject, None, None)];
+    let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
+    let has_package = facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign();
+    match change.kind {
+        ChangeKind::TakeOver => {
+            let own = takeover::kept_settings(facts, inputs).map(|(key, _)| key.as_str());
+            let flags: Vec<_> = kept::of_member(member, facts, inputs)
+                .into_keys()
+                .map(flag)
+                .chain(own.map(flag))
+                .collect();
+            if flags.is_empty() { Vec::new() } else { only(Subject::KeptSettings { flags }) }
+        }
+        ChangeKind::Restart if has_old_ca && change.ca_stage == CaStage::OnlyNew => {
+            only(Subject::OldCa)
+        }
+        ChangeKind::Repair if has_package && plan.has(ChangeKind::Upgrade) => {
+            only(Subject::Package)
+        }
+        kind if has_package
+            && change.version.is_some()
+            && kind.actions().any(|a| a == Action::Install) =>
+        {
+            only(Subject::Package)
+        }
+        ChangeKind::Restart | ChangeKind::Repair if needs_reason && !facts.is_foreign() => {
+            let failed = facts.drift.iter().flatten();
+            let failed = failed.filter(|(task, _)| corrective_action(task).is_none());
+            failed.map(|(task, lines)| failed_probe(task, lines)).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// The consequences, other than restarts, that the user accepts by starting the plan.
+#[must_use]
+pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
+    let mut costs = Vec::new();
+    if plan.changes.iter().any(|change| change.pauses_writes) {
+        costs.push(found("writes-pause", None, &[]));
+    }
+    let mut nodes = assessment.observed.nodes.iter().flatten();
+    let is_member = |trust, has_data| has_data && trust != Trust::New;
+    let replaces_ca = plan.has(ChangeKind::Restart) || plan.has(ChangeKind::Restore);
+    if replaces_ca && nodes.any(|node| is_member(node.trust, node.data.is_some())) {
+        costs.push(found("clients-need-new-ca", None, &[]));
+    }
+    let last = plan.changes.iter().rfind(|change| change.kind == ChangeKind::Upgrade);
+    if let Some((last, old)) = last.zip(assessment.situation().version())
+        && last.version.is_some_and(|new| new.minor > old.minor)
+    {
+        let key = if plan.has(ChangeKind::BackUp) { "no-way-back" } else { "no-way-back/denied" };
+        costs.push(found(key, None, &[("version", &old), ("name", &cluster.name)]));
+        costs.extend(
+            (assessment.v2_api == V2Api::OnByDefault).then(|| found("v2-api-ends", None, &[])),
+        );
+    }
+    costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
+    costs.extend(plan.has(ChangeKind::Compact).then(|| found("history-discarded", None, &[])));
+    costs
+}
+
+/// The state in which an unfinished run leaves the cluster, from a fresh observation.
+#[must_use]
+pub fn summary(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    finished: &[Change],
+    failed: Option<&Change>,
+) -> Diagnosis {
+    let (names, observed) = (PlanFormatter::new(cluster), &assessment.observed);
+    let mut groups: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+    for (member, node) in cluster.members.iter().zip(&observed.nodes) {
+        let id =
+            assessment.existing.as_ref().and_then(|existing| existing.role(&member.name).entry());
+        let serves =
+            observed.reports.iter().any(|answer| Some(answer.id) == id && answer.consistent);
+        let group = match node {
+            _ if serves => (0, "serving"),
+            Some(_) => (1, "not serving"),
+            None => (2, "could not be asked"),
+        };
+        groups.entry(group).or_default().push(member.name.as_str());
+    }
+    let groups = groups.iter().map(|((_, label), nodes)| format!("{label}: {}", nodes.join(", ")));
+    let groups: Vec<_> = groups.collect();
+    let done = finished.iter().map(|change| format!("done: {}", names.describe_change(change)));
+    let is_restore = failed.is_some_and(|change| change.kind == ChangeKind::Restore);
+    let failed = failed.map(|change| format!("not done: {}", names.describe_change(change)));
+    let state = if assessment.known.is_some() {
+        "has a quorum"
+    } else {
+        "did not answer a consistent read"
+    };
+    // The screen summarizes the run with the last two.
+    let values: [(&str, &dyn Display); 4] = [
+        ("state", &state),
+        ("name", &cluster.name),
+        ("done", &finished.len()),
+        ("members", &groups.join("; ")),
+    ];
+    let key = match assessment.request.scope {
+        Scope::Database => "unfinished/defragment",
+        _ if is_restore => "unfinished/restore",
+        _ => "unfinished",
+    };
+    Diagnosis {
+        evidence: groups.into_iter().chain(done).chain(failed).collect(),
+        ..found(key, None, &values)
+    }
+}

@@ -1,0 +1,241 @@
+//! Every way in which a cluster differs from its file, whether or not a plan removes it.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    cluster::{Address, Cluster, EtcdVersion, Member, MemberName, backup::BackupPolicy},
+    event::{Step, TaskId, observation::KnownMember},
+    logic::{
+        plan::Action,
+        record::change::{Cost, Difference, Subject},
+        steps::{
+            ExistingCluster, NodeInputs, Role, SurveyedNode,
+            backup::schedule,
+            configure::{data_dir, env_file},
+            install::drop_in,
+        },
+        survey::{Facts, facts::Replacement, records::InstalledSchedule, settings},
+    },
+};
+
+/// The tasks that a takeover leaves to the repair after it.
+const AFTER_TAKEOVER: [&str; 5] =
+    ["package-away", "pin", drop_in::TASK_NAME, "etcdctl", schedule::TASK_NAME];
+
+/// The values in which the member list and the members differ from the file.
+pub(super) fn of_cluster(
+    cluster: &Cluster,
+    existing: &ExistingCluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Vec<Difference> {
+    let members = cluster.members.iter().filter_map(|member| {
+        let node = surveys.get(&member.name)?;
+        let is_member = matches!(existing.role(&member.name), Role::Member(_));
+        let values = || values(cluster, member, node, node.inputs.etcd.version);
+        is_member.then(|| [values(), super::firewall::clients(&member.name, node)].concat())
+    });
+    let mut all = member_list(cluster, existing);
+    for difference in members.flatten() {
+        merge(&mut all, difference);
+    }
+    all
+}
+
+/// Adds a difference, or only its node and cost if another node has the same one.
+pub(super) fn merge(all: &mut Vec<Difference>, new: Difference) {
+    let Some(known) = all.iter_mut().find(|known| known.is_same(&new)) else {
+        return all.push(new);
+    };
+    known.only_on.extend(new.only_on);
+    match (&mut known.cost, new.cost) {
+        (Some(Cost::DeletesBackups(known)), Some(Cost::DeletesBackups(new))) => known.extend(new),
+        (known, new @ Some(Cost::DeletesBackups(_))) => *known = new,
+        _ => {}
+    }
+}
+
+/// Compares addresses. An entry that has only host names belongs to the node with its data.
+fn member_list(cluster: &Cluster, existing: &ExistingCluster) -> Vec<Difference> {
+    let Some(entries) = &existing.members else { return Vec::new() };
+    let address = |entry: &KnownMember| {
+        let owner = |member: &&Member| existing.role(&member.name).entry() == Some(entry.id);
+        let listed = entry.peer_urls.iter().find_map(|url| Address::in_url(url));
+        listed.or_else(|| cluster.members.iter().find(owner).map(|member| member.address))
+    };
+    let listed: Vec<_> = entries.iter().filter_map(address).collect();
+    let in_file: Vec<_> = cluster.members.iter().map(|member| member.address).collect();
+    let leaving = listed.iter().filter(|address| !in_file.contains(address));
+    let joining = in_file.iter().filter(|address| !listed.contains(address));
+    let leaving = leaving.map(|old| Difference::new(Subject::Member, Some(old.peer_url()), None));
+    leaving
+        .chain(joining.map(|new| Difference::new(Subject::Member, None, Some(new.peer_url()))))
+        .collect()
+}
+
+/// The values of one node. Its settings are named as `version` spells them.
+pub(super) fn values(
+    cluster: &Cluster,
+    member: &Member,
+    SurveyedNode { facts, inputs }: &SurveyedNode,
+    version: Option<EtcdVersion>,
+) -> Vec<Difference> {
+    let mut inputs = inputs.clone();
+    inputs.follow_renames(facts, version);
+    let mut all = backups(&member.name, facts, &inputs);
+    let runs = facts.running.as_ref().and_then(|etcd| etcd.version).or(facts.installed);
+    // A takeover gives a release that already runs only another path.
+    let has = |new| runs == Some(new) && (facts.upstream == Some(new) || facts.is_foreign());
+    if let Some(new) = inputs.etcd.version.filter(|new| !has(*new)) {
+        let old = runs.map(|old| old.to_string());
+        all.push(Difference::new(Subject::EtcdVersion, old, Some(new.to_string())));
+    }
+    if facts.data.is_none() && !facts.is_foreign() {
+        return all;
+    }
+    all.extend(changed_settings(&facts.before_data_move(cluster), member, facts, &inputs));
+    // A takeover keeps the certificates, and only gives them quorate's paths.
+    if let Some(tls) = facts.tls.as_ref().filter(|_| !facts.is_foreign()) {
+        for (subject, change) in
+            [(Subject::Ca, &tls.ca_change), (Subject::Certificate, &tls.certificate_change)]
+        {
+            all.extend(
+                change
+                    .clone()
+                    .map(|Replacement { old, new }| Difference::new(subject, old, Some(new))),
+            );
+        }
+        if !tls.new_names.is_empty() {
+            let names = tls.new_names.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+            all.push(Difference::new(Subject::CertificateNames, None, Some(names)));
+        }
+    }
+    all.extend(facts.previous_data_dir.as_ref().map(|previous| {
+        let [old, new] = [&previous.dir, &cluster.data_dir].map(|dir| dir.display().to_string());
+        Difference::new(Subject::DataDir, Some(old), Some(new))
+    }));
+    all
+}
+
+pub(super) fn flag(variable: &str) -> String {
+    variable.trim_start_matches("ETCD_").to_ascii_lowercase().replace('_', "-")
+}
+
+fn changed_settings(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Vec<Difference> {
+    let old = |key: &str| match &facts.process {
+        Some(process) => process.setting(key),
+        None => env_file::value(facts, key),
+    };
+    let wanted = env_file::planned_settings(cluster, member, facts, inputs);
+    let wanted = wanted.iter().map(|(key, value)| (key.as_ref(), Some(value.as_str())));
+    // A running process has no empty settings.
+    let is_running = facts.process.is_some();
+    let wanted = wanted.map(|(key, new)| (key, new.filter(|new| !is_running || !new.is_empty())));
+    let dropped = env_file::removed_keys(facts, inputs).map(|key| (key.as_str(), None));
+    // A takeover implies quorate's paths, and one URL is shown for all four of a new address.
+    let has_moved = super::address::old_address(member, facts).is_some();
+    let is_implied = |key: &str| {
+        settings::is_bootstrap_setting(key)
+            || facts.is_foreign() && settings::is_managed(key)
+            || has_moved
+                && key.ends_with("_URLS")
+                && key != "ETCD_LISTEN_PEER_URLS"
+                && settings::is_managed(key)
+    };
+    let changed = wanted.chain(dropped).filter(|(key, new)| old(key) != *new && !is_implied(key));
+    changed
+        .map(|(key, new)| {
+            let [old, new] = [old(key), new].map(|value| value.map(str::to_owned));
+            Difference::new(Subject::Setting { flag: flag(key) }, old, new)
+        })
+        .collect()
+}
+
+fn backups(node: &MemberName, facts: &Facts, inputs: &NodeInputs) -> Vec<Difference> {
+    let wanted = inputs.etcd.backup.as_ref().map(|policy| {
+        let BackupPolicy { schedule, keep, dir, .. } = policy.clone();
+        InstalledSchedule {
+            schedule,
+            keep,
+            dir,
+            after: schedule::after_command(policy),
+            prunable: 0,
+        }
+    });
+    let (old, new) = (facts.backup_schedule.as_ref(), wanted.as_ref());
+    let setting = |key: &str, value: fn(&InstalledSchedule) -> Option<String>| {
+        let subject = Subject::BackupSetting { key: key.to_owned() };
+        Difference::new(subject, old.and_then(value), new.and_then(value))
+    };
+    let after = setting("after", |timer| timer.after.clone());
+    let mut all = match old.zip(new) {
+        None => {
+            let summary = |timer: &InstalledSchedule| {
+                format!("{}, keep {} in {}", timer.schedule, timer.keep, timer.dir)
+            };
+            let timer = Difference::new(Subject::BackupTimer, old.map(summary), new.map(summary));
+            [timer].into_iter().chain(new.map(|_| after)).collect()
+        }
+        Some((old, new)) => {
+            let mut keep = setting("keep", |timer| Some(timer.keep.to_string()));
+            let deleted = (old.prunable + 1).saturating_sub(new.keep);
+            if new.keep < old.keep && new.dir == old.dir && deleted > 0 {
+                keep.cost = Some(Cost::DeletesBackups([(node.clone(), deleted)].into()));
+            }
+            let schedule = setting("schedule", |timer| Some(timer.schedule.clone()));
+            vec![schedule, keep, setting("dir", |timer| Some(timer.dir.clone())), after]
+        }
+    };
+    all.retain(|difference| difference.old != difference.new);
+    all
+}
+
+/// The action that runs a task only if the node differs. `None`: the task is the change itself.
+pub(super) fn corrective_action(task: &TaskId) -> Option<Action> {
+    Some(match (task.step, task.name.as_str()) {
+        (_, "roll-back" | super::file_version::TASK_NAME) => return None,
+        (Step::Certificates, "ca" | "client-ca") => Action::WriteCaFiles,
+        (Step::Certificates, _) => Action::WriteCertificates,
+        (Step::Install, _) => Action::Install,
+        (Step::Configure, "data-dir" | "key") => Action::SetPermissions,
+        (Step::Configure, "etcdctl") => Action::ConfigureEtcdctl,
+        (Step::Configure, "settings") => Action::WriteMemberSettings,
+        (Step::Configure, schedule::TASK_NAME) => Action::ScheduleBackups,
+        (Step::Configure, data_dir::LEFTOVERS_TASK) => Action::RemoveLeftovers,
+        (Step::Start, "enabled") => Action::Enable,
+        _ => return None,
+    })
+}
+
+/// The action that writes a value, if there is one for that alone.
+pub(super) fn action_for(subject: &Subject) -> Option<Action> {
+    match subject {
+        Subject::Setting { .. } => Some(Action::WriteMemberSettings),
+        Subject::Ca => Some(Action::WriteCaFiles),
+        Subject::Certificate | Subject::CertificateNames => Some(Action::WriteCertificates),
+        Subject::BackupTimer | Subject::BackupSetting { .. } => Some(Action::ScheduleBackups),
+        Subject::Task { task } => corrective_action(task),
+        _ => None,
+    }
+}
+
+/// The failed probes that none of the node's `values` explains, such as a file's mode.
+pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
+    let is_explained = |task: &TaskId| {
+        let Some(action) = corrective_action(task) else { return true };
+        facts.is_foreign() && !AFTER_TAKEOVER.contains(&task.name.as_str())
+            || !task.name.starts_with("client-")
+                && values.iter().any(|value| action_for(&value.subject) == Some(action))
+    };
+    let unexplained = facts.drift.iter().flatten().filter(|(task, _)| !is_explained(task));
+    unexplained.map(|(task, lines)| failed_probe(task, lines)).collect()
+}
+
+pub(super) fn failed_probe(task: &TaskId, lines: &[String]) -> Difference {
+    let line = lines.first().cloned().unwrap_or_else(|| format!("{task} differs"));
+    Difference::new(Subject::Task { task: task.clone() }, Some(line), None)
+}

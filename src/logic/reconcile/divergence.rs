@@ -1,0 +1,24 @@
+//! Serving members whose data differs from a quorum's. The planner treats that data as damaged.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    cluster::MemberName,
+    logic::steps::{SurveyedNode, verify::data::Comparison},
+};
+
+/// Compares the hashes of the existing cluster's members.
+pub(super) fn compare(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Comparison<'_> {
+    let existing = surveys.values().find_map(|node| node.inputs.existing.as_deref());
+    let hashes = surveys.iter().filter_map(|(name, node)| {
+        let (_, cluster) = node.facts.owner()?;
+        (cluster == existing?.id).then_some((name, node.facts.data_hash?))
+    });
+    let members = existing.and_then(|existing| existing.members.as_ref());
+    Comparison::new(hashes, members.map_or(surveys.len(), Vec::len))
+}
+
+#[must_use]
+pub fn outvoted(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Vec<&MemberName> {
+    compare(surveys).outvoted()
+}

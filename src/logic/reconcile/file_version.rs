@@ -1,0 +1,181 @@
+//! Recognizes a copy of the cluster file that would undo what another copy has changed.
+//!
+//! The nodes number the runs that change them, and record which values each has replaced. A folder's
+//! lock has the last number that it has seen. Putting back a value that a later run has replaced is
+//! an undo. Any other value is new, so a pipeline that never commits its lock still moves forward.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Inputs;
+use crate::{
+    cluster::{Cluster, Digest, MemberName, backup::BackupPolicy, firewall::FirewallPolicy},
+    event::Step,
+    logic::{
+        record::change::{Difference, Subject},
+        script::{Script, Task, layout::STATE_DIR},
+        steps::{NodeFiles, SurveyedNode},
+        survey::records::{FileVersion, ReplacedValue},
+    },
+};
+
+pub const TASK_NAME: &str = "applied";
+/// Keeps the record within one line of a survey. The oldest values are forgotten.
+const MAX_REPLACED_VALUES: usize = 250;
+
+impl FileVersion {
+    /// Hashes the configuration that is deployed to the nodes. Comments, local paths and logins may
+    /// differ between copies.
+    #[must_use]
+    pub fn digest(
+        cluster: &Cluster,
+        firewall: Option<&FirewallPolicy>,
+        materials: &BTreeMap<MemberName, NodeFiles>,
+    ) -> Digest {
+        let mut lines = Vec::new();
+        for (name, files) in materials {
+            lines.extend(cluster.member(name).map(|member| format!("{name} {}", member.address)));
+            lines.extend([files.ca.clone(), files.cert.clone()]);
+            lines.extend(files.client.iter().flat_map(|c| [c.ca.clone(), c.cert.clone()]));
+            lines.extend(files.etcd.version.map(|version| version.to_string()));
+            lines.extend(files.etcd.variables().map(|(key, value)| format!("{key}={value}")));
+            if let Some(BackupPolicy { schedule, keep, dir, after }) = &files.etcd.backup {
+                lines.push(format!("backup {schedule} {keep} {dir}"));
+                lines.extend(after.clone());
+            }
+        }
+        lines.extend(
+            firewall
+                .iter()
+                .flat_map(|policy| &policy.clients)
+                .map(|client| format!("client {client}")),
+        );
+        Digest::of(lines.join("\n").as_bytes())
+    }
+
+    /// Pairs the local file's digest with the highest serial on the nodes.
+    #[must_use]
+    pub fn with_newest_serial(
+        digest: &Digest,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
+    ) -> Self {
+        Self { serial: newest(surveys).map_or(0, |newest| newest.serial), digest: digest.clone() }
+    }
+
+    pub(super) fn task(&self, step: Step, replaced: &[ReplacedValue]) -> Task {
+        let replaced: Vec<_> = replaced.iter().map(ToString::to_string).collect();
+        let variables = Script::builder()
+            .var("state", STATE_DIR)
+            .var("version", format!("{} {}", self.serial, self.digest))
+            .var("replaced", replaced.join(" "));
+        let probe = variables.clone().line(
+            r#"{ grep -qsx "$version" "$state/applied" && grep -qsx "$replaced" "$state/replaced"; } || { echo 'not noted yet'; exit 1; }"#,
+        );
+        let change = variables.include(include_str!("file_version.sh"));
+        Task::new(
+            step,
+            TASK_NAME,
+            "Note which cluster file was applied",
+            probe.build(),
+            change.build(),
+        )
+    }
+}
+
+/// What a node records once it has been changed with this file, which has these `differences`.
+pub(super) fn next_record(
+    digest: &Digest,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    differences: &[Difference],
+) -> (FileVersion, Vec<ReplacedValue>) {
+    let mut values = replaced_values(surveys);
+    let [old, new]: [BTreeSet<_>; 2] = [Side::Old, Side::New]
+        .map(|side| differences.iter().map(|d| fingerprint(d, side)).collect());
+    let old = &old - &new;
+    let is_other = newest(surveys).is_none_or(|newest| newest.digest != *digest)
+        || old.iter().any(|value| !values.contains_key(value));
+    let seen = FileVersion::with_newest_serial(digest, surveys);
+    let serial = seen.serial.saturating_add(u64::from(is_other));
+    values.retain(|value, _| !new.contains(value));
+    values.extend(old.into_iter().map(|value| (value, serial)));
+    let values =
+        values.into_iter().map(|(fingerprint, serial)| ReplacedValue { serial, fingerprint });
+    let mut values: Vec<_> = values.collect();
+    values.sort();
+    values.drain(..values.len().saturating_sub(MAX_REPLACED_VALUES));
+    (FileVersion { serial, ..seen }, values)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Side {
+    Old,
+    New,
+}
+
+/// Part of a stored format: the same value must keep its fingerprint.
+fn fingerprint(difference: &Difference, side: Side) -> u32 {
+    let Difference { subject, old, new, .. } = difference;
+    let either: String = old.iter().chain(new).cloned().collect();
+    let name = match subject {
+        Subject::Setting { flag } => format!("setting {flag}"),
+        Subject::BackupSetting { key } => format!("backup {key}"),
+        Subject::Member => format!("member {either}"),
+        Subject::FirewallClient => format!("client {either}"),
+        Subject::EtcdVersion => "version".to_owned(),
+        Subject::Ca => "ca".to_owned(),
+        Subject::Certificate => "certificate".to_owned(),
+        Subject::CertificateNames => "certificate names".to_owned(),
+        Subject::BackupTimer => "backup".to_owned(),
+        Subject::DataDir => "data_dir".to_owned(),
+        _ => String::new(),
+    };
+    let value = if side == Side::Old { old } else { new };
+    let text = value.as_ref().map_or_else(|| name.clone(), |value| format!("{name}={value}"));
+    let [a, b, c, d, ..] = openssl::sha::sha256(text.as_bytes());
+    u32::from_be_bytes([a, b, c, d])
+}
+
+/// The serial with which each value was last replaced, from the nodes that were changed last.
+fn replaced_values(surveys: &BTreeMap<MemberName, SurveyedNode>) -> BTreeMap<u32, u64> {
+    let serial = newest(surveys).map(|newest| newest.serial);
+    let nodes = surveys.values().map(|node| &node.facts);
+    let latest = nodes.filter(|facts| facts.applied.as_ref().map(|own| own.serial) == serial);
+    let values: BTreeSet<_> = latest.flat_map(|facts| &facts.replaced).collect();
+    values.into_iter().map(|value| (value.fingerprint, value.serial)).collect()
+}
+
+/// The differences that would put back a value which a run from another folder has replaced.
+pub(super) fn undone(
+    inputs: Inputs<'_>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    differences: &[Difference],
+) -> Vec<Difference> {
+    if !inputs.keeps_lock || inputs.request.consents.accept_older_file {
+        return Vec::new();
+    }
+    let seen = inputs.known.and_then(|known| known.file.as_ref()).map(|file| file.serial);
+    let values = replaced_values(surveys);
+    let is_undo =
+        |difference: &&Difference| values.get(&fingerprint(difference, Side::New)).copied() > seen;
+    differences.iter().filter(is_undo).cloned().collect()
+}
+
+fn newest(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<&FileVersion> {
+    surveys
+        .values()
+        .filter_map(|node| node.facts.applied.as_ref())
+        .max_by_key(|version| version.serial)
+}
+
+/// Whether another copy has changed the cluster since this one's last run.
+pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
+    let Some((known, newest)) = inputs.known.zip(newest(surveys)) else { return false };
+    let has_seen_it = known.file.as_ref().is_some_and(|file| file.serial >= newest.serial);
+    !has_seen_it && newest.digest != *inputs.digest && !inputs.request.consents.accept_older_file
+}
+
+/// Whether the file is behind and unedited. That needs no record of replaced values, which nodes
+/// that were last changed by version 0.2 lack.
+pub(super) fn is_older(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
+    let last = inputs.known.and_then(|known| known.file.as_ref());
+    is_behind(inputs, surveys) && last.is_some_and(|last| last.digest == *inputs.digest)
+}

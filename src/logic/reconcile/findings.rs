@@ -1,0 +1,461 @@
+//! Findings about an existing cluster: its faults, and its differences from the cluster file.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+    path::Path,
+};
+
+use super::{
+    Assessment, Inputs, divergence, file_version,
+    observe::{Observer, damage},
+    refusal::{needs_version, refusal},
+    restore, unfinished,
+};
+use crate::{
+    cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
+    event::{observation::KnownMember, words::count},
+    logic::{
+        findings::{Diagnosis, Fix, found},
+        plan::{
+            self, ChangeKind, MemberEntry, NodeIndex, Plan, Reason, ResolvedRequest, Situation,
+            voters,
+        },
+        script::quote,
+        steps::{ExistingCluster, Role, SurveyedNode},
+        survey::Facts,
+    },
+};
+
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
+
+/// Reports how the cluster differs from its file. `changes` is set unless the run is read-only.
+#[must_use]
+pub fn findings(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    surveys: &Surveys,
+    plan: &Plan,
+    changes: bool,
+) -> Vec<Diagnosis> {
+    let cluster = inputs.cluster;
+    let nodes = || cluster.members.iter().filter_map(|m| Some((m, surveys.get(&m.name)?)));
+    let mut findings: Vec<_> =
+        nodes().filter_map(|(m, node)| foreign_etcd(cluster, m, node)).collect();
+    if let Some(snapshot) =
+        inputs.request.operation.snapshot().filter(|_| plan.has(ChangeKind::Restore))
+    {
+        findings.extend(restore::findings(inputs, assessment, surveys, snapshot));
+    }
+    findings.extend(
+        nodes().filter_map(|(m, node)| restore::missed_restore(cluster, assessment, &m.name, node)),
+    );
+    if !changes {
+        let timers =
+            nodes().filter_map(|(m, node)| Some((&m.name, node.facts.backup_timer.as_ref()?)));
+        findings.extend(timers.filter_map(|(node, timer)| timer.warning(node, inputs.now_unix)));
+    }
+    let Some(existing) = assessment.existing.as_deref() else { return findings };
+    findings
+        .extend(nodes().filter_map(|(m, node)| other_data_dir(cluster, m, &node.facts, existing)));
+    if assessment.request.restore.is_some() {
+        return findings;
+    }
+    findings.extend(unfinished::findings(inputs, assessment, surveys, changes));
+    findings.extend(new_ca(cluster, surveys, existing));
+    if changes && file_version::is_behind(inputs, surveys) && !assessment.observed.older_file {
+        findings.push(found("changed-elsewhere", None, &[]));
+    }
+    let Some(members) = &existing.members else {
+        if plan.survivor().is_some() {
+            findings.push(lost_quorum(inputs, assessment, surveys, plan.survivor()));
+        } else if plan.has(ChangeKind::Remove) {
+            let missing = missing_data(cluster, existing, plan).into_iter();
+            findings.extend(missing.map(|finding| if changes { finding.look() } else { finding }));
+        }
+        return findings;
+    };
+    for (m, node) in nodes().filter(|(_, node)| node.facts.unmounted.is_none()) {
+        let finding = member_finding(cluster, m, &node.facts, existing.role(&m.name));
+        // Only a warning if `up` will resolve the difference, or if a node has just not joined yet.
+        let calm = |id: &str| changes || matches!(id, "not-a-member" | "removed-member");
+        findings.extend(
+            finding.map(|finding| if calm(finding.id()) { finding.look() } else { finding }),
+        );
+    }
+    let staying =
+        existing.extra_members().filter(|other| !assessment.request.remove.contains(&other.id));
+    findings.extend(staying.map(|other| unlisted_member(cluster, other, members)));
+    let observer = Observer { inputs, surveys, existing: Some(existing) };
+    let unknown = inputs
+        .request
+        .consents
+        .remove
+        .iter()
+        .filter_map(|word| observer.resolve_removal(word).err());
+    findings.extend(unknown.map(|problem| problem.look()));
+    findings
+}
+
+/// Local user names and paths that appear in remedies.
+#[derive(Clone, Copy, Debug)]
+pub struct LocalNames<'a> {
+    /// The common names in the certificates with which the nodes connect to etcd.
+    pub users: &'a [String],
+    pub lock: Option<&'a Path>,
+}
+
+/// Converts the planner's reason for stopping into a finding.
+#[must_use]
+pub fn reason(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    surveys: &Surveys,
+    reason: Reason,
+    local: LocalNames<'_>,
+) -> Diagnosis {
+    let (cluster, existing) = (inputs.cluster, assessment.existing.as_deref());
+    let name = &cluster.name;
+    let node = |index: NodeIndex| surveys.get_key_value(&cluster.members.get(index)?.name);
+    let special = || match reason {
+        Reason::AccessDenied => {
+            let users: BTreeSet<_> = local.users.iter().map(|user| quote(user)).collect();
+            let grant = |user| {
+                format!(
+                    "etcdctl user add {user} --no-password; etcdctl user grant-role {user} root"
+                )
+            };
+            let commands = users.iter().map(grant).collect::<Vec<_>>().join("; ");
+            Some(found("access-denied", None, &[("commands", &commands), ("name", name)]))
+        }
+        Reason::ConfirmCluster(_) => Some(unknown_cluster(cluster, existing?)),
+        Reason::DuplicateMember { .. } => duplicate_member(cluster, existing?),
+        Reason::IncompatibleVersion(has) => {
+            Some(incompatible_version(surveys, has, assessment.observed.target_version?))
+        }
+        Reason::NeedsVersion { node: index, cluster: version } => {
+            let (node, SurveyedNode { facts, inputs: node_inputs }) = node(index)?;
+            let gets = node_inputs.etcd.version.or(facts.installed).or(facts.offered)?;
+            (gets != version).then(|| needs_version(node.as_str(), version, &gets))
+        }
+        Reason::NotMounted(index) => {
+            let (node, SurveyedNode { facts, .. }) = node(index)?;
+            Some(found(
+                "not-mounted",
+                Some(node),
+                &[("dir", facts.unmounted.as_ref()?), ("name", name)],
+            ))
+        }
+        Reason::Damaged(index) => {
+            let (node, SurveyedNode { facts, .. }) = node(index)?;
+            let differs = || divergence::compare(surveys).finding(name);
+            damage(node, facts).or_else(differs)
+        }
+        Reason::QuorumDataLost | Reason::DataUnknown(_) if existing.is_some() => {
+            Some(lost_quorum(inputs, assessment, surveys, None))
+        }
+        Reason::NeededForRestore(_) => restore::unreached(inputs, surveys),
+        Reason::OlderFile => {
+            let evidence =
+                assessment.undone.iter().map(|undo| format!("it would undo a change: {undo}"));
+            Some(Diagnosis { evidence: evidence.collect(), ..refusal(cluster, reason) })
+        }
+        Reason::TooFewHealthy { healthy, needed } => {
+            let answers =
+                |id| assessment.observed.reports.iter().any(|r| r.id == id && r.consistent);
+            let down = existing?.members.iter().flatten().filter(|m| !m.learner && !answers(m.id));
+            let down: Vec<_> = down
+                .map(|m| if m.name.is_empty() { m.id.to_string() } else { m.name.clone() })
+                .collect();
+            let values: [(&str, &dyn Display); 4] = [
+                ("healthy", &count(healthy, "healthy member")),
+                ("needed", &needed),
+                ("members", &down.join(", ")),
+                ("name", name),
+            ];
+            (!down.is_empty()).then(|| found("too-few-healthy/named", None, &values))
+        }
+        Reason::RestoreInterrupted | Reason::NoCluster => None,
+        _ if inputs.request.operation.snapshot().is_some() => None,
+        _ if existing.is_none() => no_data_left(cluster, surveys).or_else(|| {
+            let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
+            let members: Vec<_> = inputs.known?.members.iter().map(member).collect();
+            Some(found(
+                "known-cluster",
+                None,
+                &[("members", &members.join(", ")), ("file", &local.lock?.display())],
+            ))
+        }),
+        _ => None,
+    };
+    special().unwrap_or_else(|| refusal(cluster, reason))
+}
+
+fn incompatible_version(
+    surveys: &Surveys,
+    installed: EtcdVersion,
+    wanted: EtcdVersion,
+) -> Diagnosis {
+    let (has, remedy) = if surveys.values().any(|node| node.facts.upstream == Some(installed)) {
+        (installed.to_string(), format!("set version = \"{installed}\" under [etcd]"))
+    } else {
+        let package = format!("{installed} from the distribution's package");
+        (package, "remove `version` from [etcd]".to_owned())
+    };
+    let mut remedy = format!("To keep what the cluster has, {remedy} in the cluster file.");
+    if wanted.minor > installed.minor + 1 {
+        let next = format!("{}.{}", installed.major, installed.minor + 1);
+        remedy = format!("To upgrade, start with a release of etcd {next}. {remedy}");
+    }
+    found("other-version", None, &[("has", &has), ("wanted", &wanted), ("remedy", &remedy)])
+}
+
+fn member_finding(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    role: Role,
+) -> Option<Diagnosis> {
+    let (id, listed) = match role {
+        Role::Member(id) if facts.runs_on_deleted_data() => ("deleted-data", Some(id)),
+        Role::Joining(_) if facts.data.is_some() => ("old-data", None),
+        Role::Member(_) | Role::Joining(_) => return None,
+        Role::Removed(id) => ("removed-member", Some(id)),
+        // The planner reports a WAL that cannot be read.
+        Role::Lost(_) if facts.data.is_some() => return None,
+        Role::Lost(id) if facts.hidden_by.is_some() => ("lost-data/hidden", Some(id)),
+        Role::Lost(id) => ("lost-data", Some(id)),
+        Role::NonMember => ("not-a-member", None),
+    };
+    let listed = listed.map(|id| id.to_string()).unwrap_or_default();
+    let mount = quote(facts.hidden_by.as_deref().unwrap_or_default());
+    let name = &cluster.name;
+    Some(found(id, Some(&member.name), &[("id", &listed), ("name", name), ("mount", &mount)]))
+}
+
+fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> Diagnosis {
+    let url = other.peer_urls.join(", ");
+    if !other.name.is_empty() {
+        let host = url.split("://").nth(1).and_then(|rest| rest.rsplit_once(':'));
+        let address = host.map_or(url.as_str(), |(host, _)| host.trim_matches(['[', ']']));
+        return found(
+            "unlisted-member",
+            None,
+            &[("member", &other.name), ("address", &address), ("name", &cluster.name)],
+        );
+    }
+    let voters = members.iter().filter(|member| !member.learner).count();
+    let quorum = quorum(voters);
+    let down = members.iter().filter(|m| !m.learner && m.name.is_empty()).count();
+    let spare = match (voters - down).saturating_sub(quorum) {
+        0 => "none".to_owned(),
+        1 => "one".to_owned(),
+        2 => "two".to_owned(),
+        more => more.to_string(),
+    };
+    found(
+        "never-started",
+        None,
+        &[
+            ("url", &url),
+            ("id", &other.id),
+            ("name", &cluster.name),
+            ("quorum", &quorum),
+            ("count", &voters),
+            ("spare", &spare),
+        ],
+    )
+}
+
+/// An unconfirmed cluster may be a different one that shares machines with this file.
+fn unknown_cluster(cluster: &Cluster, existing: &ExistingCluster) -> Diagnosis {
+    let listed = existing.members.iter().flatten().map(|member| member.name.as_str());
+    let listed: Vec<_> = listed.collect();
+    let held = existing.roles.iter().filter(|(_, role)| matches!(role, Role::Member(_)));
+    let held: Vec<_> = held.map(|(name, _)| name.as_str()).collect();
+    let members = if listed.is_empty() { held } else { listed }.join(", ");
+    found(
+        "unknown-cluster",
+        None,
+        &[("cluster", &existing.id), ("members", &members), ("name", &cluster.name)],
+    )
+}
+
+/// Reports a running etcd of another cluster, except the unused one that Debian's package starts.
+fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Option<Diagnosis> {
+    let SurveyedNode { facts, inputs } = node;
+    let running = inputs.foreign_etcd(cluster, facts)?;
+    if inputs.may_move_aside {
+        return None;
+    }
+    let dir = facts.elsewhere.as_ref().map_or(&cluster.data_dir, |elsewhere| &elsewhere.dir);
+    let is_listed =
+        |existing: &ExistingCluster| matches!(existing.role(&member.name), Role::Lost(_));
+    let finding = found(
+        if inputs.existing.as_deref().is_some_and(is_listed) {
+            "foreign-etcd/member"
+        } else {
+            "foreign-etcd"
+        },
+        Some(&member.name),
+        &[("cluster", &running.cluster), ("dir", &dir.display()), ("name", &cluster.name)],
+    );
+    let names: Vec<_> = running.members.iter().map(|member| member.name.as_str()).collect();
+    let mut evidence = vec![format!("its members: {}", names.join(", "))];
+    evidence.extend(running.revision.map(|revision| format!("its revision: {revision}")));
+    Some(Diagnosis { evidence, ..finding })
+}
+
+fn other_data_dir(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    existing: &ExistingCluster,
+) -> Option<Diagnosis> {
+    let own = existing.other_data_dir(facts).filter(|_| !facts.data_dir_is_private())?;
+    let values: [(&str, &dyn Display); 2] =
+        [("own", &own.display()), ("dir", &cluster.data_dir.display())];
+    Some(found("other-data-dir", Some(&member.name), &values))
+}
+
+fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Diagnosis> {
+    let members: Vec<_> = existing
+        .roles
+        .iter()
+        .filter_map(|(name, role)| match role {
+            Role::Member(id) => Some((name, *id)),
+            _ => None,
+        })
+        .collect();
+    members.iter().enumerate().find_map(|(index, (name, id))| {
+        let (other, _) = members.iter().skip(index + 1).find(|(_, theirs)| theirs == id)?;
+        Some(found(
+            "same-member-twice",
+            Some(name),
+            &[("other", other), ("id", id), ("dir", &cluster.data_dir.display())],
+        ))
+    })
+}
+
+/// Reports a member that rejects the local certificate, unless a CA rotation would fix that.
+fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
+    if surveys
+        .values()
+        .filter_map(|node| node.facts.tls.as_ref())
+        .any(|tls| !tls.other_cas.is_empty())
+    {
+        return None;
+    }
+    let running = surveys.values().filter_map(|node| node.facts.running.as_ref());
+    let reason = running
+        .filter(|etcd| etcd.cluster == existing.id)
+        .find_map(|etcd| etcd.tls_error.as_ref())?;
+    Some(found("new-ca", None, &[("reason", reason), ("name", &cluster.name)]))
+}
+
+/// Reports the members of a stopped cluster that lost their data and will rejoin.
+fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> Vec<Diagnosis> {
+    let has_data = |member: &&Member| matches!(existing.role(&member.name), Role::Member(_));
+    let others: Vec<_> = cluster.members.iter().filter(has_data).map(|m| m.name.as_str()).collect();
+    let others = others.join(", ");
+    let removed = plan.changes.iter().filter(|change| change.kind == ChangeKind::Remove);
+    let nodes = removed.filter_map(|change| cluster.members.get(*change.nodes.first()?));
+    let missing = |member: &Member| {
+        found("missing-data", Some(&member.name), &[("others", &others), ("name", &cluster.name)])
+    };
+    nodes.filter(|member| !has_data(member)).map(missing).collect()
+}
+
+/// Reports that too few of the last known members still have their data.
+fn lost_quorum(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    surveys: &Surveys,
+    survivor: Option<NodeIndex>,
+) -> Diagnosis {
+    let (cluster, nodes) = (inputs.cluster, &assessment.observed.nodes);
+    let observer = Observer { inputs, surveys, existing: assessment.existing.as_deref() };
+    let members = assessment.situation().last_known_members();
+    let data = || nodes.iter().flatten().filter_map(|node| node.data);
+    let has_data =
+        |member: &&MemberEntry| data().any(|data| data.member == member.id && !data.damaged);
+    let (with, without): (Vec<_>, Vec<_>) =
+        members.iter().filter(|m| !m.learner).partition(has_data);
+    let is_unread = |member: &&MemberEntry| {
+        member.node.and_then(|index| *nodes.get(index)?).is_none()
+            && !assessment.request.gone.contains(&member.id)
+    };
+    let unread: Vec<_> = without.iter().copied().filter(is_unread).collect();
+    let names = |members: &[&MemberEntry]| {
+        let name = |member: &&MemberEntry| {
+            let in_file = member
+                .node
+                .and_then(|index| cluster.members.get(index))
+                .map(|m| m.name.to_string());
+            let listed =
+                observer.entries().find(|known| known.id == member.id && !known.name.is_empty());
+            in_file
+                .or(listed.map(|known| known.name.clone()))
+                .unwrap_or_else(|| member.id.to_string())
+        };
+        members.iter().map(name).collect::<Vec<_>>()
+    };
+    let damaged: Vec<_> = without
+        .iter()
+        .copied()
+        .filter(|member| data().any(|data| data.member == member.id))
+        .collect();
+    let salvages = survivor.is_some_and(|index| restore::is_damaged(assessment, index));
+    let request = ResolvedRequest { recover: true, ..assessment.request.clone() };
+    let cannot_recover = || {
+        let plan = plan::plan(Situation { request: &request, ..assessment.situation() });
+        plan.refusal() == Some(Reason::QuorumDataLost)
+    };
+    let (id, missing) = match survivor {
+        Some(_) if salvages => ("recovery-from-database", &without),
+        Some(_) => ("newest-data-left", &without),
+        None if !unread.is_empty() => ("members-unread", &unread),
+        None if damaged.is_empty() && cannot_recover() => ("quorum-data-lost", &without),
+        None if damaged.is_empty() => ("lost-quorum", &without),
+        None if cannot_recover() => ("too-many-damaged/unreadable", &damaged),
+        None => ("too-many-damaged", &damaged),
+    };
+    let evidence = surveys.iter().filter(|_| survivor.is_none()).filter_map(|(name, node)| {
+        Some(format!("{name}: {}", damage(name, &node.facts)?.evidence.first()?))
+    });
+    let diagnosis = found(
+        id,
+        survivor.and_then(|index| cluster.members.get(index)).map(|member| &member.name),
+        &[
+            ("count", &with.len()),
+            ("all", &voters(&members)),
+            ("quorum", &quorum(voters(&members))),
+            ("missing", &names(missing).join(", ")),
+            ("others", &names(&with).join(", ")),
+            ("name", &cluster.name),
+        ],
+    );
+    if survivor.is_some() || unread.is_empty() {
+        return Diagnosis { evidence: evidence.collect(), ..diagnosis };
+    }
+    let gone = [inputs.request.consents.gone.clone(), names(&unread)].concat();
+    diagnosis.with_fix(Fix::RecoverWithout { gone })
+}
+
+/// Reports that all data is gone, although `ETCD_INITIAL_CLUSTER_STATE` shows that members had joined.
+fn no_data_left(
+    cluster: &Cluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<Diagnosis> {
+    let joined = |f: &Facts| {
+        f.settings_lines.iter().any(|line| line == "ETCD_INITIAL_CLUSTER_STATE=existing")
+    };
+    let nodes: Vec<_> = surveys
+        .iter()
+        .filter(|(_, node)| joined(&node.facts))
+        .map(|(name, _)| name.as_str())
+        .collect();
+    let nodes = nodes.join(", ");
+    (!nodes.is_empty())
+        .then(|| found("no-data-left", None, &[("nodes", &nodes), ("name", &cluster.name)]))
+}

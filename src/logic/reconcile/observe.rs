@@ -1,0 +1,617 @@
+//! Turns facts and `cluster.lock` into the planner's observation. Missing facts stay unknown.
+
+use std::collections::BTreeMap;
+
+use super::{
+    Inputs, KnownCluster, address, divergence,
+    existing::{local_member_list, responding_members},
+    file_version, firewall,
+};
+use crate::{
+    cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
+    event::{Step, TaskId, observation::KnownMember},
+    logic::{
+        findings::{self, Diagnosis},
+        plan::{
+            self, CertificateState, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
+            MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest, RestoreProgress,
+            RestoreRequest, Rule, Rules, Scope, Settings, Space, Trust, Unit, placeholder_id,
+        },
+        steps::{
+            ExistingCluster, NodeInputs, Operation, OperationKind, Role, SurveyedNode,
+            backup::schedule,
+            configure::{data_dir::LEFTOVERS_TASK, env_file},
+            members::placeholder_url,
+            request::Defragment,
+            start::START_TASK,
+        },
+        survey::{
+            Facts,
+            facts::{Data, RunningEtcd},
+            records::RestoreRecord,
+        },
+    },
+};
+
+/// etcd's quota unless a setting changes it.
+const DEFAULT_QUOTA_BYTES: u64 = 2 << 30;
+const QUOTA_VARIABLE: &str = "ETCD_QUOTA_BACKEND_BYTES";
+
+#[derive(Clone, Copy)]
+pub(super) struct Observer<'a> {
+    pub(super) inputs: Inputs<'a>,
+    pub(super) surveys: &'a BTreeMap<MemberName, SurveyedNode>,
+    pub(super) existing: Option<&'a ExistingCluster>,
+}
+
+impl<'a> Observer<'a> {
+    pub(super) fn observe(self, undoes_changes: bool) -> Observed {
+        let kept_trust = self.kept_trust();
+        let members = &self.inputs.cluster.members;
+        let calculated = Identity::predict(self.inputs.cluster).cluster;
+        let is_unmounted = |member: &Member| self.facts(member).is_some_and(lacks_disk);
+        Observed {
+            cluster: self.cluster(),
+            bootstrap_id: calculated,
+            unconfirmed: self.is_unconfirmed(calculated),
+            lock: self
+                .lock()
+                .map(|lock| Lock { index: lock.index, members: self.lock_members(lock) }),
+            has_member_list: self.member_list().is_some(),
+            older_file: undoes_changes || file_version::is_older(self.inputs, self.surveys),
+            kept_trust,
+            target_version: self.surveys.values().find_map(|node| node.inputs.etcd.version),
+            corrupt: self.running().any(|etcd| etcd.is_corrupt),
+            access: self.running().filter(|etcd| etcd.quorum).map(|etcd| etcd.access).max(),
+            space: self.space(),
+            nodes: members.iter().map(|member| self.node(member, kept_trust.is_some())).collect(),
+            reports: self.reports(),
+            unmounted: members.iter().position(is_unmounted),
+            restore: self.restore_progress(),
+            unrecorded_restore: self.indexes(|member| self.pending_snapshot(member).is_some()),
+            serving_old_data: self.indexes(|member| self.serves_old_data(member)),
+            firewalls: firewall::observe(self.inputs.cluster, self.surveys),
+        }
+    }
+
+    /// The user's request, with IDs instead of names.
+    pub(super) fn request(self) -> ResolvedRequest {
+        let (asked, members) = (self.inputs.request, &self.inputs.cluster.members);
+        let replaced = self.member_list().into_iter().flatten().filter(|known| {
+            asked.operation.replaced().is_some_and(|name| name.as_str() == known.name)
+        });
+        let remove =
+            asked.consents.remove.iter().filter_map(|word| self.resolve_removal(word).ok());
+        // Machines declared gone count as former members, even without a member list.
+        let gone = asked.consents.gone.iter().zip(members.len()..).flat_map(|(word, index)| {
+            let named = self.entries().filter(|known| matches_selector(known, word));
+            let ids: Vec<_> = named.map(|known| known.id).collect();
+            if ids.is_empty() { vec![placeholder_id(index)] } else { ids }
+        });
+        let agreed =
+            members.iter().enumerate().filter(|(_, m)| asked.consents.move_aside.contains(&m.name));
+        ResolvedRequest {
+            scope: match asked.operation {
+                Operation::Apply | Operation::Reset { .. } => Scope::WholeFile,
+                Operation::Defragment(_) => Scope::Database,
+                _ => Scope::Members,
+            },
+            needs_cluster: matches!(
+                asked.operation,
+                Operation::Restart { .. } | Operation::Recover | Operation::Defragment(_)
+            ),
+            replace: replaced.map(|known| known.id).collect(),
+            remove: remove.collect(),
+            move_aside: agreed.map(|(at, _)| at).collect(),
+            gone: gone.collect(),
+            recover: asked.operation == Operation::Recover,
+            restore: self.restore_request(),
+            compact: asked.operation == Operation::Defragment(Defragment::Compact),
+            defragment: (0..members.len())
+                .filter(|_| asked.operation.kind() == OperationKind::Defragment)
+                .collect(),
+            has_backup: false,
+        }
+    }
+
+    /// The members' trust, if only `up` may take the next step of a change of CA: the first, or the
+    /// last, which locks old clients out. Members that are halfway, or have expired, cannot wait.
+    fn kept_trust(self) -> Option<Trust> {
+        let waits = |facts: &Facts| match (trust(facts), certificate(facts)) {
+            (Trust::Old, CertificateState::OldCa) => Some(Trust::Old),
+            (Trust::Both, CertificateState::Current | CertificateState::Differs) => {
+                Some(Trust::Both)
+            }
+            _ => None,
+        };
+        let operation = &self.inputs.request.operation;
+        if *operation == Operation::Apply || operation.snapshot().is_some() {
+            return None;
+        }
+        let with_data = self.nodes().filter(|(_, facts)| facts.data.is_some());
+        let mut states = with_data.map(|(_, facts)| waits(facts));
+        let first = states.next()?;
+        first.filter(|_| states.all(|state| state == first))
+    }
+
+    fn restored(self) -> Option<&'a RestoreRecord> {
+        let locked = self.inputs.known.map(|known| known.cluster);
+        RestoreRecord::latest(self.inputs.cluster, self.surveys, locked)
+    }
+
+    fn serves_restored_data(self, record: &RestoreRecord) -> bool {
+        self.running().any(|etcd| etcd.quorum && etcd.cluster == record.cluster)
+    }
+
+    fn restore_progress(self) -> Option<RestoreProgress> {
+        let record = self.restored().filter(|record| record.pending.is_some())?;
+        let is_replaced = self.serves_restored_data(record)
+            || self.surveys.values().all(|node| record.is_applied(&node.facts));
+        Some(if is_replaced { RestoreProgress::Replaced } else { RestoreProgress::Mixed })
+    }
+
+    fn indexes(self, fits: impl Fn(&Member) -> bool) -> Vec<NodeIndex> {
+        let members = self.inputs.cluster.members.iter().enumerate();
+        members.filter(|(_, member)| fits(member)).map(|(index, _)| index).collect()
+    }
+
+    /// The snapshot of the last restore, if the node's own record calls that restore unfinished.
+    fn pending_snapshot(self, member: &Member) -> Option<&'a Digest> {
+        let (latest, own) = (self.restored()?, self.facts(member)?.restored.as_ref()?);
+        own.pending.as_ref().filter(|_| own.cluster == latest.cluster)
+    }
+
+    /// Whether the node serves a cluster that an unfinished restore replaces, and its data may move aside.
+    fn serves_old_data(self, member: &Member) -> bool {
+        let record = self.restored().filter(|record| record.pending.is_some());
+        record.zip(self.facts(member)).is_some_and(|(record, facts)| {
+            let is_old = |etcd: &RunningEtcd| record.replaces.contains(&etcd.cluster);
+            Some(record.cluster) == self.cluster()
+                && facts.running.as_ref().is_some_and(|etcd| etcd.quorum && is_old(etcd))
+                && facts.data.is_some()
+                && self.data(member, facts).is_none()
+        })
+    }
+
+    /// An interrupted restore starts over, unless clients may already be using its result.
+    fn restore_request(self) -> Option<RestoreRequest> {
+        let snapshot = self.inputs.request.operation.snapshot()?;
+        let is_in_use = self.restored().is_some_and(|record| {
+            let on_nodes = self.nodes().filter_map(|(member, _)| self.pending_snapshot(member));
+            record.pending.iter().chain(on_nodes).any(|digest| *digest == snapshot.file.digest)
+                && self.serves_restored_data(record)
+        });
+        (!is_in_use).then_some(RestoreRequest { version: snapshot.content.version })
+    }
+
+    /// Every ID that the file's cluster is known to have had, the most relevant first.
+    pub(super) fn lineage(self) -> Vec<ClusterId> {
+        let mut ids = vec![Identity::predict(self.inputs.cluster).cluster];
+        let current =
+            self.cluster().into_iter().chain(self.inputs.known.map(|known| known.cluster));
+        let earlier =
+            self.restored().into_iter().flat_map(|r| [&r.cluster].into_iter().chain(&r.replaces));
+        for id in current.chain(earlier.copied()) {
+            if !ids.contains(&id) {
+                ids.push(id);
+            }
+        }
+        ids
+    }
+
+    /// Resolves an argument of `--remove`.
+    pub(super) fn resolve_removal(self, word: &str) -> Result<MemberId, Box<Diagnosis>> {
+        let listed = self.member_list().or(self.lock().map(|lock| &lock.members));
+        let matching: Vec<_> =
+            listed.into_iter().flatten().filter(|m| matches_selector(m, word)).collect();
+        let key = match matching.as_slice() {
+            // The member may have left in an interrupted run.
+            [] => "removal-unclear",
+            [known] if self.member_with(known.id).is_some() => "removal-unclear/in-file",
+            [known] => return Ok(known.id),
+            _ => "removal-unclear/ambiguous",
+        };
+        Err(Box::new(findings::found(key, None, &[("member", &word), ("count", &matching.len())])))
+    }
+
+    /// The entries of all member lists, old ones included.
+    pub(super) fn entries(self) -> impl Iterator<Item = &'a KnownMember> {
+        let own = self.nodes().filter_map(|(_, facts)| local_member_list(facts));
+        let answered = self.running().map(|etcd| &etcd.members);
+        own.chain(answered).chain(self.lock().map(|lock| &lock.members)).flatten()
+    }
+
+    fn cluster(self) -> Option<ClusterId> {
+        self.existing.map(|existing| existing.id).or(self.inputs.known.map(|known| known.cluster))
+    }
+
+    /// The lock, if it has this cluster's ID. A restore from a snapshot changes the ID.
+    fn lock(self) -> Option<&'a KnownCluster> {
+        self.inputs.known.filter(|known| Some(known.cluster) == self.cluster())
+    }
+
+    fn running(self) -> impl Iterator<Item = &'a RunningEtcd> {
+        responding_members(self.surveys).filter(move |etcd| Some(etcd.cluster) == self.cluster())
+    }
+
+    /// The nodes with an etcd or data of this cluster.
+    fn surveyed_nodes(self) -> impl Iterator<Item = (&'a Member, &'a SurveyedNode)> {
+        let nodes = self.inputs.cluster.members.iter();
+        let nodes = nodes.filter_map(move |member| Some((member, self.surveys.get(&member.name)?)));
+        nodes.filter(move |(_, node)| {
+            node.facts.owner().is_some_and(|(_, id)| Some(id) == self.cluster())
+        })
+    }
+
+    /// The facts of [`Self::surveyed_nodes`].
+    fn nodes(self) -> impl Iterator<Item = (&'a Member, &'a Facts)> {
+        self.surveyed_nodes().map(|(member, node)| (member, &node.facts))
+    }
+
+    fn facts(self, member: &Member) -> Option<&'a Facts> {
+        self.surveys.get(&member.name).map(|node| &node.facts)
+    }
+
+    fn member_with(self, id: MemberId) -> Option<(usize, &'a Member)> {
+        let existing = self.existing?;
+        let mut members = self.inputs.cluster.members.iter().enumerate();
+        members.find(|(_, member)| existing.role(&member.name).entry() == Some(id))
+    }
+
+    fn is_unconfirmed(self, calculated: ClusterId) -> bool {
+        let expected = [
+            None,
+            Some(calculated),
+            self.inputs.request.consents.adopt,
+            self.restored().map(|record| record.cluster),
+        ];
+        // The token is chosen when a cluster is set up, and no other cluster should have it.
+        let has_token = |facts| {
+            env_file::value(facts, "ETCD_INITIAL_CLUSTER_TOKEN")
+                == Some(self.inputs.cluster.token.as_str())
+        };
+        // The settings may have stayed while the disk changed. A restore replaces that data, so it
+        // does not trust the token against `cluster.lock`.
+        let trusts_token =
+            self.inputs.request.operation.snapshot().is_none() || self.inputs.known.is_none();
+        let is_ours = trusts_token && self.nodes().any(|(_, facts)| has_token(facts));
+        self.lock().is_none() && !expected.contains(&self.cluster()) && !is_ours
+    }
+
+    /// Classifies the NOSPACE alarm. A database just below the new quota still counts as full.
+    fn space(self) -> Space {
+        let fits = |etcd: &RunningEtcd| {
+            self.surveyed_nodes().all(|(_, SurveyedNode { facts, inputs })| {
+                if inputs.request.operation.kind() == OperationKind::Defragment {
+                    let in_use = facts.process.as_ref().and_then(|p| p.setting(QUOTA_VARIABLE));
+                    leaves_room(in_use, etcd.db_bytes)
+                } else {
+                    fits_quota(facts, inputs, etcd.db_bytes)
+                }
+            })
+        };
+        if !self.running().any(|etcd| etcd.is_full) {
+            Space::Enough
+        } else if self.running().all(fits) {
+            Space::StaleAlarm
+        } else {
+            Space::Full
+        }
+    }
+
+    /// The lock's members. One that was replaced without this lock has a new ID on the same node.
+    fn lock_members(self, lock: &KnownCluster) -> Vec<MemberEntry> {
+        let successor = |entry: &MemberEntry| {
+            let node = self.inputs.cluster.members.get(entry.node?)?;
+            let (id, cluster) = self.facts(node)?.owner()?;
+            let is_new = cluster == lock.cluster && lock.members.iter().all(|known| known.id != id);
+            (is_new && entry.started && self.member_with(entry.id).is_none()).then_some(id)
+        };
+        let entries = self.list(&lock.members).into_iter();
+        entries
+            .map(|entry| MemberEntry { id: successor(&entry).unwrap_or(entry.id), ..entry })
+            .collect()
+    }
+
+    /// Sorts the entries in the order of the cluster file.
+    fn list(self, members: &[KnownMember]) -> Vec<MemberEntry> {
+        let urls: Vec<_> =
+            self.inputs.cluster.members.iter().map(|m| m.address.peer_url()).collect();
+        let mut list: Vec<_> = members.iter().map(|known| self.entry(known, &urls)).collect();
+        list.sort_by_key(|member| (member.node.is_none(), member.node));
+        list
+    }
+
+    /// An entry belongs to the node that has its address; if it has a host name instead, to the node with its
+    /// data. One with a placeholder, or that has not restarted at its new address, belongs to none yet.
+    fn entry(self, known: &KnownMember, node_urls: &[String]) -> MemberEntry {
+        let is_name =
+            |url: &String| Address::in_url(url).is_none() && *url != placeholder_url(known.id);
+        let by_address = node_urls.iter().position(|url| known.peer_urls.contains(url));
+        let by_name = || self.member_with(known.id).filter(|_| known.peer_urls.iter().any(is_name));
+        MemberEntry {
+            id: known.id,
+            node: by_address.filter(|_| !self.is_late(known)).or_else(|| Some(by_name()?.0)),
+            started: !known.name.is_empty(),
+            learner: known.learner,
+        }
+    }
+
+    fn is_late(self, known: &KnownMember) -> bool {
+        self.member_with(known.id).is_some_and(|(_, member)| {
+            self.facts(member)
+                .is_some_and(|f| address::needs_restart_at_new_address(member, f, known))
+        })
+    }
+
+    fn reports(self) -> Vec<MemberReport> {
+        let with_data = self.nodes().filter(|(member, facts)| {
+            !facts.runs_on_deleted_data() && !self.is_outvoted(member, facts)
+        });
+        let mut answers: Vec<_> =
+            with_data.filter_map(|(_, facts)| self.local_report(facts)).collect();
+        // Remote members were queried with the nodes' certificates.
+        let has_new_ca = self.nodes().all(|(_, facts)| trust(facts) == Trust::New);
+        let mut others: Vec<_> =
+            self.nodes().flat_map(|(_, facts)| &facts.remote_members).collect();
+        others.sort_by_key(|etcd| !etcd.quorum);
+        for etcd in others.into_iter().filter(|etcd| Some(etcd.cluster) == self.cluster()) {
+            if answers.iter().all(|answer| answer.id != etcd.id) {
+                let list = Some(&etcd.members).filter(|list| !list.is_empty());
+                answers.push(self.report(etcd, list, has_new_ca));
+            }
+        }
+        answers
+    }
+
+    fn is_outvoted(self, member: &Member, facts: &Facts) -> bool {
+        facts.data_hash.is_some() && divergence::outvoted(self.surveys).contains(&&member.name)
+    }
+
+    /// Whether the member was asked after a write that the others had not seen when they were asked.
+    fn was_asked_last(self, facts: &Facts) -> bool {
+        facts.running.as_ref().is_some_and(|own| {
+            self.running().all(|other| other.id == own.id || other.index < own.index)
+        })
+    }
+
+    fn local_report(self, facts: &Facts) -> Option<MemberReport> {
+        let is_new =
+            matches!(certificate(facts), CertificateState::Current | CertificateState::Differs);
+        let has_new_ca = is_new && runs_with_new_ca(facts);
+        if let Some(etcd) = &facts.running {
+            return Some(self.report(etcd, local_member_list(facts), has_new_ca));
+        }
+        let (id, cluster) = facts.owner().filter(|_| facts.is_unresponsive())?;
+        Some(MemberReport {
+            id,
+            cluster,
+            version: None,
+            revision: facts.inspection.revision,
+            index: None,
+            is_leader: false,
+            location: self.location(id),
+            has_new_ca,
+            consistent: false,
+            members: local_member_list(facts).map(|members| self.list(members)),
+        })
+    }
+
+    fn report(
+        self,
+        etcd: &RunningEtcd,
+        list: Option<&Vec<KnownMember>>,
+        has_new_ca: bool,
+    ) -> MemberReport {
+        // A learner answers no reads. It has caught up, as far as it can tell, once it knows the leader.
+        let learns = self.find_entry(etcd.id).is_some_and(|known| known.learner);
+        let follows = learns && etcd.leader.is_some() && self.running().any(|other| other.quorum);
+        MemberReport {
+            id: etcd.id,
+            cluster: etcd.cluster,
+            version: etcd.version,
+            revision: etcd.revision,
+            index: Some(etcd.index),
+            is_leader: etcd.leader == Some(etcd.id),
+            location: self.location(etcd.id),
+            has_new_ca,
+            consistent: etcd.quorum || follows,
+            members: list.filter(|_| !follows).map(|members| self.list(members)),
+        }
+    }
+
+    fn member_list(self) -> Option<&'a Vec<KnownMember>> {
+        self.existing?.members.as_ref()
+    }
+
+    fn find_entry(self, id: MemberId) -> Option<&'a KnownMember> {
+        self.member_list()?.iter().find(|known| known.id == id)
+    }
+
+    fn location(self, id: MemberId) -> MemberLocation {
+        if self.find_entry(id).is_some_and(|known| self.is_late(known)) {
+            MemberLocation::Moved
+        } else {
+            MemberLocation::Listed
+        }
+    }
+
+    fn node(self, member: &Member, keeps_ca: bool) -> Option<Node> {
+        let SurveyedNode { facts, inputs } =
+            self.surveys.get(&member.name).filter(|node| !lacks_disk(&node.facts))?;
+        let data = self.data(member, facts);
+        let old = address::old_address(member, facts).filter(|_| data.is_some());
+        let taker = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
+        let is_proved = |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != START_TASK);
+        let is_renewed = |id: &TaskId| {
+            id.step == Step::Certificates
+                && (keeps_ca || certificate(facts) != CertificateState::Current)
+        };
+        let is_housekeeping =
+            |id: &TaskId| [schedule::TASK_NAME, LEFTOVERS_TASK].contains(&id.name.as_str());
+        let drift = || facts.drift.iter().flat_map(BTreeMap::keys);
+        // A node without data is not probed. Once it has joined, it gets the timer for its member.
+        let has_timer = inputs.etcd.backup.is_some() || facts.backup_timer.is_some();
+        Some(Node {
+            old_address: old.map(|old| taker(old).map_or(OldAddress::Free, OldAddress::TakenBy)),
+            second_address: old.is_some_and(|old| facts.addresses.contains(&old.ip())),
+            unit: match facts.process {
+                // An unrelated etcd, such as the one that the package starts, does not count.
+                _ if data.is_none() && !self.nodes().any(|(own, _)| own == member) => Unit::Stopped,
+                Some(_) if facts.may_be_ready() => Unit::Running,
+                Some(_) => Unit::Starting,
+                None if facts.has_failed() => Unit::Failed,
+                None => Unit::Stopped,
+            },
+            data,
+            settings: Settings {
+                initial: initial_state(&member.name, facts),
+                // During a CA rotation, the CA files are expected to differ.
+                up_to_date: facts.drift.as_ref().is_some_and(is_proved)
+                    && facts
+                        .tls
+                        .as_ref()
+                        .is_none_or(|tls| tls.has_same_cas || tls.trust != Trust::New),
+            },
+            certificate: if keeps_ca { CertificateState::Current } else { certificate(facts) },
+            trust: if keeps_ca { Trust::New } else { trust(facts) },
+            runs_with_new_ca: keeps_ca || runs_with_new_ca(facts),
+            install_source: match facts.upstream {
+                _ if facts.is_foreign() => InstallSource::Foreign,
+                Some(_) => InstallSource::Release,
+                None => InstallSource::Package,
+            },
+            installed_version: facts.installed,
+            candidate_version: facts.offered,
+            needs_repair: drift()
+                .any(|id| id.name != START_TASK && !is_renewed(id) && !is_housekeeping(id)),
+            needs_housekeeping: drift().any(is_housekeeping) || facts.drift.is_none() && has_timer,
+            moves_data: facts.previous_data_dir.is_some(),
+            awaits_mount: facts.unmounted.is_some(),
+        })
+    }
+
+    /// The node's data. Another cluster's data is ignored if it is unused, or may be moved aside.
+    fn data(self, member: &Member, facts: &Facts) -> Option<plan::Data> {
+        if facts.runs_on_deleted_data() {
+            return None;
+        }
+        let is_unreadable = facts.data == Some(Data::Unknown) && facts.running.is_none();
+        let (id, cluster) = facts.owner().or_else(|| match self.existing?.role(&member.name) {
+            Role::Lost(id) if is_unreadable => Some((id, self.cluster()?)),
+            _ => None,
+        })?;
+        let is_dispensable = facts.never_written
+            || facts.running.as_ref().is_some_and(RunningEtcd::is_fresh)
+            || self.inputs.request.consents.move_aside.contains(&member.name)
+            || self.restored().is_some_and(|record| record.supersedes(facts))
+            || self.inputs.request.operation.snapshot().is_some()
+                && self.lineage().contains(&cluster);
+        if Some(cluster) != self.cluster() && is_dispensable {
+            return None;
+        }
+        let is_outvoted = self.is_outvoted(member, facts);
+        Some(plan::Data {
+            cluster,
+            member: id,
+            revision: facts.revision().filter(|_| !(is_outvoted && self.was_asked_last(facts))),
+            version: facts.inspection.data_version,
+            unused: facts.never_written,
+            has_v2_keys: facts.inspection.has_v2_keys,
+            damaged: is_unreadable || is_outvoted || damage(&member.name, facts).is_some(),
+        })
+    }
+}
+
+/// The addresses of members to query from a node, because their own nodes are not surveyed.
+#[must_use]
+pub fn addresses_to_query(
+    cluster: &Cluster,
+    facts: &Facts,
+    known: Option<&KnownCluster>,
+    unreachable: &[MemberName],
+    rules: Rules,
+) -> Vec<Address> {
+    let has_quorum = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+    let locked = known.filter(|_| !has_quorum).map(|known| &known.members);
+    let listed = local_member_list(facts).into_iter().chain(locked).flatten();
+    let listed = listed.filter(|_| rules.has(Rule::AskKnownMembers));
+    let listed = listed.filter_map(|known| {
+        known.peer_urls.iter().chain(&known.client_urls).find_map(|url| Address::in_url(url))
+    });
+    let outside = listed.filter(|address| cluster.members.iter().all(|m| m.address != *address));
+    let unreachable = unreachable.iter().filter(|_| rules.has(Rule::AskThroughOthers));
+    let unreachable = unreachable.filter_map(|name| Some(cluster.member(name)?.address));
+    let mut addresses: Vec<_> = outside.chain(unreachable).collect();
+    addresses.sort_by_key(|address| address.ip());
+    addresses.dedup();
+    addresses
+}
+
+/// The finding with etcd's own line, if etcd cannot use the node's data.
+pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Diagnosis> {
+    // etcd takes some damage in its log for a torn last write, and drops everything after it.
+    failure(node, facts, &["damaged-data", "member-forgot-its-log"])
+}
+
+/// The finding for etcd's last failure, if it has one of these IDs.
+fn failure(node: &MemberName, facts: &Facts, ids: &[&str]) -> Option<Diagnosis> {
+    let lines: Vec<_> = facts.inspection.failures.iter().map(String::as_str).collect();
+    findings::journal(node, &lines).into_iter().find(|finding| ids.contains(&finding.id()))
+}
+
+/// Whether the quota in the file leaves room for the database.
+pub(super) fn fits_quota(facts: &Facts, inputs: &NodeInputs, db_bytes: u64) -> bool {
+    let in_file = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
+    let own = env_file::value(facts, QUOTA_VARIABLE);
+    leaves_room(in_file.or(own.filter(|_| !facts.set_by_file.contains(QUOTA_VARIABLE))), db_bytes)
+}
+
+/// Whether the quota leaves a tenth free. A negative quota means unlimited.
+fn leaves_room(quota: Option<&str>, db_bytes: u64) -> bool {
+    let quota = match quota.and_then(|value| value.parse::<i64>().ok()) {
+        None | Some(0) => DEFAULT_QUOTA_BYTES,
+        Some(bytes) => u64::try_from(bytes).unwrap_or(u64::MAX),
+    };
+    db_bytes < quota / 10 * 9
+}
+
+fn matches_selector(known: &KnownMember, word: &str) -> bool {
+    known.name == word || known.id.to_string() == word || known.peer_urls.iter().any(|u| u == word)
+}
+
+fn lacks_disk(facts: &Facts) -> bool {
+    facts.unmounted.is_some() && facts.data.is_none()
+}
+
+fn initial_state(node: &MemberName, facts: &Facts) -> InitialState {
+    let members = env_file::value(facts, "ETCD_INITIAL_CLUSTER");
+    match (env_file::value(facts, "ETCD_INITIAL_CLUSTER_STATE"), members) {
+        (Some("existing"), Some(members)) if !members.contains(',') => InitialState::Joined,
+        (Some("existing"), _) => InitialState::Join,
+        (None, None) => InitialState::Unwritten,
+        _ if was_wiped(node, facts) => InitialState::Joined,
+        _ => InitialState::New,
+    }
+}
+
+/// Whether peers rejected the node's empty etcd because it had joined before. If a setup is
+/// interrupted, members can serve while their settings still say `new`.
+fn was_wiped(node: &MemberName, facts: &Facts) -> bool {
+    facts.data.is_none() && failure(node, facts, &["member-was-wiped"]).is_some()
+}
+
+/// Certificates that could not be compared will be replaced.
+fn certificate(facts: &Facts) -> CertificateState {
+    facts.tls.as_ref().map_or(CertificateState::Differs, |tls| tls.certificate)
+}
+
+fn trust(facts: &Facts) -> Trust {
+    facts.tls.as_ref().map_or(Trust::New, |tls| tls.trust)
+}
+
+fn runs_with_new_ca(facts: &Facts) -> bool {
+    let has_read_file = !facts.inspection.ca_changed;
+    let accepted = facts.running.as_ref().is_some_and(|etcd| etcd.tls_error.is_none());
+    trust(facts) != Trust::Old && (has_read_file || accepted)
+}

@@ -1,0 +1,144 @@
+//! Settings and certificates in the file that would harm the members, found before the first change.
+
+use std::{collections::BTreeSet, fmt::Display};
+
+use super::{address::old_address, observe::fits_quota, takeover};
+use crate::{
+    cluster::etcd::variable,
+    logic::{
+        findings::{Diagnosis, found},
+        plan::Access,
+        script::layout::MIN_FREE_KIB,
+        steps::{NodeContext, NodeInputs, SurveyedNode, configure::env_file},
+        survey::Facts,
+    },
+};
+
+/// Checks all members, and reports shared problems once.
+#[must_use]
+pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
+    let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
+    let mut findings = Vec::from_iter(takeover::confirmation(&members));
+    let nodes = || members.iter().map(|node| (node.facts, node.inputs));
+    let is_in_use = |key: &str, value: &str| {
+        nodes().any(|(facts, _)| env_file::value(facts, key) == Some(value))
+    };
+    findings.extend(rejected_settings(nodes(), is_in_use));
+    findings.extend(members.iter().find_map(quota));
+    findings.extend(members.iter().filter_map(data_move));
+    findings.extend(lost_names(&members));
+    findings.extend(members.iter().find_map(backup_login));
+    findings
+}
+
+/// Why quorate can make no change at all to a cluster that someone else runs. Other findings would
+/// advise changes to that cluster which serve no purpose, or harm it.
+#[must_use]
+pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
+    let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
+    let Some(plain) = members.iter().find(|node| node.facts.lacks_tls()) else {
+        return members.iter().filter_map(takeover::obstacle).collect();
+    };
+    vec![found("no-tls", None, &[("name", &plain.cluster.name)])]
+}
+
+/// The timer has only the node's certificate. One that is already installed gets a warning.
+#[must_use]
+pub fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    node.inputs.etcd.backup.as_ref()?;
+    let process = node.facts.process.as_ref()?;
+    node.facts.running.as_ref().filter(|etcd| etcd.access > Access::Granted)?;
+    let key = if process.is_on("ETCD_CLIENT_CERT_AUTH") {
+        "backup-login/certificate"
+    } else {
+        "backup-login"
+    };
+    let finding = found(key, None, &[]);
+    Some(if node.facts.backup_timer.is_some() { finding.look() } else { finding })
+}
+
+/// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.
+#[must_use]
+pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a SurveyedNode>) -> Vec<Diagnosis> {
+    rejected_settings(surveys.map(|node| (&node.facts, &node.inputs)), |_, _| true)
+}
+
+/// `is_in_use` says whether the members already have a variable with that value. Before an upgrade, the
+/// rehearsal judges the settings instead.
+fn rejected_settings<'a>(
+    mut nodes: impl Iterator<Item = (&'a Facts, &'a NodeInputs)>,
+    is_in_use: impl Fn(&str, &str) -> bool,
+) -> Vec<Diagnosis> {
+    let judge = nodes.find(|(facts, inputs)| {
+        facts.installed.is_some() && inputs.etcd.version.or(facts.installed) == facts.installed
+    });
+    let Some((facts, inputs)) = judge else { return Vec::new() };
+    let finding = |(flag, message): (&String, &String)| {
+        let (value, version) = (inputs.etcd.settings.get(flag)?, facts.installed?);
+        let is_ignored = message.contains("not defined") && is_in_use(&variable(flag), value);
+        let id = if is_ignored { "ignored-setting" } else { "rejected-setting" };
+        let values: [(&str, &dyn Display); 3] =
+            [("flag", flag), ("value", value), ("version", &version)];
+        Some(Diagnosis { evidence: vec![message.clone()], ..found(id, None, &values) })
+    };
+    facts.inspection.rejected.iter().filter_map(finding).collect()
+}
+
+/// Checks the quota against the database size, which a rehearsal on empty data cannot do.
+fn quota(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let NodeContext { facts, inputs, .. } = *node;
+    let key = "ETCD_QUOTA_BACKEND_BYTES";
+    let wanted = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
+    let is_ours = wanted.is_some() || facts.set_by_file.contains(key);
+    let bytes = facts.running.as_ref().map(|etcd| etcd.db_bytes).or(facts.db_bytes)?;
+    let values: [(&str, &dyn Display); 2] =
+        [("quota", &wanted.unwrap_or("the default of 2147483648")), ("bytes", &bytes)];
+    let changes = is_ours && wanted != env_file::value(facts, key);
+    (changes && !fits_quota(facts, inputs, bytes)).then(|| found("quota-too-small", None, &values))
+}
+
+/// Checks the disk that a member's data moves to.
+fn data_move(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let previous = node.facts.previous_data_dir.as_ref()?;
+    let (name, cluster) = (Some(&node.member.name), &node.cluster.name);
+    if let Some(dir) = &node.facts.unmounted {
+        return Some(found("not-mounted", name, &[("dir", dir), ("name", cluster)]));
+    }
+    let (free_kib, _) = node.facts.disk.as_ref()?;
+    let needed_kib = previous.copy_kib? + MIN_FREE_KIB;
+    let values: [(&str, &dyn Display); 3] = [
+        ("dir", &node.cluster.data_dir.display()),
+        ("free", &(free_kib >> 10)),
+        ("needed", &(needed_kib >> 10)),
+    ];
+    (*free_kib < needed_kib).then(|| found("no-space-to-move", name, &values))
+}
+
+/// Reports names that the new certificates would drop. Peers and clients need those in the member
+/// list, and may use others.
+fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
+    let old = members.iter().filter_map(|node| old_address(node.member, node.facts));
+    let old: Vec<_> = old.map(|address| address.to_string()).collect();
+    let (mut needed, mut others) = (BTreeSet::new(), BTreeSet::new());
+    for node in members {
+        let listed =
+            node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
+        let own = listed.filter(|known| node.facts.owner().is_some_and(|(id, _)| id == known.id));
+        let urls = own.flat_map(|known| known.peer_urls.iter().chain(&known.client_urls));
+        let hosts: Vec<_> = urls.filter_map(|url| takeover::host_name(url)).collect();
+        for name in node.facts.tls.iter().flat_map(|tls| &tls.other_names) {
+            let covers = |host: &&str| {
+                *host == name || name.strip_prefix('*').is_some_and(|domain| host.ends_with(domain))
+            };
+            if hosts.iter().any(covers) {
+                needed.insert(name.as_str());
+            } else if !old.contains(name) {
+                others.insert(name.as_str());
+            }
+        }
+    }
+    let (id, names) =
+        if needed.is_empty() { ("names-dropped", others) } else { ("names-needed", needed) };
+    let names = Vec::from_iter(names).join(", ");
+    (!names.is_empty()).then(|| found(id, None, &[("names", &names)]))
+}

@@ -1,0 +1,90 @@
+//! Stages a member's new files, and lets the target etcd judge the settings before anything stops.
+
+use std::time::Duration;
+
+use super::restart_member;
+use crate::{
+    cluster::{Digest, etcd::variable},
+    event::Step,
+    logic::{
+        script::{
+            Script, ScriptBuilder, Task,
+            layout::{self, STATE_DIR},
+        },
+        steps::{Assignment, NodeContext, configure::env_file, install::tarball},
+        survey::{inspect, settings},
+    },
+};
+
+/// Settings that name real paths or addresses, which a rehearsal must not touch.
+const EXCLUDED_FLAGS: [&str; 12] = [
+    "wal-dir",
+    "log-output",
+    "log-outputs",
+    "enable-log-rotation",
+    "listen-metrics-urls",
+    "listen-client-http-urls",
+    "client-cert-file",
+    "client-key-file",
+    "peer-client-cert-file",
+    "peer-client-key-file",
+    "discovery",
+    "discovery-srv",
+];
+
+/// Builds the rehearsal task. Returns `None` if a stopped member starts with its previous etcd and
+/// settings.
+pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Option<Task> {
+    let NodeContext { facts, inputs, .. } = *node;
+    if !assignment.kind.switches() && !env_file::lacks_settings(facts, inputs) {
+        return None;
+    }
+    // An older etcd, which is upgraded later, need not know the file's settings yet.
+    let is_final = inputs.etcd.version.is_none_or(|wanted| node.release() == Some(wanted));
+    let as_flags = inputs.etcd.settings.iter().filter(|(flag, value)| {
+        let is_ignored = facts.inspection.rejected.contains_key(*flag)
+            && env_file::value(facts, &variable(flag)) == Some(value);
+        // A new member gets the same settings as its peers, even ignored ones.
+        is_final
+            && !is_ignored
+            && !assignment.kind.joins()
+            && !EXCLUDED_FLAGS.contains(&flag.as_str())
+    });
+    let skipped = as_flags.clone().map(|(flag, _)| flag.as_str()).chain(EXCLUDED_FLAGS);
+    let skipped: String = skipped.map(|flag| format!("|{}", variable(flag))).collect();
+    let staged = restart_member::staged_files(assignment, node);
+    let prepare = Script::builder()
+        .var("new", format!("{STATE_DIR}/new"))
+        .var("skipped", format!("{}{skipped}", settings::MANAGED_PATTERN))
+        .include(inspect::FATAL)
+        .include(settings::READ_SETTINGS)
+        .include(include_str!("rehearsal.sh"))
+        .line("set -e")
+        .line(r#"rm -rf "$new""#);
+    let text: String = staged
+        .into_iter()
+        .map(|(_, script)| script)
+        .fold(prepare, ScriptBuilder::include)
+        .line("set +e")
+        .line(format!(
+            r#"read_settings "$new{}" | grep -vE "^($skipped)=" | rehearse {} {} || exit 1"#,
+            layout::ENV_FILE,
+            tarball::executable(node),
+            inspect::flags(as_flags),
+        ))
+        .into();
+    // The user's own settings are part of what was rehearsed.
+    let digest = Digest::of(text.as_bytes());
+    let stamp = format!("\"{} $(cksum 2>/dev/null <{})\"", digest.short(), layout::ENV_FILE);
+    let probe = format!(
+        "grep -qsx {stamp} {STATE_DIR}/new/rehearsed || {{ echo 'not rehearsed yet'; exit 1; }}\n"
+    );
+    let mut change =
+        Script::builder().include(&text).line(format!(r#"echo {stamp} >"$new/rehearsed""#)).build();
+    if text.contains(&node.files.key.placeholder()) {
+        change = change.with_inline_file(node.files.key.clone());
+    }
+    let (title, change) =
+        ("Rehearse the start on scratch data", change.with_timeout(Duration::from_secs(90)));
+    Some(Task::new(Step::Configure, "rehearse", title, Script::new(probe), change))
+}

@@ -1,0 +1,262 @@
+//! A restore as a whole: the identity of the new cluster, obstacles, and what is lost.
+
+use std::{collections::BTreeMap, fmt::Display};
+
+use super::{
+    Assessment, Inputs,
+    observe::{Observer, fits_quota},
+};
+use crate::{
+    base::units::age,
+    cluster::{Cluster, ClusterId, EtcdVersion, Identity, MemberName},
+    event::{observation::KnownMember, words::list},
+    logic::{
+        findings::{Diagnosis, Fix, found},
+        plan::{Change, ChangeKind, NodeIndex},
+        script::{layout::MIN_FREE_KIB, quote},
+        steps::{
+            SurveyedNode,
+            backup::{
+                record::highest_revision,
+                snapshot::{Alarm, Snapshot, SnapshotMember, is_database_copy},
+            },
+        },
+        survey::records::RestoreRecord,
+    },
+};
+
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
+
+/// Whether every node of a restore or recovery is known to have an etcd that can bump the revision.
+fn can_bump_revision(assessment: &Assessment, change: &Change) -> bool {
+    let version = |index: &usize| {
+        let node = assessment.observed.nodes.get(*index)?.as_ref()?;
+        change.version.or(node.installed_version).or(node.candidate_version)
+    };
+    change.nodes.iter().all(|index| version(index).is_some_and(EtcdVersion::can_bump_revision))
+}
+
+/// Whether a recovery continues with data that etcd refuses, by restoring its database.
+pub(super) fn salvages(assessment: &Assessment, change: &Change) -> bool {
+    change.kind == ChangeKind::ContinueAlone
+        && change.nodes.iter().any(|index| is_damaged(assessment, *index))
+}
+
+pub(super) fn is_damaged(assessment: &Assessment, index: NodeIndex) -> bool {
+    let data = assessment.observed.nodes.get(index).and_then(|node| node.as_ref()?.data);
+    data.is_some_and(|data| data.damaged)
+}
+
+/// Whether a change restores a database. A recovery does without, if that would drop v2 keys.
+fn restores(assessment: &Assessment, change: &Change) -> bool {
+    let bumps = can_bump_revision(assessment, change) && !assessment.v2_api.is_on();
+    change.kind == ChangeKind::Restore
+        || change.kind == ChangeKind::ContinueAlone && (bumps || salvages(assessment, change))
+}
+
+/// What a restore or recovery costs the clients.
+pub(super) fn costs(assessment: &Assessment, change: &Change) -> Vec<Diagnosis> {
+    if !matches!(change.kind, ChangeKind::ContinueAlone | ChangeKind::Restore) {
+        return Vec::new();
+    }
+    let (can_bump, restores) =
+        (can_bump_revision(assessment, change), restores(assessment, change));
+    let costs = [
+        (restores && assessment.v2_api.is_on(), "v2-keys-lost"),
+        (!can_bump, "restart-clients"),
+        (can_bump && !restores, "restart-clients/v2"),
+    ];
+    costs
+        .into_iter()
+        .filter(|(applies, _)| *applies)
+        .map(|(_, key)| found(key, None, &[]))
+        .collect()
+}
+
+/// The record that a change leaves on its nodes.
+pub(super) fn record(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    surveys: &Surveys,
+    change: &Change,
+) -> Option<RestoreRecord> {
+    let snapshot = surveys.values().find_map(|node| node.inputs.request.operation.snapshot());
+    let new = || {
+        let members: Vec<_> = change.nodes.iter().filter_map(|n| cluster.members.get(*n)).collect();
+        RestoreRecord::new(&members, surveys, &assessment.lineage, snapshot, assessment.now_unix)
+    };
+    match change.kind {
+        ChangeKind::Restore => {
+            Some(RestoreRecord { pending: Some(snapshot?.file.digest.clone()), ..new()? })
+        }
+        ChangeKind::ContinueAlone if restores(assessment, change) => {
+            let nodes = &assessment.observed.nodes;
+            let kept = nodes.get(*change.nodes.first()?)?.as_ref()?.data?.revision;
+            let data = nodes.iter().flatten().filter_map(|node| node.data);
+            let older = data.filter(|data| data.revision.is_some() && data.revision <= kept);
+            let earlier = assessment.restored.iter().flat_map(|record| &record.superseded);
+            let superseded = older.map(|data| data.member).chain(earlier.copied()).collect();
+            Some(RestoreRecord { superseded, ..new()? })
+        }
+        ChangeKind::FinishRestore => assessment.restored.clone(),
+        _ => None,
+    }
+}
+
+/// Everything that the user has to know before confirming a restore.
+pub(super) fn findings(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    surveys: &Surveys,
+    snapshot: &Snapshot,
+) -> Vec<Diagnosis> {
+    let bytes = snapshot.file.bytes as u64;
+    let mut findings: Vec<_> =
+        surveys.iter().filter_map(|(name, node)| disk_space(name, node, bytes)).collect();
+    // A database at its quota is accepted, so that a full cluster can be restored and compacted.
+    if surveys.values().any(|node| !fits_quota(&node.facts, &node.inputs, bytes / 10 * 8)) {
+        findings.push(found("snapshot-exceeds-quota", None, &[("bytes", &bytes)]));
+    }
+    if !findings.is_empty() {
+        return findings;
+    }
+    let observer = Observer { inputs, surveys, existing: assessment.existing.as_deref() };
+    let other = other_cluster(observer, assessment, snapshot);
+    findings.push(loss(assessment, surveys, snapshot, other.is_none()));
+    findings.extend(other);
+    if snapshot.content.alarms.contains(&Alarm::Corrupt) {
+        findings.push(found("snapshot-corrupt", None, &[]));
+    }
+    findings.extend(is_database_copy(bytes).then(|| found("database-copy", None, &[])));
+    findings.extend(left_behind(observer));
+    findings
+}
+
+/// Names all nodes that a restore needs and has not reached, and the command that does without them.
+pub(super) fn unreached(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Diagnosis> {
+    if surveys.is_empty() {
+        return Some(found("needed-for-restore/all", None, &[]));
+    }
+    let snapshot = inputs.request.operation.snapshot()?;
+    let members = inputs.cluster.members.iter().filter(|m| !surveys.contains_key(&m.name));
+    let names: Vec<_> = members.map(|member| member.name.to_string()).collect();
+    let key = if names.len() == 1 { "needed-for-restore" } else { "needed-for-restore/several" };
+    let diagnosis = found(key, None, &[("subject", &list(&names)), ("name", &inputs.cluster.name)]);
+    let file = quote(&snapshot.file.path.to_string_lossy()).into_owned();
+    let gone = [inputs.request.consents.gone.clone(), names].concat();
+    Some(diagnosis.with_fix(Fix::RestoreWithout { file, gone }))
+}
+
+/// The uploaded file and the restored data are on the node at the same time.
+fn disk_space(name: &MemberName, node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
+    let needed_kib = 2 * (bytes >> 10) + MIN_FREE_KIB;
+    let (free_kib, _) = node.facts.disk.as_ref().filter(|(free_kib, _)| *free_kib < needed_kib)?;
+    let values: [(&str, &dyn Display); 2] =
+        [("free", &(free_kib >> 10)), ("needed", &(needed_kib >> 10))];
+    Some(found("no-space-to-restore", Some(name), &values))
+}
+
+fn loss(
+    assessment: &Assessment,
+    surveys: &Surveys,
+    snapshot: &Snapshot,
+    is_ours: bool,
+) -> Diagnosis {
+    let revision = snapshot.content.revision;
+    let taken = snapshot
+        .taken_unix
+        .map(|at| format!(", taken {} ago", age(assessment.now_unix.saturating_sub(at))));
+    let taken = taken.unwrap_or_else(|| ", of unknown age".to_owned());
+    let file = snapshot.file.path.file_name().unwrap_or_default().display();
+    let mut evidence =
+        vec![format!("file: {file}"), format!("snapshot: revision {revision}{taken}")];
+    evidence.push(match highest_revision(surveys, &assessment.lineage) {
+        // After a bump, the difference no longer counts writes.
+        Some(now)
+            if is_ours
+                && now >= revision
+                && assessment
+                    .restored
+                    .as_ref()
+                    .is_none_or(|r| (r.revision <= revision) == (r.revision <= now)) =>
+        {
+            let v2 = if assessment.v2_api.is_on() { ", and all keys of the v2 API" } else { "" };
+            format!("cluster: revision {now}; writes to be lost: {}{v2}", now - revision)
+        }
+        Some(now) => format!("cluster: revision {now}"),
+        None if surveys.values().all(|node| node.facts.data.is_none()) => {
+            "cluster: no node has data".to_owned()
+        }
+        None => "cluster: its revision cannot be read".to_owned(),
+    });
+    let mut nodes = surveys.values().map(|node| &node.facts);
+    let key = if nodes.clone().any(|facts| facts.process.is_some()) {
+        "restore-loses-writes"
+    } else if nodes.any(|facts| facts.data.is_some()) {
+        "restore-loses-writes/stopped"
+    } else {
+        "restore-loses-writes/no-data"
+    };
+    Diagnosis { evidence, ..found(key, None, &[("revision", &revision)]) }
+}
+
+/// A snapshot has no cluster ID, so without its metadata file, the members identify it.
+fn other_cluster(
+    observer: Observer<'_>,
+    assessment: &Assessment,
+    snapshot: &Snapshot,
+) -> Option<Diagnosis> {
+    let members = &snapshot.content.members;
+    let predicted = Identity::predict(observer.inputs.cluster).members.into_values();
+    let on_disks =
+        assessment.observed.nodes.iter().flatten().filter_map(|node| Some(node.data?.member));
+    let mut known = predicted.chain(on_disks).chain(observer.entries().map(|entry| entry.id));
+    let founded = ClusterId::of(members.iter().map(|member| member.id));
+    if assessment.lineage.contains(&snapshot.cluster.unwrap_or(founded))
+        || known.any(|id| members.iter().any(|member| member.id == id))
+    {
+        return None;
+    }
+    let describe = |m: &SnapshotMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
+    let members: Vec<_> = members.iter().map(describe).collect();
+    Some(found("snapshot-of-other-cluster", None, &[("members", &members.join(", "))]))
+}
+
+/// Reports members that the restore does not reach.
+fn left_behind(observer: Observer<'_>) -> Option<Diagnosis> {
+    let is_restored = |entry: &&KnownMember| {
+        observer
+            .inputs
+            .cluster
+            .members
+            .iter()
+            .any(|m| entry.peer_urls.contains(&m.address.peer_url()))
+            || observer
+                .surveys
+                .values()
+                .any(|node| node.facts.owner().is_some_and(|(id, _)| id == entry.id))
+    };
+    let outside = observer.entries().filter(|entry| !entry.name.is_empty() && !is_restored(entry));
+    let mut names: Vec<_> = outside
+        .map(|entry| &entry.name)
+        .chain(&observer.inputs.request.consents.gone)
+        .cloned()
+        .collect();
+    names.sort();
+    names.dedup();
+    (!names.is_empty())
+        .then(|| found("members-left-behind", None, &[("members", &names.join(", "))]))
+}
+
+/// Reports a node that came back with the data from before the last restore.
+pub(super) fn missed_restore(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    name: &MemberName,
+    node: &SurveyedNode,
+) -> Option<Diagnosis> {
+    let (record, existing) = assessment.restored.as_ref().zip(assessment.existing.as_ref())?;
+    let (_, owner) = node.facts.owner().filter(|_| !node.inputs.may_move_aside)?;
+    (existing.id == record.cluster && record.replaces.contains(&owner))
+        .then(|| found("missed-restore", Some(name), &[("name", &cluster.name)]))
+}

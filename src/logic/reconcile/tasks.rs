@@ -1,0 +1,181 @@
+//! The tasks of each planned action. On an existing cluster, no others change anything.
+
+use super::{address, rehearsal, restart_member, takeover};
+use crate::{
+    cluster::Member,
+    event::Step,
+    logic::{
+        plan::{Action, CaStage, Change, ChangeKind},
+        script::{
+            Task,
+            layout::{CA, CERT, CLIENT_CA, KEY},
+        },
+        steps::{
+            Assignment, NodeContext, NodeFiles, NodeInputs,
+            assignment::step_of,
+            backup::{restore, save, schedule},
+            certificates,
+            configure::{self, data_dir, etcdctl_profile},
+            defragment, firewall,
+            install::{self, tarball},
+            recover, start,
+        },
+        survey::Facts,
+    },
+};
+
+/// A node's tasks in one step: those of its assignment, or else those of a setup.
+#[must_use]
+pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
+    match &node.inputs.assignment {
+        Some(assignment) => assigned_tasks(step, assignment, node),
+        None if step == Step::Reset => {
+            let cluster = &node.facts.before_data_move(node.cluster);
+            crate::logic::steps::setup_tasks(step, &NodeContext { cluster, ..*node })
+        }
+        None if step.has_tasks() && takeover::is_pending(node) => vec![takeover::placeholder(step)],
+        None => crate::logic::steps::setup_tasks(step, node),
+    }
+}
+
+/// A node's tasks in one step of a round.
+#[must_use]
+pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_>) -> Vec<Task> {
+    if assignment.steps().all(|own| own != step) {
+        return Vec::new();
+    }
+    let mut inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
+    inputs.follow_renames(node.facts, assignment.version);
+    let files = NodeFiles { ca: node.files.ca.clone() + &assignment.old_cas, ..node.files.clone() };
+    let stays = assignment.actions.contains(&Action::AddSecondAddress);
+    let old = address::old_address(node.member, node.facts).filter(|_| stays);
+    let member = Member { address: old.unwrap_or(node.member.address), ..node.member.clone() };
+    let node = NodeContext { member: &member, files: &files, inputs: &inputs, ..*node };
+    let actions = assignment.actions.iter().filter(|action| step_of(**action) == step);
+    let previous = node.facts.before_data_move(node.cluster);
+    let tasks = actions.flat_map(|action| {
+        // A node that joins starts in the new directory. A member keeps its own until the data moves.
+        let is_new_dir = assignment.kind == ChangeKind::MoveData
+            || assignment.kind.joins() && *action != Action::MoveAside;
+        let cluster = if is_new_dir { node.cluster } else { &previous };
+        action_tasks(*action, assignment, &NodeContext { cluster, ..node })
+    });
+    let version = assignment.file.as_ref().filter(|_| assignment.steps().last() == Some(step));
+    tasks.chain(version.map(|file| file.task(step, &assignment.replaced))).collect()
+}
+
+/// The tasks whose probes tell how a member differs from the file.
+#[must_use]
+pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
+    let repair = Change::for_nodes(ChangeKind::Repair, Vec::new());
+    // After its takeover, a member has the file's release.
+    let version = node.inputs.etcd.version.filter(|_| node.facts.is_foreign());
+    let assignment =
+        Assignment { version, ..Assignment::new(&repair, repair.kind.actions().collect()) };
+    let repairs =
+        Step::BOOTSTRAP.into_iter().flat_map(|step| assigned_tasks(step, &assignment, node));
+    let inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
+    repairs.chain([start::start_etcd(&NodeContext { inputs: &inputs, ..*node })]).collect()
+}
+
+fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>) -> Vec<Task> {
+    match action {
+        Action::RollBack => restart_member::roll_back(node.facts).into_iter().collect(),
+        Action::WriteCaFiles | Action::WriteCertificates => {
+            let tasks = certificates::tasks(node).into_iter();
+            tasks
+                .filter(|task| certificate_action(task, assignment, node.facts) == Some(action))
+                .collect()
+        }
+        Action::Download => {
+            let release = assignment.version.into_iter();
+            release
+                .flat_map(|v| tarball::download(node, v))
+                .chain([tarball::create_user()])
+                .collect()
+        }
+        Action::InstallTools if assignment.version.is_some() => {
+            action_tasks(Action::Download, assignment, node)
+        }
+        Action::Install | Action::InstallTools => install::tasks(node),
+        Action::ScheduleBackups => schedule::task(node).into_iter().collect(),
+        Action::RemoveLeftovers => data_dir::remove_leftovers(node.facts).into_iter().collect(),
+        Action::SaveSnapshot => vec![save::before_upgrade(node)],
+        Action::StageRestore => {
+            let restores = assignment.restore.iter().zip(node.inputs.request.operation.snapshot());
+            let tasks = restores.map(|(record, snapshot)| restore::stage(node, record, snapshot));
+            [data_dir::create(node.cluster)].into_iter().chain(tasks).collect()
+        }
+        Action::ReplaceData => {
+            assignment.restore.iter().map(|r| restore::replace_data(node, r)).collect()
+        }
+        Action::FinishRestore => {
+            assignment.restore.iter().map(|r| restore::finish(node, r)).collect()
+        }
+        Action::AddFirewallRules => firewall::add_rules(node).into_iter().collect(),
+        Action::RemoveFirewallRules => firewall::remove_rules(node).into_iter().collect(),
+        Action::Compact => defragment::compact(node).into_iter().collect(),
+        Action::Defragment => {
+            assignment.run_unix.iter().map(|at| defragment::task(node, *at)).collect()
+        }
+        Action::MoveAside => configure::move_foreign_data(node).into_iter().collect(),
+        Action::SetPermissions => configure::permissions(node).into(),
+        Action::ConfigureEtcdctl => vec![etcdctl_profile::task(node)],
+        Action::Rehearse => rehearsal::task(assignment, node).into_iter().collect(),
+        Action::WriteBootstrapSettings
+        | Action::WriteJoinSettings
+        | Action::WriteMemberSettings => {
+            vec![configure::settings(node)]
+        }
+        Action::MarkJoined => vec![start::mark_joined(Step::Configure, node.member)],
+        Action::AddSecondAddress => {
+            vec![address::second_address(node.cluster, node.member.address)]
+        }
+        Action::Start => {
+            start::tasks(node).into_iter().chain(restart_member::finish(node.facts)).collect()
+        }
+        Action::StartAlone => vec![recover::force_new_cluster(node, assignment)],
+        Action::Switch => {
+            vec![start::reload_units(node.facts), restart_member::task(assignment, node)]
+        }
+        // A switch has reloaded the unit already.
+        Action::Enable if assignment.kind.switches() => vec![start::enable_etcd(node.facts)],
+        Action::Enable => [start::reload_units(node.facts), start::enable_etcd(node.facts)]
+            .into_iter()
+            .chain(restart_member::finish(node.facts))
+            .collect(),
+        Action::AddLearner
+        | Action::AddVoter
+        | Action::Promote
+        | Action::Remove
+        | Action::UpdateAddress
+        | Action::UpdateToPlaceholder
+        | Action::Disarm => assignment.request.clone(),
+    }
+}
+
+/// The action that runs a task of the step Certificates. `None`: the file stays, at least until the switch.
+fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Option<Action> {
+    if assignment.ca_stage == CaStage::Keep {
+        return None;
+    }
+    let path = match task.id.name.as_str() {
+        "ca" => CA,
+        "client-ca" => CLIENT_CA,
+        "certificate" => CERT,
+        "key" => KEY,
+        "directory" if assignment.actions.contains(&Action::WriteCaFiles) => {
+            return Some(Action::WriteCaFiles);
+        }
+        _ => return Some(Action::WriteCertificates),
+    };
+    let is_usable = facts.has_usable_certificate();
+    match path {
+        _ if assignment.kind == ChangeKind::TakeOver && takeover::uses_file(facts, path) => None,
+        // Without a CA file, the node could not even ask the other members.
+        CA | CLIENT_CA if facts.has_file(path) => Some(Action::WriteCaFiles),
+        // Peers do not accept certificates from the new CA yet.
+        CERT | KEY if assignment.ca_stage == CaStage::AcceptBoth && is_usable => None,
+        _ => Some(Action::WriteCertificates),
+    }
+}

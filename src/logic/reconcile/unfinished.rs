@@ -1,0 +1,62 @@
+//! Operations that were killed halfway, although the cluster may look healthy.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Assessment, Inputs};
+use crate::{
+    cluster::{ClusterName, EtcdVersion, MemberName},
+    logic::{
+        findings::{Diagnosis, found},
+        plan::RestoreProgress,
+        steps::SurveyedNode,
+    },
+};
+
+/// `changes` is set unless the run is read-only. A run that changes the cluster shows a plan instead.
+pub(super) fn findings(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    changes: bool,
+) -> Vec<Diagnosis> {
+    let (name, observed) = (&inputs.cluster.name, &assessment.observed);
+    if inputs.request.operation.snapshot().is_some() {
+        return vec![found("restore-only-finished", None, &[("name", name)])];
+    }
+    if changes {
+        return Vec::new();
+    }
+    let restore = (observed.restore == Some(RestoreProgress::Replaced))
+        .then(|| unfinished_restore(name, true));
+    let members = observed.reports.iter().filter(|report| Some(report.cluster) == observed.cluster);
+    let upgrade =
+        unfinished_upgrade(name, observed.target_version, members.filter_map(|r| r.version));
+    let restarts = surveys.iter().filter(|(_, node)| node.facts.interrupted);
+    let restarts =
+        restarts.map(|(node, _)| found("restart-unfinished", Some(node), &[("name", name)]));
+    restore.into_iter().chain(upgrade).chain(restarts).collect()
+}
+
+/// `is_replaced`: the restored data is known to be in place, so that `up` can finish the restore.
+#[must_use]
+pub fn unfinished_restore(cluster: &ClusterName, is_replaced: bool) -> Diagnosis {
+    let key = if is_replaced { "restore-unfinished" } else { "restore-unfinished/unchecked" };
+    found(key, None, &[("name", cluster)])
+}
+
+/// Reports members that run different versions, if the file names a release. Packages can differ for good.
+pub fn unfinished_upgrade(
+    cluster: &ClusterName,
+    target: Option<EtcdVersion>,
+    running: impl Iterator<Item = EtcdVersion>,
+) -> Option<Diagnosis> {
+    let versions: BTreeSet<_> = running.collect();
+    let versions: Vec<_> = versions.iter().map(ToString::to_string).collect();
+    (target.is_some() && versions.len() > 1).then(|| {
+        found(
+            "upgrade-unfinished",
+            None,
+            &[("versions", &versions.join(" and ")), ("name", cluster)],
+        )
+    })
+}

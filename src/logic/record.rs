@@ -1,0 +1,180 @@
+//! A run's records: the public event, plus a detail with what the frozen event types cannot hold.
+//!
+//! In the log and in `--json`, the detail is one more key on the event's line, which older readers
+//! ignore. A detail that this version cannot read is ignored, too. Pure.
+
+pub mod change;
+pub mod exercise;
+pub mod guidance;
+pub mod prediction;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Deserializer, Serialize};
+
+use self::{
+    change::{PlannedChange, Voter},
+    exercise::ExerciseEvent,
+    guidance::{ManualMode, Pause},
+    prediction::PredictionEvent,
+};
+use crate::{
+    cluster::{MemberId, MemberName},
+    event::{RunEvent, TaskId},
+    logic::{findings::Diagnosis, status::Status, steps::OperationKind},
+};
+
+/// One line of a run log.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Record {
+    /// Milliseconds since the run began.
+    pub ms: u64,
+    /// [`RunEvent::Unknown`] if no public event describes the detail truthfully.
+    pub event: RunEvent,
+    #[serde(default, deserialize_with = "if_known", skip_serializing_if = "Option::is_none")]
+    pub detail: Option<Box<Detail>>,
+}
+
+/// A record before the engine has added its time.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Entry {
+    pub event: RunEvent,
+    pub detail: Option<Box<Detail>>,
+}
+
+/// Variants and fields can be added, but never renamed.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "is", rename_all = "snake_case")]
+pub enum Detail {
+    /// With [`RunEvent::RunStarted`]. A run without it is from before details existed.
+    Operation {
+        kind: OperationKind,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        installs_release: bool,
+        /// The name that the practice machines were built for.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        student: Option<String>,
+    },
+    /// With [`RunEvent::Progress`], while a file is sent to the node.
+    Upload {
+        sent: u64,
+        bytes: u64,
+    },
+    /// With [`RunEvent::Found`].
+    Diagnosis(Diagnosis),
+    /// With [`RunEvent::Watched`], if the mistakes in a manual step have changed.
+    Mistakes {
+        diagnoses: Vec<Diagnosis>,
+    },
+    /// With [`RunEvent::Planned`], for a step that the user does by hand.
+    Checklist {
+        /// What to type, by the name of the task.
+        commands: BTreeMap<String, String>,
+        mode: ManualMode,
+    },
+    /// Where the changes to an existing cluster wait for the user; `None` once they continue.
+    Paused {
+        pause: Option<Pause>,
+    },
+    /// For the review, and again after each survey of an existing cluster.
+    Changes {
+        /// The current change comes first.
+        remaining: Vec<PlannedChange>,
+        voters: Vec<Voter>,
+    },
+    /// With a node's survey, if its member has answered.
+    Leadership {
+        id: MemberId,
+        /// The leader according to this member.
+        leader: Option<MemberId>,
+    },
+    /// The text in a shell that the user has chosen to record; empty once that ends.
+    ShellScreen {
+        node: MemberName,
+        rows: Vec<String>,
+    },
+    /// With [`RunEvent::StopAsked`], if stopping right away would harm the cluster.
+    FinishingFirst,
+    /// With the verdict of a run that did not finish: the command that continues it.
+    Unfinished {
+        command: String,
+    },
+    /// A poll after the verdict, if its result differs from the previous one.
+    StatusPolled(Status),
+    Exercise(ExerciseEvent),
+    Prediction(PredictionEvent),
+    /// quorate typed a command into the user's shell.
+    CommandTyped {
+        node: MemberName,
+        /// `None` in a shell for a repair.
+        task: Option<TaskId>,
+    },
+}
+
+fn if_known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Box<Detail>>, D::Error> {
+    Ok(serde_json::from_value(serde_json::Value::deserialize(deserializer)?).ok())
+}
+
+impl Record {
+    pub fn new(ms: u64, entry: impl Into<Entry>) -> Self {
+        let Entry { event, detail } = entry.into();
+        Self { ms, event, detail }
+    }
+
+    /// Whether the line is from a newer version, and means nothing to this one.
+    #[must_use]
+    pub fn is_unknown(&self) -> bool {
+        self.event == RunEvent::Unknown && self.detail.is_none()
+    }
+}
+
+impl Entry {
+    #[must_use]
+    pub fn new(event: RunEvent, detail: Detail) -> Self {
+        Self { event, detail: Some(Box::new(detail)) }
+    }
+}
+
+impl From<RunEvent> for Entry {
+    fn from(event: RunEvent) -> Self {
+        Self { event, detail: None }
+    }
+}
+
+impl From<Diagnosis> for Entry {
+    fn from(diagnosis: Diagnosis) -> Self {
+        Self::new(RunEvent::Found { finding: diagnosis.finding() }, Detail::Diagnosis(diagnosis))
+    }
+}
+
+impl From<Status> for Entry {
+    fn from(status: Status) -> Self {
+        Self::new(RunEvent::Unknown, Detail::StatusPolled(status))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{event::Stamped, logic::findings::found};
+
+    #[test]
+    fn a_reader_of_the_public_events_ignores_the_detail() {
+        let record = Record::new(7, found("older-file", None, &[("name", &"prod")]));
+        let line = serde_json::to_string(&record).unwrap();
+        assert_eq!(serde_json::from_str::<Record>(&line).unwrap(), record);
+        let stamped: Stamped = serde_json::from_str(&line).unwrap();
+        assert_eq!(stamped, Stamped { ms: 7, event: record.event });
+    }
+
+    #[test]
+    fn a_detail_of_a_newer_version_leaves_its_event_intact() {
+        for detail in [r#"{"is":"new"}"#, r#"{"is":"changes","remaining":1}"#, "[]", "null"] {
+            let line = format!(r#"{{"ms":1,"event":{{"is":"ready"}},"detail":{detail}}}"#);
+            assert_eq!(
+                serde_json::from_str::<Record>(&line).unwrap(),
+                Record::new(1, RunEvent::Ready)
+            );
+        }
+    }
+}

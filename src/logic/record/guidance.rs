@@ -1,0 +1,52 @@
+//! Where a guided change waits for the user, and how a step that is done by hand is checked.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{cluster::MemberName, event::Step, logic::plan::ChangeKind};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "before", rename_all = "snake_case")]
+pub enum Pause {
+    Change(PausedChange),
+    /// The changes are over.
+    Verify,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PausedChange {
+    /// See [`PlannedChange::serial`](super::change::PlannedChange::serial).
+    pub serial: usize,
+    pub kind: ChangeKind,
+    pub can_be_manual: bool,
+    /// `None` until the user has begun the change by hand.
+    pub part: Option<Part>,
+}
+
+/// The next step of a round in which some nodes have work left.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Part {
+    pub step: Step,
+    pub nodes: Vec<MemberName>,
+    /// The titles of their open tasks.
+    pub tasks: Vec<String>,
+    /// Other nodes have finished this part.
+    pub is_begun: bool,
+}
+
+impl Pause {
+    #[must_use]
+    pub fn change(&self) -> Option<&PausedChange> {
+        if let Self::Change(change) = self { Some(change) } else { None }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ManualMode {
+    /// quorate's own tasks are checked once, for a preview or to skip what is done.
+    Probe,
+    /// The user's tasks are polled.
+    Watch,
+    /// quorate also runs the tasks that have no command.
+    Assist,
+}

@@ -1,0 +1,586 @@
+//! Renders the output of `quorate plan`: the tasks of each node, for the user to review.
+//!
+//! The member table is drawn by [`crate::event::table`].
+
+mod files;
+pub mod review;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    sync::Arc,
+};
+
+use crate::{
+    cluster::{Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release, kubeadm},
+    event::{
+        FileChange, Step, TaskPlan,
+        table::{member_table, predicted},
+    },
+    logic::{
+        findings::Diagnosis,
+        plan::{ChangeKind, Plan, Round},
+        reconcile::{self, Assessment, tasks},
+        record::change::{Cost, Difference, Subject},
+        script::{Script, Task},
+        steps::{
+            self, ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
+            configure::data_dir, install::apt_cache, preflight,
+        },
+        survey::Facts,
+    },
+};
+
+/// The source of a plan's facts. Its display form completes a sentence that starts with "For".
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Basis {
+    /// No node was surveyed. Each is assumed to be a fresh installation of this release.
+    Assumed(Release),
+    /// Every node was surveyed.
+    Surveyed,
+}
+
+impl fmt::Display for Basis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Assumed(release) => {
+                write!(
+                    f,
+                    "new machines with {} (assumed; quorate did not connect to any)",
+                    release.title()
+                )
+            }
+            Self::Surveyed => f.write_str("the machines as they are now"),
+        }
+    }
+}
+
+/// A printable plan, with the tasks of each step on each node.
+#[derive(Clone, Debug)]
+pub struct PlanText<'a> {
+    cluster: &'a Cluster,
+    basis: Basis,
+    steps: Vec<(Step, Vec<(&'a Member, Task)>)>,
+    moved_aside: Vec<String>,
+    /// The nodes where apt's package cache is cleaned.
+    cache_cleanup_nodes: Vec<&'a str>,
+    /// Each machine's operating system and etcd version.
+    machines: Vec<(&'a Member, String)>,
+    files: Vec<FileChange>,
+    /// The etcd version that the nodes will run. `None` if apt does not offer one yet.
+    version: Option<EtcdVersion>,
+    existing: Option<Arc<ExistingCluster>>,
+    operation: OperationKind,
+    /// `None` for a new cluster.
+    changes: Option<Changes<'a>>,
+}
+
+/// The changes to an existing cluster, shown instead of the setup steps.
+#[derive(Clone, Debug)]
+struct Changes<'a> {
+    plan: Plan,
+    lines: Vec<String>,
+    /// The tasks of each change, predicted from the current facts.
+    tasks: Vec<Vec<(&'a Member, Task)>>,
+    costs: Vec<Diagnosis>,
+    deletions: BTreeSet<&'static str>,
+}
+
+impl<'a> PlanText<'a> {
+    /// Builds the plan for the members that have both files and facts.
+    #[must_use]
+    pub fn new(
+        cluster: &'a Cluster,
+        node_files: &BTreeMap<MemberName, NodeFiles>,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
+        basis: Basis,
+    ) -> Self {
+        let nodes: Vec<_> = cluster
+            .members
+            .iter()
+            .filter_map(|member| {
+                let (files, surveyed) = (node_files.get(&member.name)?, surveys.get(&member.name)?);
+                Some((member, NodeContext::new(cluster, member, files, surveyed)))
+            })
+            .collect();
+        let step_tasks = |step: Step| {
+            let node_tasks = nodes.iter().flat_map(|&(member, node)| {
+                let facts = &facts_before(&node, step);
+                let tasks = tasks(step, &NodeContext { facts, ..node });
+                tasks.into_iter().map(move |task| (member, task))
+            });
+            (step, node_tasks.collect())
+        };
+        let aside = nodes.iter().flat_map(|(member, node)| {
+            let paths = preflight::conflicting_paths(node).into_iter();
+            paths.map(|path| format!("{path} on {}", member.name))
+        });
+        let aside = aside.collect();
+        let cleaned = nodes.iter().filter(|(_, node)| apt_cache::cleaning_helps(node.facts));
+        let cleaned = cleaned.map(|(member, _)| member.name.as_str()).collect();
+        let machines =
+            nodes.iter().map(|(member, node)| (*member, describe_machine(node.facts))).collect();
+        let files: Vec<_> = nodes.iter().flat_map(|(_, node)| files::changes(node)).collect();
+        let existing = nodes.iter().find_map(|(_, node)| node.inputs.existing.clone());
+        let version = nodes.iter().find_map(|(_, node)| {
+            node.files.etcd.version.or(node.facts.installed).or(node.facts.offered)
+        });
+        let steps = Step::BOOTSTRAP.map(step_tasks).into();
+        let request = nodes.first().map(|(_, node)| &node.inputs.request);
+        let operation = request.map_or(OperationKind::Apply, |request| request.operation.kind());
+        Self {
+            cluster,
+            basis,
+            steps,
+            moved_aside: aside,
+            cache_cleanup_nodes: cleaned,
+            machines,
+            files,
+            version,
+            existing,
+            operation,
+            changes: None,
+        }
+    }
+
+    /// Shows the planner's changes instead of the steps, unless the cluster is new.
+    #[must_use]
+    pub fn with_changes(
+        self,
+        node_files: &BTreeMap<MemberName, NodeFiles>,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
+        assessment: &Assessment,
+        plan: Plan,
+    ) -> Self {
+        let cluster = self.cluster;
+        if self.existing.is_none() && !plan.has(ChangeKind::Restore) || plan.has(ChangeKind::SetUp)
+        {
+            return self;
+        }
+        let node_tasks = |(name, assignment): (MemberName, steps::Assignment)| {
+            let (member, files, surveyed) =
+                (cluster.member(&name)?, node_files.get(&name)?, surveys.get(&name)?);
+            let node = NodeContext::new(cluster, member, files, surveyed);
+            let steps = Step::BOOTSTRAP.into_iter().chain([Step::Members]);
+            let tasks: Vec<_> = steps
+                .flat_map(|step| reconcile::assigned_tasks(step, &assignment, &node))
+                .collect();
+            Some(tasks.into_iter().map(move |task| (member, task)))
+        };
+        let tasks = plan.changes.iter().map(|change| {
+            let rounds = change.kind.rounds().iter();
+            let rounds = rounds.map(|actions| Round {
+                change: change.clone(),
+                actions,
+                nodes: change.nodes.clone(),
+            });
+            let stages = rounds
+                .filter_map(|round| reconcile::assignments(cluster, assessment, surveys, &round));
+            stages.flatten().filter_map(node_tasks).flatten().collect()
+        });
+        let described = reconcile::describe(cluster, surveys, &plan);
+        let differences = described.iter().flat_map(|change| &change.differences);
+        let changes = Changes {
+            lines: described.iter().map(ToString::to_string).collect(),
+            deletions: differences.filter_map(deletion).collect(),
+            tasks: tasks.collect(),
+            costs: reconcile::costs(cluster, assessment, &plan),
+            plan,
+        };
+        Self { changes: Some(changes), ..self }
+    }
+
+    /// The changes to an existing cluster, one line each.
+    #[must_use]
+    pub fn change_lines(&self) -> &[String] {
+        self.changes.as_ref().map_or(&[], |changes| &changes.lines)
+    }
+
+    /// The diff of each file on each node.
+    #[must_use]
+    pub fn files(&self) -> &[FileChange] {
+        &self.files
+    }
+
+    /// The member table expected after the run.
+    #[must_use]
+    pub fn table(&self) -> String {
+        let knows_learners = self.version.is_none_or(EtcdVersion::knows_learners);
+        let existing = self.existing.as_ref().zip(self.changes.as_ref());
+        if let Some(members) =
+            existing.and_then(|(e, changes)| e.members_after(self.cluster, &changes.plan))
+        {
+            return member_table(&members, knows_learners);
+        }
+        let identity = Identity::predict(self.cluster);
+        let members = self.cluster.members.iter();
+        let members: Vec<_> = members
+            .filter_map(|m| Some((m.name.clone(), m.address, *identity.members.get(&m.name)?)))
+            .collect();
+        member_table(&predicted(&members), knows_learners)
+    }
+
+    /// Renders the plan for a change ticket, with file diffs and the command that runs it.
+    #[must_use]
+    pub fn ticket(&self) -> String {
+        format!(
+            "{text}\n\
+             Changes to files, line by line (+ added, - removed)\n\n\
+             {files}\n\
+             To run this plan:\n\n    \
+             quorate up {name} --plan {number}\n\n\
+             It runs only if the machines, the cluster file and the certificates have not changed\n\
+             since this review. Otherwise it tells you what has, and changes nothing.\n",
+            text = self.text(&self.table(), false),
+            files = files::render(&self.files),
+            name = self.cluster.name,
+            number = self.number(),
+        )
+    }
+
+    /// The steps, each with the tasks of every node, as they are logged.
+    #[must_use]
+    pub fn steps(&self) -> Vec<(Step, Vec<(&MemberName, TaskPlan)>)> {
+        let task_plans = |tasks: &[(&'a Member, Task)]| {
+            tasks.iter().map(|(m, task)| (&m.name, task.plan())).collect()
+        };
+        self.steps.iter().map(|(step, tasks)| (*step, task_plans(tasks))).collect()
+    }
+
+    /// A short fingerprint of the plan's scripts, changes and machines, such as `7f3a-19c2`.
+    #[must_use]
+    pub fn number(&self) -> String {
+        let machines = self
+            .machines
+            .iter()
+            .flat_map(|(m, description)| [m.name.to_string(), description.clone()]);
+        let machines = machines.chain(self.moved_aside.iter().cloned());
+        // The order of the changes depends on the current leader.
+        let mut changes = self.change_lines().to_vec();
+        changes.sort();
+        let machines = machines.chain(changes);
+        // Length prefixes make the concatenation unambiguous.
+        let input: String = self
+            .steps
+            .iter()
+            .flat_map(|(_, tasks)| tasks)
+            .flat_map(|(m, task)| {
+                let undo = task.undo.as_ref().map_or("", |script| &script.text);
+                let scripts = [&task.probe.text, &task.change.text, undo];
+                let heads = [m.name.to_string(), task.id.to_string()];
+                heads.into_iter().chain(scripts.map(str::to_owned))
+            })
+            .chain(machines)
+            .map(|text| format!("{} {text}\n", text.len()))
+            .collect();
+        let digest = Digest::of(input.as_bytes());
+        let (first, second) = digest.short().split_at(4);
+        format!("{first}-{second}")
+    }
+
+    /// Renders the plan, ending with the member `table`.
+    #[must_use]
+    pub fn text(&self, table: &str, show_scripts: bool) -> String {
+        let cluster = self.cluster;
+        let (members, quorum, can_fail) =
+            (cluster.members.len(), cluster.quorum(), cluster.tolerates());
+        let steps: String = self
+            .steps
+            .iter()
+            .zip(1..)
+            .map(|((step, tasks), number)| {
+                let title = step.title();
+                let about = step_summary(*step);
+                format!("\n{number} {title:<13} {about}\n{}", self.tasks(tasks, show_scripts))
+            })
+            .collect();
+        let steps =
+            self.changes.as_ref().map_or(steps, |changes| self.changes(changes, show_scripts));
+        let is_up_to_date = self.changes.as_ref().is_some_and(|changes| changes.lines.is_empty());
+        let aside = if self.moved_aside.is_empty() {
+            "nothing".to_owned()
+        } else {
+            format!("{}; the date is added to the name", self.moved_aside.join(", "))
+        };
+        let in_changes = self.changes.iter().flat_map(|changes| &changes.deletions);
+        let mut deleted: Vec<_> = in_changes.map(|&what| what.to_owned()).collect();
+        if !self.cache_cleanup_nodes.is_empty() {
+            let nodes = self.cache_cleanup_nodes.join(", ");
+            deleted.push(format!("packages in apt's cache, on {nodes}"));
+        }
+        let deleted = match deleted.as_slice() {
+            [] => "Nothing is deleted".to_owned(),
+            all => format!("Deleted: only {}", all.join("; ")),
+        };
+        let is_restore = self.operation == OperationKind::Restore;
+        let undo = match self.changes {
+            Some(_) if is_restore => "A restore is not rolled back.".to_owned(),
+            Some(_) => "A member that does not serve after its restart is rolled back.".to_owned(),
+            None => format!(
+                "Tasks that are already done are skipped. To start over: quorate reset {}",
+                cluster.name
+            ),
+        };
+        let result = if is_restore {
+            "The cluster and all its members get new IDs.".to_owned()
+        } else {
+            let tense = if is_up_to_date { "as it is" } else { "you will get" };
+            let predicted = || Identity::predict(cluster).cluster;
+            let id = self.existing.as_ref().map_or_else(predicted, |existing| existing.id);
+            format!("The cluster {tense}, {id}:\n\n{}", table.trim_end())
+        };
+        let rules = format!("{deleted}. Moved aside: {aside}.\n{undo}\n");
+        format!(
+            "Plan {number} for {name}: {members} members, quorum {quorum}, {can_fail} can fail\n\n\
+             For {basis}:\n\
+             {machines}\
+             {steps}\n\
+             {rules}\
+             {kubernetes}\n\
+             {result}\n",
+            basis = self.basis,
+            machines = self.machines(),
+            rules = if is_up_to_date { "" } else { rules.as_str() },
+            kubernetes = self.kubeadm_note(),
+            number = self.number(),
+            name = cluster.name,
+        )
+    }
+
+    fn changes(&self, changes: &Changes<'_>, show_scripts: bool) -> String {
+        if changes.lines.is_empty() {
+            let verdict = match changes.plan.blocker {
+                None => "No changes: the machines are as the cluster file says",
+                Some(_) => "Nothing can be changed now, but the cluster needs attention",
+            };
+            return format!("\n{verdict}.\n");
+        }
+        let lines =
+            changes.lines.iter().zip(&changes.tasks).zip(1..).map(|((line, tasks), number)| {
+                let tasks = if show_scripts { self.tasks(tasks, true) } else { String::new() };
+                format!("    {number}. {line}\n{tasks}")
+            });
+        let restarts = changes.plan.changes.iter().filter(|change| change.kind.switches()).count();
+        let costs = changes
+            .costs
+            .iter()
+            .map(Diagnosis::finding)
+            .map(|cost| format!("{} {}\n", cost.says, cost.remedy));
+        format!(
+            "\n{}:\n{}\nRestarts of running members: {restarts}.\n{}",
+            self.operation.plan_heading(),
+            lines.collect::<String>(),
+            costs.collect::<String>(),
+        )
+    }
+
+    /// States that kubeadm accepts this etcd version. The file does not say what the cluster is for,
+    /// so an older version gets a tip, and only while the version is still open.
+    fn kubeadm_note(&self) -> String {
+        match self.version {
+            Some(version) if kubeadm::accepts(version) => {
+                format!("kubeadm {}.\n", kubeadm::verdict(version))
+            }
+            Some(_) if self.existing.is_none() => format!(
+                "If this cluster is for Kubernetes, set version = \"{}\" in [etcd].\n",
+                kubeadm::RECOMMENDED
+            ),
+            _ => String::new(),
+        }
+    }
+
+    /// Lists the machines. Identical ones share a line.
+    fn machines(&self) -> String {
+        let machines = self.machines.iter().map(|(m, description)| (&m.name, description));
+        let groups = group_nodes(machines, |a, b| a == b);
+        groups
+            .iter()
+            .map(|(description, nodes)| format!("    {}: {description}\n", nodes.join(", ")))
+            .collect()
+    }
+
+    /// Lists a step's tasks, one per line.
+    fn tasks(&self, tasks: &[(&Member, Task)], show_scripts: bool) -> String {
+        let named = tasks.iter().map(|(m, task)| (&m.name, task));
+        group_nodes(named, |a, b| a.id == b.id && a.title == b.title)
+            .iter()
+            .map(|(task, nodes)| {
+                let id = task.id.to_string();
+                let line = format!("    {id:<27} {}{}\n", task.title, self.node_suffix(nodes));
+                let same = tasks.iter().filter(|(_, t)| t.id == task.id);
+                line + &if show_scripts { self.scripts(same) } else { String::new() }
+            })
+            .collect()
+    }
+
+    /// Returns a suffix such as ` (icc-etcd-3 only)`, or nothing if `nodes` covers all members.
+    fn node_suffix(&self, nodes: &[&str]) -> String {
+        if nodes.len() == self.cluster.members.len() {
+            String::new()
+        } else {
+            format!(" ({} only)", nodes.join(", "))
+        }
+    }
+
+    /// Renders a task's probe and change, once for each group of nodes with identical scripts.
+    fn scripts<'t>(&self, tasks: impl Iterator<Item = &'t (&'t Member, Task)>) -> String {
+        let lines = |mark: &str, script: &Script| -> String {
+            script.text.lines().map(|line| format!("        {mark} {line}\n")).collect()
+        };
+        let named = tasks.map(|(m, task)| (&m.name, task));
+        group_nodes(named, |a, b| a.probe == b.probe && a.change == b.change)
+            .iter()
+            .map(|(task, nodes)| {
+                let nodes = self.node_suffix(nodes);
+                let head = if nodes.is_empty() { nodes } else { format!("       {nodes}\n") };
+                head + &lines("?", &task.probe) + &lines("$", &task.change)
+            })
+            .collect()
+    }
+}
+
+/// What removing a difference deletes, rather than moves aside.
+fn deletion(difference: &Difference) -> Option<&'static str> {
+    match (&difference.subject, &difference.cost) {
+        (_, Some(Cost::DeletesBackups(_))) => Some("the oldest backups, at the next scheduled one"),
+        (Subject::Package, _) => Some("etcd's package"),
+        (Subject::Task { task }, _) if task.name == data_dir::LEFTOVERS_TASK => {
+            Some("what an interrupted run has left")
+        }
+        _ => None,
+    }
+}
+
+/// Describes a machine only by facts that a run does not change, so a resumed plan still matches.
+fn describe_machine(facts: &Facts) -> String {
+    let etcd = facts.installed.or(facts.offered).map_or_else(
+        || {
+            let known = if facts.obstacles.lacks_apt {
+                "no apt"
+            } else if facts.has_apt_lists {
+                "no etcd in apt"
+            } else {
+                "apt's package lists not fetched yet"
+            };
+            known.to_owned()
+        },
+        |version| format!("etcd {version}"),
+    );
+    format!("{}, {etcd}", facts.system())
+}
+
+/// Predicts a node's facts after all steps before `step`.
+fn facts_before(node: &NodeContext<'_>, step: Step) -> Facts {
+    let mut facts = node.facts.clone();
+    let mut before = Step::BOOTSTRAP.into_iter().take_while(|s| *s < step);
+    if before.any(|s| s == Step::Install) {
+        if facts.data.is_none() && node.inputs.etcd.version.is_some() {
+            facts.upstream = node.inputs.etcd.version;
+            facts.installed = facts.upstream;
+        }
+        facts.installed = facts.installed.or(facts.offered);
+        facts.has_apt_lists = true;
+        facts.dpkg_broken = false;
+    }
+    facts
+}
+
+fn step_summary(step: Step) -> &'static str {
+    match step {
+        Step::Preflight => "read-only; changes start only when all nodes are ready",
+        Step::Verify => "checks every member; writes through one, reads through another",
+        Step::Start => "all members together",
+        _ => "on all nodes in parallel",
+    }
+}
+
+/// Groups nodes by equal values, in order of first appearance.
+fn group_nodes<'t, T>(
+    items: impl Iterator<Item = (&'t MemberName, &'t T)>,
+    same: impl Fn(&T, &T) -> bool,
+) -> Vec<(&'t T, Vec<&'t str>)> {
+    let mut groups: Vec<(&T, Vec<&str>)> = Vec::new();
+    for (node, value) in items {
+        match groups.iter_mut().find(|(first, _)| same(first, value)) {
+            Some((_, nodes)) => nodes.push(node.as_str()),
+            None => groups.push((value, vec![node.as_str()])),
+        }
+    }
+    groups
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+
+    use super::*;
+    use crate::cluster::file::tests::lab;
+
+    fn plan(cluster: &Cluster, customize: impl Fn(&Member, &mut Facts)) -> PlanText<'_> {
+        let facts = |m: &Member| {
+            let mut facts = Facts::assumed(Release::Bookworm);
+            customize(m, &mut facts);
+            (m.name.clone(), facts.into())
+        };
+        let material = |m: &Member| {
+            (
+                m.name.clone(),
+                NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default()),
+            )
+        };
+        let node_files = cluster.members.iter().map(material).collect();
+        let basis = Basis::Assumed(Release::Bookworm);
+        PlanText::new(cluster, &node_files, &cluster.members.iter().map(facts).collect(), basis)
+    }
+
+    #[test]
+    fn a_plan_of_fresh_machines_reads_well() {
+        let cluster = lab();
+        let plan = plan(&cluster, |_, _| ());
+        // The plan number changes with every script, so it is tested separately.
+        let text = plan.text("(the table)", false).replace(&plan.number(), "7f3a-19c2");
+        insta::assert_snapshot!(text);
+    }
+
+    #[test]
+    fn the_number_changes_only_with_the_scripts() {
+        let cluster = lab();
+        let number = plan(&cluster, |_, _| ()).number();
+        assert_eq!(number.len(), 9);
+        assert_eq!(plan(&cluster, |_, f| f.ahead_ms = 900).number(), number);
+        let mut other = lab();
+        other.token = "another".parse().unwrap();
+        assert_ne!(plan(&other, |_, _| ()).number(), number);
+        assert_ne!(plan(&cluster, |_, f| f.offers_etcd = true).number(), number);
+    }
+
+    #[test]
+    fn node_specific_tasks_name_their_node() {
+        let cluster = lab();
+        let break_third = |m: &Member, f: &mut Facts| {
+            if m.name.as_str() == "icc-etcd-3" {
+                f.dpkg_broken = true;
+                f.data = Some(crate::logic::survey::facts::Data::Unknown);
+                f.files.insert("/etc/etcd/ca.pem".to_owned(), "other".to_owned());
+            }
+        };
+        let text = plan(&cluster, break_third).text("", false);
+        assert!(text.contains("Finish the interrupted installation (icc-etcd-3 only)\n"), "{text}");
+        assert!(text.contains("Create /etc/etcd\n"), "{text}");
+        let aside = "Moved aside: /var/lib/etcd on icc-etcd-3, /etc/etcd/ca.pem on icc-etcd-3;";
+        assert!(text.contains(aside), "{text}");
+    }
+
+    #[test]
+    fn scripts_are_shown_in_full() {
+        let cluster = lab();
+        let plan = plan(&cluster, |_, _| ());
+        let text = plan.text("", true);
+        for (_, task) in plan.steps.iter().flat_map(|(_, tasks)| tasks) {
+            for line in task.probe.text.lines().chain(task.change.text.lines()) {
+                assert!(text.contains(line), "{line:?} is not in {text}");
+            }
+        }
+        assert!(text.contains("<kubernetes-key.pem: 0 bytes, sha256 "));
+    }
+}

@@ -1,0 +1,158 @@
+//! The Puppet resources of one node, in order. Contents and scripts come from the setup tasks.
+
+use super::syntax::Resource;
+use crate::{
+    cluster::EtcdVersion,
+    event::Step,
+    logic::{
+        script::{
+            LocalFile, Script, Task,
+            layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, LOCAL_UNIT_PATH},
+        },
+        steps::{
+            NodeContext,
+            backup::schedule,
+            configure::{data_dir, env_file, etcdctl_profile},
+            firewall,
+            install::{apt, drop_in, tarball},
+            node_lock,
+        },
+    },
+};
+
+pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
+    let mut resources = vec![
+        preflight(node),
+        directory("/etc/etcd"),
+        file(CA, &node.files.ca),
+        file(CERT, &node.files.cert),
+    ];
+    if let Some(client) = &node.files.client {
+        resources.extend([file(CLIENT_CA, &client.ca), file(CLIENT_CERT, &client.cert)]);
+    }
+    // The settings come first: the package brings a file of its own, which would never be replaced.
+    resources.push(file(layout::ENV_FILE, &env_file::content(node)));
+    resources
+        .extend(node.release().map_or_else(|| package(node), |version| release(node, version)));
+    resources.extend(
+        keys(node).map(|(path, _)| {
+            Resource::new("file", path).with("group", "etcd").with("mode", "0640")
+        }),
+    );
+    resources.extend([
+        task(&data_dir::create(node.cluster)),
+        file(layout::PROFILE, &etcdctl_profile::profile(node)),
+        file(etcdctl_profile::WRAPPER, &etcdctl_profile::wrapper_script(node)).with("mode", "0755"),
+    ]);
+    resources.extend(firewall::task(node).map(|task| open_firewall(&task, node)));
+    resources.extend([service(), mark_joined(node)]);
+    resources.extend(schedule::task(node).as_ref().map(schedule_backups));
+    resources
+}
+
+/// The private keys: each one's path on the node, and its local file.
+pub(super) fn keys<'a>(
+    node: &NodeContext<'a>,
+) -> impl Iterator<Item = (&'static str, &'a LocalFile)> {
+    let client = node.files.client.as_ref().map(|client| (CLIENT_KEY, &client.key));
+    [(KEY, &node.files.key)].into_iter().chain(client)
+}
+
+/// Fails before any change, unless the machine is bare or was set up from this manifest.
+fn preflight(node: &NodeContext<'_>) -> Resource {
+    let other_etcd = if node.release().is_some() { "/usr/bin/etcd" } else { "/opt/etcd/current" };
+    let script: String = data_dir::prelude(node.cluster)
+        .var("settings", layout::ENV_FILE)
+        .var("token", &node.cluster.token)
+        .var("other_etcd", other_etcd)
+        .args(keys(node).map(|(path, _)| path))
+        .include(include_str!("preflight.sh"))
+        .into();
+    // Puppet shows only the output of `command`, so a failed check runs again there.
+    Resource::new("exec", "Check this machine for etcd")
+        .with_text("command", "preflight", &script)
+        .with_text("unless", "preflight", &script)
+}
+
+fn package(node: &NodeContext<'_>) -> Vec<Resource> {
+    let mut resources = vec![
+        directory(drop_in::DIR),
+        file(drop_in::PATH, &drop_in::content(node.cluster, node.member)),
+        task(&apt::mask_unit()),
+        task(&apt::update_lists()),
+    ];
+    let names = apt::PACKAGES.split(' ');
+    resources.extend(names.map(|name| Resource::new("package", name).with("ensure", "installed")));
+    resources.push(task(&apt::unmask_unit(Step::Install)));
+    resources
+}
+
+fn release(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Resource> {
+    let current = format!("{}/current", layout::RELEASES_DIR);
+    let mut resources: Vec<_> = tarball::download(node, version).iter().map(task).collect();
+    resources.extend([
+        task(&tarball::create_user()),
+        link(&current, &version.to_string()),
+        file(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)),
+        file(tarball::PIN_FILE, tarball::PIN_CONTENT),
+    ]);
+    let programs = ["etcd"].into_iter().chain((version.minor >= 5).then_some("etcdutl"));
+    resources.extend(
+        programs.map(|name| link(&format!("/usr/local/bin/{name}"), &format!("{current}/{name}"))),
+    );
+    resources
+}
+
+/// A blocking start would wait for a quorum, and so for the other machines' Puppet runs.
+fn service() -> Resource {
+    let status = Script::builder()
+        .var("lock", node_lock::LOCK_FILE)
+        .include(include_str!("service_status.sh"));
+    Resource::new("service", "etcd")
+        .with("ensure", "running")
+        .with_flag("enable")
+        .with("provider", "systemd")
+        .with("start", "systemctl start --no-block etcd")
+        .with_text("status", "service status", &String::from(status))
+}
+
+fn mark_joined(node: &NodeContext<'_>) -> Resource {
+    let command = data_dir::prelude(node.cluster)
+        .include(include_str!("await_wal.sh"))
+        .include(env_file::mark_joined(node.member));
+    // Checking only the state leaves a member alone that was renamed or moved later.
+    let is_new = format!("grep -qx ETCD_INITIAL_CLUSTER_STATE=.new. {}", layout::ENV_FILE);
+    Resource::new("exec", "Keep etcd from starting without its data")
+        .with_text("command", "joined", &String::from(command))
+        .with("onlyif", &is_new)
+}
+
+/// Runs only once, so that Puppet never undoes a schedule that `quorate up` has changed since.
+fn schedule_backups(task: &Task) -> Resource {
+    Resource::new("exec", &task.title)
+        .with_text("command", &task.id.to_string(), &task.change.text)
+        .with("creates", schedule::TIMER)
+}
+
+/// Runs only until etcd has data, so that Puppet never undoes rules that `quorate up` has changed since.
+fn open_firewall(open: &Task, node: &NodeContext<'_>) -> Resource {
+    task(open).with("creates", &format!("{}/member", node.cluster.data_dir.display()))
+}
+
+fn task(task: &Task) -> Resource {
+    Resource::new("exec", &task.title)
+        .with_text("command", &task.id.to_string(), &task.change.text)
+        .with_text("unless", &format!("{} probe", task.id), &task.probe.text)
+}
+
+fn file(path: &str, content: &str) -> Resource {
+    Resource::new("file", path).with_text("content", path, content)
+}
+
+fn directory(path: &str) -> Resource {
+    Resource::new("file", path).with("ensure", "directory").with("mode", "0755")
+}
+
+fn link(path: &str, target: &str) -> Resource {
+    Resource::new("file", path).with("ensure", "link").with("target", target)
+}

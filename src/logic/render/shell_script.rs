@@ -1,0 +1,185 @@
+//! `plan --as sh`: exports the setup as one shell script that needs only `ssh`.
+//!
+//! The script runs the same tasks as the engine. It contains no keys: each is read from its file at
+//! run time and inserted at its placeholder.
+
+mod preflight;
+#[cfg(test)]
+mod tests;
+mod verify;
+
+use std::{collections::BTreeMap, path::Path};
+
+use super::plan_text::Basis;
+use crate::{
+    cluster::{Cluster, Identity, Member, MemberName},
+    event::Step,
+    logic::{
+        reconcile::tasks,
+        script::{Script, Task, Upload, fill, here_doc, quote},
+        steps::{
+            NodeContext, NodeFiles, SurveyedNode,
+            start::{JOINED_TASK, READY_TASK},
+        },
+    },
+};
+
+const WORKSTATION: &str = include_str!("shell_script/workstation.sh");
+const FRAME: &str = include_str!("shell_script/frame.sh");
+const RUN_STEPS: &str = include_str!("shell_script/run.sh");
+
+/// Renders the script that sets up the cluster.
+///
+/// Members without files or facts are skipped. The script reads each key from
+/// [`crate::logic::script::LocalFile::path`] at run time, so the paths should be absolute. A key's size and
+/// digest must include a final newline, because it is sent in a here-document.
+#[must_use]
+pub fn as_sh(
+    cluster: &Cluster,
+    node_files: &BTreeMap<MemberName, NodeFiles>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    basis: Basis,
+) -> String {
+    // The script itself checks the state of apt and dpkg when it runs.
+    let mut surveys = surveys.clone();
+    for node in surveys.values_mut() {
+        (node.facts.has_apt_lists, node.facts.dpkg_broken) =
+            (false, !node.facts.obstacles.lacks_apt);
+    }
+    let nodes: Vec<_> = NodeContext::all(cluster, node_files, &surveys).collect();
+    let names: Vec<_> = nodes.iter().map(|node| node.member.name.as_str()).collect();
+    let for_all = |name: &str, text: &dyn Fn(&NodeContext<'_>) -> String| {
+        function(name, nodes.iter().map(|node| (node.member.name.as_str(), text(node))))
+    };
+
+    let mut script = preamble(cluster, basis, &names);
+    script += &for_all("preflight", &|node| print_checks(&preflight::checks(node)));
+    for step in [Step::Certificates, Step::Install, Step::Configure, Step::Start] {
+        script +=
+            &for_all(step.id(), &|node| print_tasks(&tasks(step, node), |t| !waits_for_quorum(t)));
+    }
+    script += &for_all("ready", &|node| print_tasks(&tasks(Step::Start, node), waits_for_quorum));
+    let verify = print_checks(&verify::checks(cluster)) + &print_text(verify::PRINT_MEMBER_TABLE);
+    script += &function("verify", names.iter().take(1).map(|name| (*name, verify.clone())));
+    let starts_first =
+        |name: &&str| cluster.asked_first().is_some_and(|m| m.name.as_str() == *name);
+    let (first, others): (Vec<_>, Vec<_>) = names.iter().copied().partition(starts_first);
+    Script::builder()
+        .include(script)
+        .var("first", first.join(" "))
+        .var("others", others.join(" "))
+        .var("verifier", names.first().copied().unwrap_or_default())
+        .include(RUN_STEPS)
+        .into()
+}
+
+/// The last tasks of a start need a quorum.
+fn waits_for_quorum(task: &Task) -> bool {
+    task.id.step == Step::Start && [READY_TASK, JOINED_TASK].contains(&task.id.name.as_str())
+}
+
+fn preamble(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
+    let identity = Identity::predict(cluster);
+    let id =
+        |m: &Member| identity.members.get(&m.name).map(ToString::to_string).unwrap_or_default();
+    let members: Vec<_> = cluster
+        .members
+        .iter()
+        .map(|m| format!("#   {}  {}  {}", id(m), m.name, m.address.peer_url()))
+        .collect();
+    let logins: Vec<_> = cluster
+        .members
+        .iter()
+        .map(|m| format!("    {}) {} \"$sh\" ;;", m.name, ssh_command(cluster, m)))
+        .collect();
+    fill(
+        WORKSTATION,
+        &[
+            ("CLUSTER", &format!("{} ({})", cluster.name, identity.cluster)),
+            ("MEMBERS", &members.join("\n")),
+            ("NODES", &names.join(" ")),
+            ("FRAME", &here_doc(FRAME)),
+            ("LOGINS", &logins.join("\n")),
+            ("BASIS", &basis),
+        ],
+    )
+}
+
+/// The `ssh` command with the cluster file's login options. `~/.ssh/config` supplies the rest.
+fn ssh_command(cluster: &Cluster, member: &Member) -> String {
+    let login = member.login.or(&cluster.login);
+    let mut args = vec!["-o".to_owned(), "BatchMode=yes".to_owned()];
+    args.extend(["-o".to_owned(), "ConnectTimeout=10".to_owned()]);
+    args.extend(login.port.into_iter().flat_map(|port| ["-p".to_owned(), port.to_string()]));
+    args.extend(login.user.into_iter().flat_map(|user| ["-l".to_owned(), user]));
+    let files = [("IdentityFile", login.identity), ("UserKnownHostsFile", login.known_hosts)];
+    for (option, path) in files {
+        let setting = |path: &Path| format!("{option}={}", ssh_config_path(path));
+        args.extend(path.iter().flat_map(|path| ["-o".to_owned(), setting(path)]));
+    }
+    args.extend(["--".to_owned(), member.host()]);
+    let args: Vec<_> = args.iter().map(|arg| quote(arg)).collect();
+    format!("ssh {}", args.join(" "))
+}
+
+/// A path as a value in `ssh_config(5)`: `%` begins a token, and blanks end a word outside quotes.
+fn ssh_config_path(path: &Path) -> String {
+    let path = path.to_string_lossy().replace('%', "%%");
+    format!("\"{}\"", path.replace('\\', "\\\\").replace('"', "\\\""))
+}
+
+/// Defines a shell function that prints the script for node `$1`. Identical scripts share a case.
+fn function<'a>(name: &str, scripts: impl Iterator<Item = (&'a str, String)>) -> String {
+    let mut arms: Vec<(Vec<&str>, String)> = Vec::new();
+    for (node, text) in scripts {
+        match arms.iter_mut().find(|(_, same)| *same == text) {
+            Some((nodes, _)) => nodes.push(node),
+            None => arms.push((vec![node], text)),
+        }
+    }
+    let arms: String =
+        arms.iter().map(|(nodes, text)| format!("{})\n{text};;\n", nodes.join("|"))).collect();
+    format!("\n{name}() {{\ncase $1 in\n{arms}esac\n}}\n")
+}
+
+/// A command that prints this text.
+fn print_text(text: &str) -> String {
+    format!("cat {}\n", here_doc(text))
+}
+
+fn print_tasks(tasks: &[Task], include: impl Fn(&Task) -> bool) -> String {
+    tasks.iter().filter(|t| include(t)).map(print_task).collect()
+}
+
+/// Commands that print a task.
+fn print_task(task: &Task) -> String {
+    let (probe, change) = (&task.probe.text, &task.change);
+    let mut before = format!("# {}\nholds() {{\n{probe}}}\nchange() {{\n", task.title);
+    let mut uploaded = String::new();
+    if let Some(Upload { file, to }) = &change.upload {
+        let folder = to.rsplit_once('/').map_or("/", |(folder, _)| folder);
+        let (folder, to) = (quote(folder), quote(to));
+        before = before + "mkdir -p " + &folder + "\nbase64 -d >" + &to + " <<'END OF FILE'\n";
+        let content = format!("base64 {} || return 1\n", quote(&file.path.to_string_lossy()));
+        uploaded =
+            print_text(&std::mem::replace(&mut before, "END OF FILE\n".to_owned())) + &content;
+    }
+    let after = format!("}}\ntask {}\n", task.id);
+    match (&change.inline_file, change.split_at_placeholder()) {
+        (Some(file), Some((head, tail))) => {
+            let path = quote(&file.path.to_string_lossy()).into_owned();
+            let key = format!("key {path} {} || return 1\n", file.bytes);
+            uploaded
+                + &print_text(&(before + head))
+                + &key
+                + &print_text(&(tail.to_owned() + &after))
+        }
+        _ => uploaded + &print_text(&(before + &change.text + &after)),
+    }
+}
+
+/// Commands that print read-only checks.
+fn print_checks(checks: &[(&'static str, String)]) -> String {
+    let text = |(name, probe): &(_, String)| format!("holds() {{\n{probe}}}\nproof {name}\n");
+    print_text(&checks.iter().map(text).collect::<String>())
+}

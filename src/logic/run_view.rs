@@ -1,0 +1,336 @@
+//! The one view of a run and its cluster. The screen, plain output, exports and the report all read
+//! it, so they cannot disagree. Pure.
+
+pub mod activity;
+pub mod changes;
+pub mod cluster;
+pub mod guidance;
+pub mod history;
+mod legacy;
+mod operation;
+pub mod predictions;
+mod sightings;
+#[cfg(test)]
+mod tests;
+
+use std::{collections::BTreeMap, ops::Deref};
+
+pub use self::sightings::FRESH_MS;
+use self::{
+    activity::Activities, changes::Changes, cluster::ClusterState, guidance::Guidance,
+    history::History, predictions::Predictions, sightings::Sightings,
+};
+use crate::{
+    cluster::MemberName,
+    event::{
+        Ended, Finding, Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome,
+        TaskId, drill::Drilled, observation::NodeSeen, state::TaskState,
+    },
+    logic::{
+        findings::{Diagnosis, Fix, Tag, has_tag},
+        record::{Detail, Record, exercise::ExerciseEvent},
+        status::{Health, Status},
+        steps::OperationKind,
+    },
+};
+
+/// Extends the public [`RunState`], to which it dereferences, with what the details say.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
+pub struct RunView {
+    pub state: RunState,
+    /// `None` if an older log does not reveal it.
+    pub operation: Option<OperationKind>,
+    pub changes: Changes,
+    pub activities: Activities,
+    pub history: History,
+    pub predictions: Predictions,
+    /// The name that the practice machines were built for.
+    pub student: Option<String>,
+    /// The commands that quorate has typed into the user's shell: where, and for which task.
+    pub typed_commands: Vec<(MemberName, Option<TaskId>)>,
+    /// When the latest drill began.
+    pub drill_began_ms: Option<u64>,
+    pub guidance: Guidance,
+    /// etcd comes from an upstream release, not from the distribution's package.
+    pub installs_release: bool,
+    /// The user has asked to stop, at a point where the run has to continue for a while.
+    pub is_finishing_first: bool,
+    /// The command that continues an unfinished run. `None` in older logs.
+    pub continue_with: Option<String>,
+    /// etcd was already running before this run, so its steps cannot be undone.
+    pub was_running: bool,
+    /// The slowest disk's average flush time in microseconds, and its node.
+    pub slowest_disk: Option<(u64, MemberName)>,
+    /// The latest poll, and when it arrived, in milliseconds since the run began.
+    pub status: Option<(u64, Status)>,
+    /// A poll has found the cluster unhealthy.
+    pub was_unhealthy: bool,
+    /// Each with its time in milliseconds.
+    pub exercise_events: Vec<(u64, ExerciseEvent)>,
+    /// The node and the rows of a shell that is being recorded.
+    pub shell_screen: Option<(MemberName, Vec<String>)>,
+    sightings: Sightings,
+    /// The source of each finding in `state`.
+    diagnoses: Vec<(Finding, Diagnosis)>,
+    mistakes: BTreeMap<MemberName, Vec<Diagnosis>>,
+    /// Only for a run that was logged without details.
+    legacy: Option<legacy::Decoder>,
+}
+
+/// How much `up` would do about the problems that a check has found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Repair {
+    Nothing,
+    /// Nothing until the user agrees to replace files or data, which its plan asks for.
+    NeedsConsent,
+    /// Some problems need the user.
+    Partial,
+    Complete,
+}
+
+impl Deref for RunView {
+    type Target = RunState;
+
+    fn deref(&self) -> &RunState {
+        &self.state
+    }
+}
+
+impl RunView {
+    /// Whether the polls were logged without details.
+    #[must_use]
+    pub fn has_legacy_polls(&self) -> bool {
+        self.legacy.as_ref().is_some_and(|legacy| legacy.has_polls)
+    }
+
+    pub fn apply(&mut self, record: &Record) {
+        let (ms, event) = (record.ms, &record.event);
+        if matches!(event, RunEvent::RunStarted(_)) {
+            let legacy = record.detail.is_none().then(legacy::Decoder::default);
+            *self = Self { state: std::mem::take(&mut self.state), legacy, ..Self::default() };
+        }
+        self.state.apply(ms, event);
+        let legacy = self.legacy.as_mut().filter(|_| record.detail.is_none());
+        let decoded =
+            legacy.and_then(|legacy| legacy.decode(&self.state, &mut self.changes, event));
+        self.sightings.apply(ms, &self.state, event);
+        self.apply_event(ms, event);
+        if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
+            self.apply_detail(ms, event, detail);
+        }
+        if self.sightings.take_news() {
+            self.history.observe(ms, self.cluster(None));
+        }
+    }
+
+    fn apply_event(&mut self, ms: u64, event: &RunEvent) {
+        self.changes.apply(event);
+        self.activities.apply(event);
+        self.predictions.apply(event);
+        self.guidance.apply(event);
+        match event {
+            // Older logs reveal the method only by its tasks.
+            RunEvent::Planned { step: Step::Install, tasks, .. } => {
+                self.installs_release |= tasks.iter().any(|task| task.id.name == "unpack");
+            }
+            RunEvent::Ready => {
+                let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
+                self.was_running = surveys.any(NodeSeen::runs);
+                // That a node is about to join is the plan, and nothing to warn about.
+                if !self.changes.is_empty() {
+                    self.state
+                        .findings
+                        .retain(|f| f.id != "not-a-member" || f.severity == Severity::Stop);
+                }
+            }
+            RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
+                let own = Some((*average_us, node.clone()));
+                self.slowest_disk = self.slowest_disk.take().max(own);
+            }
+            RunEvent::Looked(looked) if !looked.by_hand => self.shell_screen = None,
+            RunEvent::Drill { what: Drilled::Began { .. } } => self.drill_began_ms = Some(ms),
+            RunEvent::Watching { node, .. } => drop(self.mistakes.remove(node)),
+            RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well }
+                if self.has_intent(Intent::Up) =>
+            {
+                self.state.findings.retain(|finding| !has_tag(&finding.id, Tag::ResolvedByUp));
+            }
+            _ => {}
+        }
+    }
+
+    fn apply_detail(&mut self, ms: u64, event: &RunEvent, detail: &Detail) {
+        match (detail, event) {
+            (Detail::Operation { kind, installs_release, student }, _) => {
+                self.student.clone_from(student);
+                (self.operation, self.installs_release) = (Some(*kind), *installs_release);
+            }
+            (Detail::Upload { sent, bytes }, RunEvent::Progress { node, .. }) => {
+                self.activities.set_upload(node, Some((*sent, *bytes)));
+            }
+            (Detail::Diagnosis(diagnosis), RunEvent::Found { finding }) => {
+                self.diagnoses.retain(|(known, _)| known != finding);
+                self.diagnoses.push((finding.clone(), diagnosis.clone()));
+            }
+            (Detail::Mistakes { diagnoses }, RunEvent::Watched { node, .. }) => {
+                self.mistakes.insert(node.clone(), diagnoses.clone());
+            }
+            (
+                Detail::Leadership { id, leader },
+                RunEvent::Seen { what: Observation::Node(seen) },
+            ) => {
+                self.sightings.set_leader(&seen.node, *id, *leader);
+            }
+            (
+                Detail::Diagnosis(_)
+                | Detail::Mistakes { .. }
+                | Detail::Leadership { .. }
+                | Detail::Upload { .. },
+                _,
+            ) => {}
+            (Detail::Changes { remaining, voters }, _) => {
+                self.changes.update(ms, remaining, voters);
+                self.sightings.set_voters(ms, &self.state, voters);
+            }
+            (Detail::Checklist { commands, mode }, _) => {
+                self.guidance.set_commands(event, commands, *mode);
+            }
+            (Detail::Paused { pause }, _) => {
+                if self.guidance.paused_change().is_some_and(|change| change.part.is_none()) {
+                    self.changes.restart_clock(ms);
+                }
+                self.guidance.set_pause(pause.as_ref());
+            }
+            (Detail::ShellScreen { node, rows }, _) => {
+                self.shell_screen = Some((node.clone(), rows.clone()));
+            }
+            (Detail::Prediction(event), _) => self.predictions.record(event),
+            (Detail::CommandTyped { node, task }, _) => {
+                self.typed_commands.push((node.clone(), task.clone()));
+            }
+            (Detail::FinishingFirst, _) => self.is_finishing_first = true,
+            (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),
+            (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),
+            (Detail::Exercise(event), _) => self.exercise_events.push((ms, event.clone())),
+        }
+    }
+
+    /// Counts output of the node with this index, for a reader that skips the text.
+    pub fn count_output(&mut self, node: usize, line_count: usize) {
+        if let Some(node) = self.state.nodes.get(node) {
+            self.activities.count_output(&node.plan.name, line_count);
+        }
+    }
+
+    /// Takes in a poll. Only those that differ from the previous one also arrive as records.
+    pub fn set_status(&mut self, ms: u64, status: Status) {
+        self.was_unhealthy |= matches!(status.health(), Health::Degraded | Health::NoWrites);
+        self.sightings.set_status(ms, &status);
+        self.status = Some((ms, status));
+        self.history.observe(ms, self.cluster(None));
+    }
+
+    /// Takes in a poll during a run. It updates the members' states, and is not a verdict.
+    pub fn set_sightings(&mut self, ms: u64, status: &Status) {
+        self.sightings.set_status(ms, status);
+    }
+
+    /// The cluster's state at `now_ms`. Pass `None` for a recording: a log has only the changes, so
+    /// its last observations do not expire.
+    #[must_use]
+    pub fn cluster(&self, now_ms: Option<u64>) -> ClusterState {
+        self.sightings.state_at(&self.state, now_ms)
+    }
+
+    #[must_use]
+    pub fn has_intent(&self, intent: Intent) -> bool {
+        self.started.as_ref().is_some_and(|started| started.intent == intent)
+    }
+
+    /// Whether the run restores a snapshot, which `up` cannot continue.
+    #[must_use]
+    pub fn is_restore(&self) -> bool {
+        self.operation == Some(OperationKind::Restore)
+    }
+
+    /// The typed source of a finding. Decisions read this; the finding is only shown.
+    #[must_use]
+    pub fn diagnosis(&self, finding: &Finding) -> Diagnosis {
+        let logged = self.diagnoses.iter().find(|(known, _)| known == finding);
+        logged.map_or_else(|| legacy::diagnosis(&self.state, finding), |(_, own)| own.clone())
+    }
+
+    /// One for each current finding.
+    #[must_use]
+    pub fn diagnoses(&self) -> Vec<Diagnosis> {
+        self.findings.iter().map(|finding| self.diagnosis(finding)).collect()
+    }
+
+    /// The current mistakes in the step that the user does by hand on `node`.
+    #[must_use]
+    pub fn mistakes(&self, node: &MemberName) -> &[Diagnosis] {
+        let is_watched = self.node(node).is_some_and(|node| node.watch.is_some());
+        self.mistakes.get(node).filter(|_| is_watched).map_or(&[], Vec::as_slice)
+    }
+
+    /// Whether `task` is among the latest tasks of `step` on `node`, and not from an earlier round.
+    #[must_use]
+    pub fn is_planned(&self, node: &MemberName, step: Step, task: &TaskState) -> bool {
+        let checklist = self.guidance.checklist(node, step).filter(|_| task.plan.id.step == step);
+        checklist.is_some_and(|checklist| checklist.names.contains(&task.plan.id.name))
+    }
+
+    /// What quorate can do about the problems that stop the run, each once.
+    #[must_use]
+    pub fn fixes(&self) -> Vec<Fix> {
+        let mut fixes = Vec::new();
+        for fix in self.causes().iter().flat_map(Diagnosis::fixes) {
+            if !fixes.contains(fix) {
+                fixes.push(fix.clone());
+            }
+        }
+        fixes
+    }
+
+    /// Whether `up` would help. After a run of `up` itself, another would end the same.
+    #[must_use]
+    pub fn repair(&self) -> Repair {
+        let cleans_apt_cache = self.findings.iter().any(|finding| finding.id == "apt-cache-full");
+        let helps = |cause: &Diagnosis| {
+            cause.fixes().contains(&Fix::Up) || cause.id() == "data-disk-full" && cleans_apt_cache
+        };
+        let mut outcomes = self.nodes.iter().flat_map(|node| &node.ended);
+        let differs = outcomes.any(|(_, outcome, _)| *outcome == StepOutcome::Differs);
+        let causes = self.causes();
+        match causes.iter().filter(|cause| helps(cause)).count() {
+            _ if !self.has_intent(Intent::Check) => Repair::Nothing,
+            0 if differs && !self.diagnoses().iter().any(Diagnosis::is_blocker) => Repair::Complete,
+            0 if self.fixes().iter().any(Fix::is_consent) => Repair::NeedsConsent,
+            0 => Repair::Nothing,
+            count if count == causes.len() => Repair::Complete,
+            _ => Repair::Partial,
+        }
+    }
+
+    /// The problems that stop the run, without those that only follow from them.
+    fn causes(&self) -> Vec<Diagnosis> {
+        let is_cause = |found: &Diagnosis| found.is_blocker() && !found.has_tag(Tag::Consequence);
+        self.diagnoses().into_iter().filter(is_cause).collect()
+    }
+
+    /// The state of an existing cluster after a run that did not finish.
+    #[must_use]
+    pub fn final_state(&self) -> Option<&Finding> {
+        self.findings.iter().rfind(|finding| finding.id == "unfinished")
+    }
+
+    /// The steps that have changed something, each with the number of nodes that completed it.
+    #[must_use]
+    pub fn changed_steps(&self) -> Vec<(Step, usize)> {
+        let steps = self.started.iter().flat_map(|started| &started.steps);
+        let changed = steps.filter(|step| self.changed(**step).next().is_some());
+        let completed = |step| self.changed(step).filter(|node| node.is_past(step)).count();
+        changed.map(|step| (*step, completed(*step))).collect()
+    }
+}

@@ -1,0 +1,173 @@
+//! The progress of the changes to an existing cluster, and who votes meanwhile.
+
+use crate::{
+    cluster::MemberName,
+    event::{RunEvent, Step, StepOutcome, TaskId, changes::voting},
+    logic::record::change::{PlannedChange, Voter},
+};
+
+/// Empty for a new cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Changes {
+    /// In the order in which they ran, or will run.
+    pub(super) rows: Vec<ChangeRow>,
+    pub(super) voters: Vec<Voter>,
+    phase: Phase,
+    busy_node: Option<MemberName>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Phase {
+    #[default]
+    Review,
+    Changing,
+    Verifying,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeRow {
+    pub change: PlannedChange,
+    pub status: ChangeStatus,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ChangeStatus {
+    Pending,
+    Running {
+        since_ms: u64,
+    },
+    Done {
+        /// `None` in older logs.
+        took_ms: Option<u64>,
+    },
+    /// The cluster matched its file without this change.
+    NotNeeded,
+}
+
+impl ChangeRow {
+    #[must_use]
+    pub fn is_finished(&self) -> bool {
+        matches!(self.status, ChangeStatus::Done { .. } | ChangeStatus::NotNeeded)
+    }
+}
+
+impl Changes {
+    #[must_use]
+    pub fn rows(&self) -> &[ChangeRow] {
+        &self.rows
+    }
+
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.rows.len()
+    }
+
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.rows.is_empty()
+    }
+
+    /// The running change and its number, counted from 1.
+    #[must_use]
+    pub fn current(&self) -> Option<(usize, &ChangeRow)> {
+        let mut numbered = (1..).zip(&self.rows);
+        numbered.find(|(_, row)| matches!(row.status, ChangeStatus::Running { .. }))
+    }
+
+    /// Whether the changes are over, and all nodes are being checked.
+    #[must_use]
+    pub fn is_verifying(&self) -> bool {
+        self.phase == Phase::Verifying
+    }
+
+    /// The node that last began to change something.
+    #[must_use]
+    pub fn busy_node(&self) -> Option<&MemberName> {
+        self.busy_node.as_ref()
+    }
+
+    #[must_use]
+    pub fn voters(&self) -> &[Voter] {
+        &self.voters
+    }
+
+    /// Whether a voter counts as up. Beside members that serve, one that only waits is cut off.
+    #[must_use]
+    pub fn is_up(&self, voter: &Voter) -> bool {
+        voting::is_up(&self.voters, voter)
+    }
+
+    /// Whether enough voters serve for the cluster to decide.
+    #[must_use]
+    pub fn has_quorum(&self) -> bool {
+        voting::has_quorum(&self.voters)
+    }
+
+    /// The count as `4 of 5 up, 3 needed`.
+    #[must_use]
+    pub fn describe_count(&self) -> String {
+        voting::describe_count(&self.voters)
+    }
+
+    pub(super) fn apply(&mut self, event: &RunEvent) {
+        match event {
+            _ if self.is_empty() => {}
+            RunEvent::Went => self.phase = Phase::Changing,
+            RunEvent::TaskStarted { node, task } => self.start_task(node, task),
+            RunEvent::StepEnded { node, step: Step::Start, outcome: StepOutcome::Done, .. } => {
+                voting::finish_start(&mut self.voters, node);
+            }
+            RunEvent::StepStarted { step: Step::Verify, .. } => {
+                self.phase = Phase::Verifying;
+                for row in self.rows.iter_mut().filter(|row| !row.is_finished()) {
+                    row.status = ChangeStatus::Pending;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// A change that is no longer among the `remaining` ones has finished, or was not needed.
+    pub(super) fn update(&mut self, ms: u64, remaining: &[PlannedChange], voters: &[Voter]) {
+        self.voters = voters.to_vec();
+        let running = self.current().map(|(_, row)| (row.change.serial, row.status));
+        let has_begun = self.phase != Phase::Review;
+        let is_open =
+            |row: &ChangeRow| remaining.iter().any(|open| open.serial == row.change.serial);
+        self.rows.retain(|row| has_begun && !is_open(row));
+        for row in &mut self.rows {
+            row.status = match row.status {
+                ChangeStatus::Running { since_ms } => {
+                    ChangeStatus::Done { took_ms: Some(ms.saturating_sub(since_ms)) }
+                }
+                ChangeStatus::Pending => ChangeStatus::NotNeeded,
+                finished => finished,
+            };
+        }
+        for (index, change) in remaining.iter().enumerate() {
+            let status = match running {
+                _ if index > 0 || !has_begun => ChangeStatus::Pending,
+                Some((serial, status)) if serial == change.serial => status,
+                _ => ChangeStatus::Running { since_ms: ms },
+            };
+            self.rows.push(ChangeRow { change: change.clone(), status });
+        }
+        if has_begun {
+            self.phase = if remaining.is_empty() { Phase::Verifying } else { Phase::Changing };
+        }
+    }
+
+    /// The wait before a change is not part of its time.
+    pub(super) fn restart_clock(&mut self, ms: u64) {
+        for row in &mut self.rows {
+            if let ChangeStatus::Running { since_ms } = &mut row.status {
+                *since_ms = ms;
+            }
+        }
+    }
+
+    fn start_task(&mut self, node: &MemberName, task: &TaskId) {
+        self.busy_node = Some(node.clone());
+        voting::start_task(&mut self.voters, node, task);
+    }
+}

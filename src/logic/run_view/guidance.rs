@@ -1,0 +1,128 @@
+//! Where a guided change waits, and the checklists of steps that are done by hand.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    cluster::MemberName,
+    event::{By, RunEvent, Step},
+    logic::record::guidance::{ManualMode, Part, Pause, PausedChange},
+};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Guidance {
+    /// The current pause, or else the one before the work that is in progress.
+    pub last_pause: Option<Pause>,
+    is_paused: bool,
+    /// Each change that was offered for work by hand, and whether the user has done a part of it.
+    offered: BTreeMap<usize, bool>,
+    checklists: BTreeMap<(MemberName, Step), Checklist>,
+    /// The previous event was the end of a step.
+    has_just_ended: bool,
+}
+
+/// The latest tasks of a step. A node also keeps those of its earlier rounds.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Checklist {
+    pub names: Vec<String>,
+    commands: BTreeMap<String, String>,
+    /// `None` if quorate runs the step, and in older logs.
+    pub mode: Option<ManualMode>,
+    /// The probes have run since the tasks were planned, or since the user returned to them.
+    pub is_checked: bool,
+}
+
+impl Checklist {
+    #[must_use]
+    pub fn command(&self, name: &str) -> Option<&str> {
+        self.commands.get(name).map(String::as_str)
+    }
+
+    /// Whether quorate runs this task, although the user does the step.
+    #[must_use]
+    pub fn is_automatic(&self, name: &str) -> bool {
+        self.mode == Some(ManualMode::Assist) && self.command(name).is_none()
+    }
+}
+
+impl Guidance {
+    #[must_use]
+    pub fn pause(&self) -> Option<&Pause> {
+        self.last_pause.as_ref().filter(|_| self.is_paused)
+    }
+
+    #[must_use]
+    pub fn paused_change(&self) -> Option<&PausedChange> {
+        self.pause()?.change()
+    }
+
+    /// The part of a change that waits for the user.
+    #[must_use]
+    pub fn part(&self) -> Option<&Part> {
+        self.paused_change()?.part.as_ref()
+    }
+
+    #[must_use]
+    pub fn checklist(&self, node: &MemberName, step: Step) -> Option<&Checklist> {
+        self.checklists.get(&(node.clone(), step))
+    }
+
+    /// Whether the user has done every change by hand that can be, at least on one node.
+    #[must_use]
+    pub fn is_all_by_hand(&self) -> bool {
+        !self.offered.is_empty() && self.offered.values().all(|is_by_hand| *is_by_hand)
+    }
+
+    pub(super) fn apply(&mut self, event: &RunEvent) {
+        let is_end = matches!(event, RunEvent::StepEnded { .. });
+        let has_just_ended = std::mem::replace(&mut self.has_just_ended, is_end);
+        match event {
+            // After its end, a step is watched without a break.
+            RunEvent::Watching { node, step, .. } if !has_just_ended => {
+                self.set_checked(node, *step, false);
+            }
+            RunEvent::Watched { node, step, .. } => self.set_checked(node, *step, true),
+            RunEvent::Probed { node, task, .. }
+                if self.checklist(node, task.step).is_some_and(|list| list.mode.is_none()) =>
+            {
+                self.set_checked(node, task.step, true);
+            }
+            RunEvent::Planned { node, step, tasks } => {
+                let names = tasks.iter().map(|task| task.id.name.clone()).collect();
+                let checklist = Checklist { names, ..Checklist::default() };
+                self.checklists.insert((node.clone(), *step), checklist);
+            }
+            RunEvent::StepEnded { by: By::Person, .. } => {
+                let change = self.last_pause.as_ref().and_then(Pause::change);
+                self.offered.extend(change.map(|change| (change.serial, true)));
+            }
+            _ => {}
+        }
+    }
+
+    fn set_checked(&mut self, node: &MemberName, step: Step, is_checked: bool) {
+        if let Some(checklist) = self.checklists.get_mut(&(node.clone(), step)) {
+            checklist.is_checked = is_checked;
+        }
+    }
+
+    pub(super) fn set_commands(
+        &mut self,
+        event: &RunEvent,
+        commands: &BTreeMap<String, String>,
+        mode: ManualMode,
+    ) {
+        if let RunEvent::Planned { node, step, .. } = event
+            && let Some(checklist) = self.checklists.get_mut(&(node.clone(), *step))
+        {
+            (checklist.commands, checklist.mode) = (commands.clone(), Some(mode));
+        }
+    }
+
+    pub(super) fn set_pause(&mut self, pause: Option<&Pause>) {
+        if let Some(change) = pause.and_then(Pause::change).filter(|change| change.can_be_manual) {
+            self.offered.entry(change.serial).or_default();
+        }
+        self.is_paused = pause.is_some();
+        self.last_pause = pause.cloned().or(self.last_pause.take());
+    }
+}

@@ -1,0 +1,76 @@
+//! The questions of a run, what the student predicted, and what the cluster did.
+
+use crate::{
+    event::{RunEvent, Step, drill::Drilled},
+    logic::record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
+};
+
+/// Oldest first. Only the last one can be open.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Predictions(Vec<Prediction>);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Prediction {
+    pub question: AskedQuestion,
+    /// `None` if the student has skipped the question, or not answered it yet.
+    pub predicted: Option<String>,
+    /// The step has begun, so it is too late to predict.
+    pub has_begun: bool,
+    pub observed: Option<ObservedAnswer>,
+}
+
+impl Prediction {
+    /// `None` without a prediction, or without the cluster's answer.
+    #[must_use]
+    pub fn is_right(&self) -> Option<bool> {
+        Some(self.predicted.as_ref()? == self.observed.as_ref()?.answer.as_ref()?)
+    }
+
+    /// Whether the cluster's answer is still to be observed.
+    #[must_use]
+    pub fn is_pending(&self) -> bool {
+        self.has_begun && self.predicted.is_some() && self.observed.is_none()
+    }
+}
+
+impl Predictions {
+    #[must_use]
+    pub fn all(&self) -> &[Prediction] {
+        &self.0
+    }
+
+    pub(super) fn apply(&mut self, event: &RunEvent) {
+        let step = match event {
+            RunEvent::TaskStarted { task, .. } if task.step != Step::Drill => task.step,
+            RunEvent::StepEnded { step, .. } if *step != Step::Drill => *step,
+            RunEvent::Drill { what: Drilled::Stopping { .. } } => Step::Drill,
+            _ => return,
+        };
+        if let Some(last) = self.0.last_mut().filter(|last| last.question.step == step) {
+            last.has_begun = true;
+        }
+    }
+
+    pub(super) fn record(&mut self, event: &PredictionEvent) {
+        match (event, self.0.last_mut()) {
+            (PredictionEvent::Asked(question), _) => {
+                // The student has done something else than the last question was about.
+                self.0.pop_if(|last| !last.has_begun);
+                let question = question.clone();
+                self.0.push(Prediction {
+                    question,
+                    predicted: None,
+                    has_begun: false,
+                    observed: None,
+                });
+            }
+            (PredictionEvent::Predicted { answer }, Some(last)) if !last.has_begun => {
+                last.predicted = Some(answer.clone());
+            }
+            (PredictionEvent::Observed(observed), Some(last)) if last.is_pending() => {
+                last.observed = Some(observed.clone());
+            }
+            _ => {}
+        }
+    }
+}

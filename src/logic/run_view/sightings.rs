@@ -1,0 +1,422 @@
+//! Remembers what each member was last seen doing, and derives the [`ClusterState`] from that.
+//!
+//! Surveys, the start, verification, drills and polls all end up here; the latest one counts.
+
+use std::collections::BTreeMap;
+
+use super::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role};
+use crate::{
+    cluster::{Address, MemberId, MemberName},
+    event::{
+        Intent, Observation, RunEvent, RunState, Step, StepOutcome, TaskOutcome,
+        changes::{REPLACE_DATA_TASK, START_TASK},
+        drill::Drilled,
+        observation::{KnownMember, MemberSeen, NodeSeen},
+    },
+    logic::{
+        record::change::{Voter, VoterStatus},
+        status::{Health, NoAnswerKind, Status},
+        steps::reset::STOP_TASK,
+    },
+};
+
+/// How long a sighting counts: ten polls.
+pub const FRESH_MS: u64 = 30_000;
+/// The same during a change, whose surveys can be a download apart.
+const FRESH_DURING_CHANGE_MS: u64 = 180_000;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Sightings {
+    by_name: BTreeMap<String, Sighting>,
+    membership: Membership,
+    /// The verdict of the latest poll, until something newer is seen.
+    polled: Option<ClusterHealth>,
+    has_alarm: bool,
+    /// The cluster is past its first start, so a member that does not run is down.
+    has_existed: bool,
+    broken_paths: Vec<(MemberName, MemberName)>,
+    /// A member was seen since [`Self::take_news`] was called.
+    has_news: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Sighting {
+    state: MemberState,
+    ms: u64,
+    id: Option<MemberId>,
+    /// The leader that the member has named, and its term. Surveys report no term.
+    leader: Option<(MemberId, Option<u64>)>,
+}
+
+/// The best source for who belongs to the cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+enum Membership {
+    #[default]
+    File,
+    Voters(Vec<String>),
+    Listed(Vec<KnownMember>),
+}
+
+impl Sightings {
+    /// `run` already includes the event.
+    pub(super) fn apply(&mut self, ms: u64, run: &RunState, event: &RunEvent) {
+        match event {
+            RunEvent::Seen { what } => self.observe(ms, run, what),
+            RunEvent::TaskStarted { node, task } => match (task.step, task.name.as_str()) {
+                (Step::Start, START_TASK) => self.set(ms, node.as_str(), MemberState::Starting),
+                (Step::Configure, REPLACE_DATA_TASK) => {
+                    self.set(ms, node.as_str(), MemberState::Down);
+                }
+                _ => {}
+            },
+            RunEvent::TaskEnded { node, task, outcome: TaskOutcome::Changed, .. }
+                if task.step == Step::Reset && task.name == STOP_TASK =>
+            {
+                self.set(ms, node.as_str(), MemberState::NotStarted);
+            }
+            RunEvent::StepUndone { node, step } if *step <= Step::Start && !self.has_existed => {
+                self.set(ms, node.as_str(), MemberState::NotStarted);
+            }
+            RunEvent::StepEnded { node, step, outcome, .. } => {
+                self.end_step(ms, run, node, *step, *outcome);
+            }
+            RunEvent::Drill { what } => self.follow_drill(ms, what),
+            _ => {}
+        }
+    }
+
+    fn observe(&mut self, ms: u64, run: &RunState, observation: &Observation) {
+        match observation {
+            Observation::Node(seen) => {
+                let is_check = run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
+                self.has_existed |= is_check && !seen.there.is_empty();
+                self.survey(ms, seen);
+            }
+            Observation::Member(seen) => {
+                self.report(ms, seen.node.as_str(), seen);
+                self.has_alarm = seen.has_alarm("NOSPACE") || seen.has_alarm("CORRUPT");
+                let is_first = !matches!(self.membership, Membership::Listed(_));
+                if !seen.knows.is_empty() && (seen.reads || is_first) {
+                    self.membership = Membership::Listed(seen.knows.clone());
+                }
+            }
+            Observation::Quorum { node, answers, decided } => {
+                let state = match (answers, decided, self.state(node.as_str())) {
+                    (true, true, _) => MemberState::Up,
+                    (true, false, _) => MemberState::Waiting,
+                    (.., state @ (MemberState::Starting | MemberState::NotStarted)) => state,
+                    _ => MemberState::Down,
+                };
+                self.set(ms, node.as_str(), state);
+            }
+            Observation::Path(path) => {
+                let ends = (path.from.clone(), path.to.clone());
+                self.broken_paths.retain(|known| *known != ends);
+                self.broken_paths.extend(path.fault.is_some().then_some(ends));
+            }
+            Observation::Existing { .. } => self.has_existed = true,
+            _ => {}
+        }
+    }
+
+    /// A survey cannot tell a member that serves from one that is cut off, or keeps failing to start.
+    fn survey(&mut self, ms: u64, seen: &NodeSeen) {
+        let state = match (seen.runs(), self.state(seen.node.as_str())) {
+            (true, MemberState::Down | MemberState::NotStarted) => MemberState::Unknown,
+            (true, _) => return,
+            (false, MemberState::Unknown | MemberState::NotStarted) => MemberState::NotStarted,
+            (false, _) => MemberState::Down,
+        };
+        self.set(ms, seen.node.as_str(), state);
+    }
+
+    fn end_step(
+        &mut self,
+        ms: u64,
+        run: &RunState,
+        node: &MemberName,
+        step: Step,
+        outcome: StepOutcome,
+    ) {
+        let was_asked = run.node(node).is_some_and(|node| node.member.is_some());
+        let state = match (step, outcome, self.state(node.as_str())) {
+            // The step ends only once the member has found a quorum.
+            (Step::Start, StepOutcome::Done, state)
+                if !self.has_existed || state == MemberState::Starting =>
+            {
+                MemberState::Up
+            }
+            (Step::Start, StepOutcome::Failed | StepOutcome::Stopped, MemberState::Starting) => {
+                MemberState::Unknown
+            }
+            (Step::Verify, StepOutcome::Failed, MemberState::Unknown) if !was_asked => {
+                MemberState::NoAnswer
+            }
+            _ => return,
+        };
+        self.set(ms, node.as_str(), state);
+    }
+
+    fn follow_drill(&mut self, ms: u64, event: &Drilled) {
+        match event {
+            Drilled::Member { node, up, leader, term } => {
+                let state = match (up, leader) {
+                    (false, _) => MemberState::Down,
+                    (true, None) => MemberState::Waiting,
+                    (true, Some(_)) => MemberState::Up,
+                };
+                self.set(ms, node.as_str(), state);
+                self.sighting(node.as_str()).leader = leader.map(|leader| (leader, Some(*term)));
+            }
+            Drilled::Stopped { node } => self.set(ms, node.as_str(), MemberState::Down),
+            Drilled::Starting { node } => self.set(ms, node.as_str(), MemberState::Starting),
+            // A drill watches all members until it ends, but reports only changes.
+            Drilled::Ended => self.by_name.values_mut().for_each(|sighting| sighting.ms = ms),
+            _ => {}
+        }
+    }
+
+    /// Takes in what a member has told a survey about its leader.
+    pub(super) fn set_leader(&mut self, node: &MemberName, id: MemberId, leader: Option<MemberId>) {
+        let sighting = self.sighting(node.as_str());
+        (sighting.id, sighting.leader) = (Some(id), leader.map(|id| (id, None)));
+    }
+
+    /// Takes in the voters of a survey. Any other node that runs etcd is a learner, or outside.
+    pub(super) fn set_voters(&mut self, ms: u64, run: &RunState, voters: &[Voter]) {
+        if voters.is_empty() {
+            return;
+        }
+        self.has_existed = true;
+        for node in &run.nodes {
+            if voters.iter().all(|voter| voter.name != node.plan.name) {
+                let runs = node.seen.as_ref().is_some_and(NodeSeen::runs);
+                let state = if runs { MemberState::Learner } else { MemberState::NotStarted };
+                self.set(ms, node.plan.name.as_str(), state);
+            }
+        }
+        for Voter { name, status } in voters {
+            let survey = run.node(name).and_then(|node| node.seen.as_ref());
+            let state = match status {
+                VoterStatus::Serving => MemberState::Up,
+                VoterStatus::Waiting => MemberState::Waiting,
+                VoterStatus::Starting | VoterStatus::Restarting => MemberState::Starting,
+                VoterStatus::Down if survey.is_none_or(NodeSeen::runs) => MemberState::NoAnswer,
+                VoterStatus::Down => MemberState::Down,
+            };
+            self.set(ms, name.as_str(), state);
+        }
+        self.membership = Membership::Voters(voters.iter().map(|v| v.name.to_string()).collect());
+    }
+
+    pub(super) fn set_status(&mut self, ms: u64, status: &Status) {
+        let (health, was_healthy) = (status.health(), self.all_are(MemberState::Up));
+        for member in &status.members {
+            let state = match &member.response {
+                Ok(seen) => {
+                    self.report(ms, &member.name, seen);
+                    continue;
+                }
+                Err(error) => match error.kind {
+                    NoAnswerKind::NotListening => MemberState::Down,
+                    NoAnswerKind::Stranger => MemberState::Outside,
+                    NoAnswerKind::NeedsLogin | NoAnswerKind::NeedsPassword => MemberState::Unknown,
+                    // If no member answers, the fault may be on this computer.
+                    _ if health == Health::Unknown => MemberState::Unknown,
+                    _ => MemberState::NoAnswer,
+                },
+            };
+            self.set(ms, &member.name, state);
+        }
+        if !status.member_list().is_empty() {
+            self.membership = Membership::Listed(status.member_list().to_vec());
+        }
+        // The paths were measured before the repair.
+        if health == Health::Healthy && !was_healthy {
+            self.broken_paths.clear();
+        }
+        (self.has_existed, self.has_alarm) = (true, status.has_alarm());
+        self.polled = Some(match health {
+            Health::Healthy => ClusterHealth::Healthy,
+            Health::Degraded => ClusterHealth::Degraded,
+            Health::NoWrites if self.has_alarm || status.has_expired() => ClusterHealth::NoWrites,
+            Health::NoWrites => ClusterHealth::NoQuorum,
+            Health::Unknown => ClusterHealth::Unknown,
+        });
+    }
+
+    fn report(&mut self, ms: u64, name: &str, seen: &MemberSeen) {
+        let state = match (seen.is_learner(), seen.reads) {
+            (true, _) => MemberState::Learner,
+            (_, true) => MemberState::Up,
+            (_, false) => MemberState::Waiting,
+        };
+        self.set(ms, name, state);
+        let sighting = self.sighting(name);
+        (sighting.id, sighting.leader) =
+            (Some(seen.id), seen.leader.map(|id| (id, Some(seen.term))));
+        self.has_existed |= self.all_are(MemberState::Up);
+    }
+
+    fn set(&mut self, ms: u64, name: &str, state: MemberState) {
+        self.polled = None;
+        let sighting = self.sighting(name);
+        let has_stopped = matches!(state, MemberState::Starting | MemberState::Down)
+            && sighting.state == MemberState::Up;
+        (sighting.state, sighting.ms) = (state, ms);
+        // A leader that stops does not lead again just because it comes back.
+        if let Some((leader, term)) = sighting.leader.take_if(|_| has_stopped)
+            && sighting.id == Some(leader)
+        {
+            for other in self.by_name.values_mut() {
+                other.leader.take_if(|named| *named == (leader, term));
+            }
+        }
+    }
+
+    fn sighting(&mut self, name: &str) -> &mut Sighting {
+        self.has_news = true;
+        self.by_name.entry(name.to_owned()).or_default()
+    }
+
+    /// Whether the state may have changed since the last call. Most records are only output.
+    pub(super) fn take_news(&mut self) -> bool {
+        std::mem::take(&mut self.has_news)
+    }
+
+    fn state(&self, name: &str) -> MemberState {
+        self.by_name.get(name).map(|sighting| sighting.state).unwrap_or_default()
+    }
+
+    fn all_are(&self, state: MemberState) -> bool {
+        self.by_name.values().all(|sighting| sighting.state == state)
+    }
+
+    /// The state at `now_ms`. Without a time, nothing expires.
+    pub(super) fn state_at(&self, run: &RunState, now_ms: Option<u64>) -> ClusterState {
+        let is_changing = run.went && run.ended.is_none();
+        let is_watched = run.drill.as_ref().is_some_and(|drill| !drill.ended) && !run.over;
+        let limit_ms = if is_changing { FRESH_DURING_CHANGE_MS } else { FRESH_MS };
+        let is_fresh = |sighting: &&Sighting| {
+            // The run holds the nodes' locks, and reports every start.
+            let is_settled =
+                !run.over && !self.has_existed && !matches!(sighting.state, MemberState::Up);
+            is_watched || is_settled || now_ms.is_none_or(|now| now <= sighting.ms + limit_ms)
+        };
+        let fresh = |name: &str| self.by_name.get(name).filter(is_fresh);
+        let mut members = self.members(run);
+        for member in members.iter_mut().filter(|member| member.state != MemberState::Outside) {
+            member.state = match fresh(&member.name).map(|sighting| sighting.state) {
+                Some(MemberState::Up) if !member.is_voter => MemberState::Learner,
+                Some(MemberState::NotStarted) if member.is_voter && self.has_existed => {
+                    MemberState::Down
+                }
+                state => state.unwrap_or_default(),
+            };
+        }
+        let serves =
+            |member: &Member| matches!(member.state, MemberState::Up | MemberState::Learner);
+        let named = |member: &Member| fresh(&member.name).filter(|_| serves(member))?.leader;
+        let newest = members.iter().filter_map(named).max_by_key(|(_, term)| *term);
+        let leads = |member: &Member| serves(member) && member.id == newest.map(|(id, _)| id);
+        let leader = newest.filter(|_| members.iter().any(leads));
+        for member in members.iter_mut().filter(|_| leader.is_some()) {
+            let follows = (named(member) == leader).then_some(Role::Follower);
+            member.role = if leads(member) { Some(Role::Leader) } else { follows };
+        }
+        let index = |name: &MemberName| {
+            let is_known = |member: &Member| member.state != MemberState::Unknown;
+            members.iter().position(|member| member.name == name.as_str() && is_known(member))
+        };
+        let paths = self.broken_paths.iter().filter_map(|(from, to)| index(from).zip(index(to)));
+        let mut state = ClusterState {
+            broken_paths: paths.collect(),
+            term: leader.and_then(|(_, term)| term),
+            seen_ms: self.by_name.values().map(|sighting| sighting.ms).max(),
+            health: ClusterHealth::Unknown,
+            members,
+        };
+        let polled = self.polled.filter(|_| self.by_name.values().any(|seen| is_fresh(&seen)));
+        state.health = polled.unwrap_or_else(|| self.health(&state));
+        state
+    }
+
+    /// The nodes and members, each with its place in the cluster but no state yet.
+    fn members(&self, run: &RunState) -> Vec<Member> {
+        let new = |name: String, id, is_voter, entry| Member {
+            name,
+            state: MemberState::Unknown,
+            is_voter,
+            role: None,
+            id,
+            entry,
+        };
+        let mut unmatched: Vec<_> = match &self.membership {
+            Membership::Listed(list) => list.iter().collect(),
+            Membership::File | Membership::Voters(_) => Vec::new(),
+        };
+        let mut members = Vec::new();
+        for node in &run.nodes {
+            let name = node.plan.name.to_string();
+            let planned = (!node.is_outside()).then_some(node.plan.id);
+            let id = self.by_name.get(&name).and_then(|sighting| sighting.id).or(planned);
+            let member = match &self.membership {
+                Membership::File => planned.map(|_| new(name.clone(), id, true, None)),
+                Membership::Voters(voters) if voters.contains(&name) => {
+                    Some(new(name.clone(), planned.or(id), true, None))
+                }
+                Membership::Voters(_) => planned.map(|_| new(name.clone(), planned, false, None)),
+                Membership::Listed(_) => {
+                    let is_there = |url: &String| Address::in_url(url) == Some(node.plan.address);
+                    let by_id = unmatched.iter().position(|entry| Some(entry.id) == id);
+                    let index = by_id.or_else(|| {
+                        let mut entries = unmatched.iter();
+                        entries.position(|e| e.name == name || e.peer_urls.iter().any(is_there))
+                    });
+                    let entry = index.map(|index| unmatched.remove(index));
+                    entry.map(|e| new(name.clone(), Some(e.id), !e.learner, Some(e.clone())))
+                }
+            };
+            let outside = || Member { state: MemberState::Outside, ..new(name, None, false, None) };
+            members.push(member.unwrap_or_else(outside));
+        }
+        if let Membership::Voters(voters) = &self.membership {
+            let is_node = |name: &&String| run.nodes.iter().any(|n| n.plan.name.as_str() == *name);
+            let others = voters.iter().filter(|name| !is_node(name));
+            members.extend(others.map(|name| new(name.clone(), name.parse().ok(), true, None)));
+        }
+        members.extend(unmatched.into_iter().map(|entry| {
+            let name =
+                if entry.name.is_empty() { entry.id.to_string() } else { entry.name.clone() };
+            new(name, Some(entry.id), !entry.learner, Some(entry.clone()))
+        }));
+        members
+    }
+
+    fn health(&self, state: &ClusterState) -> ClusterHealth {
+        let all = |wanted: &[MemberState]| state.members.iter().all(|m| wanted.contains(&m.state));
+        let (up, unknown) = (state.count(MemberState::Up), state.count(MemberState::Unknown));
+        if all(&[MemberState::Unknown]) {
+            ClusterHealth::Unknown
+        } else if self.all_are(MemberState::NotStarted) && unknown == 0 && !self.has_existed {
+            ClusterHealth::NotStarted
+        } else if self.has_alarm {
+            ClusterHealth::NoWrites
+        } else if all(&[MemberState::Up]) {
+            ClusterHealth::Healthy
+        } else if all(&[MemberState::Up, MemberState::Unknown])
+            || up < state.needed() && up + unknown >= state.needed()
+        {
+            ClusterHealth::Unknown
+        } else if !self.has_existed && state.count(MemberState::Down) == 0 && unknown == 0 {
+            ClusterHealth::Forming
+        } else if up >= state.needed() {
+            ClusterHealth::Degraded
+        } else {
+            ClusterHealth::NoQuorum
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,92 @@
+use super::*;
+use crate::logic::{record::Record, run_view::RunView};
+
+const SETUP: &str = include_str!("../../../../tests/screens/healthy.ndjson");
+const DRILL: &str = include_str!("../../../../tests/screens/drill.ndjson");
+const REPAIR: &str = include_str!("../../../../tests/screens/repair.ndjson");
+
+fn play(log: &str, until_ms: u64) -> RunView {
+    let mut view = RunView::default();
+    let records = log.lines().map(|line| serde_json::from_str::<Record>(line).unwrap());
+    records.filter(|record| record.ms <= until_ms).for_each(|record| view.apply(&record));
+    view
+}
+
+/// The health, and one sign for each member. A follower is `f`, and the leader `L`.
+fn describe(cluster: &ClusterState) -> String {
+    let signs = cluster.members.iter().map(|member| match (member.role, member.state) {
+        (Some(Role::Leader), _) => 'L',
+        (_, MemberState::Learner) => 'l',
+        (Some(Role::Follower), _) => 'f',
+        (_, MemberState::Up) => '+',
+        (_, MemberState::Unknown) => '?',
+        (_, MemberState::NotStarted) => '.',
+        (_, MemberState::Starting) => 's',
+        (_, MemberState::Waiting) => 'w',
+        (_, MemberState::Down | MemberState::NoAnswer) => 'x',
+        (_, MemberState::Outside) => '-',
+    });
+    format!("{} {}", cluster.health.label(), signs.collect::<String>())
+}
+
+fn assert_story(log: &str, story: &[(u64, &str)]) {
+    let seen: Vec<_> =
+        story.iter().map(|(ms, _)| (*ms, describe(&play(log, *ms).cluster(Some(*ms))))).collect();
+    let expected: Vec<_> = story.iter().map(|(ms, state)| (*ms, (*state).to_owned())).collect();
+    assert_eq!(seen, expected);
+}
+
+#[test]
+fn the_members_of_a_new_cluster_come_up() {
+    assert_story(
+        SETUP,
+        &[
+            (100, "UNKNOWN ?????"),
+            (3_000, "NOT STARTED ....."),
+            (7_150, "STARTING swwss"),
+            (7_900, "HEALTHY +++++"),
+            (9_000, "HEALTHY Lffff"),
+        ],
+    );
+}
+
+#[test]
+fn a_drill_shows_the_election_and_the_loss_of_the_quorum() {
+    assert_story(
+        DRILL,
+        &[
+            (9_500, "HEALTHY fffLf"),
+            (10_500, "DEGRADED +++x+"),
+            (12_000, "DEGRADED fffxL"),
+            (70_000, "NO QUORUM wxwxx"),
+            (150_000, "HEALTHY Lffff"),
+        ],
+    );
+}
+
+#[test]
+fn a_replaced_member_leaves_learns_and_votes_again() {
+    assert_story(
+        REPAIR,
+        &[
+            (600, "DEGRADED ++x"),
+            (1_500, "DEGRADED ++-"),
+            (4_500, "DEGRADED ++l"),
+            (5_200, "HEALTHY +++"),
+            (6_500, "DEGRADED s++"),
+        ],
+    );
+}
+
+#[test]
+fn a_running_process_is_not_a_member_that_is_up() {
+    assert_story(DRILL, &[(1_000, "UNKNOWN ?????")]);
+}
+
+#[test]
+fn what_was_not_seen_lately_is_unknown_except_in_a_recording() {
+    let view = play(SETUP, u64::MAX);
+    let later = view.cluster(Some(view.ms + FRESH_MS + 1));
+    assert_eq!(describe(&later), "UNKNOWN ?????");
+    assert_eq!(view.cluster(None).health, ClusterHealth::Healthy);
+}

@@ -1,0 +1,134 @@
+use super::*;
+use crate::{
+    event::{By, TaskId, changes::ChangeProgress},
+    logic::{
+        findings::found,
+        record::{
+            Entry,
+            change::{PlannedChange, Voter, VoterStatus},
+        },
+        run_view::changes::ChangeStatus,
+    },
+};
+
+fn records(log: &str) -> impl Iterator<Item = Record> {
+    log.lines().map(|line| serde_json::from_str(line).unwrap())
+}
+
+/// A check of five members that has just begun.
+fn check() -> RunView {
+    let started =
+        records(include_str!("../../../tests/logs/v1-check.ndjson")).next().unwrap().event;
+    let mut view = RunView::default();
+    view.apply(&Record::new(
+        0,
+        Entry::new(
+            started,
+            Detail::Operation {
+                kind: OperationKind::Apply,
+                installs_release: false,
+                student: None,
+            },
+        ),
+    ));
+    view
+}
+
+#[test]
+fn older_logs_show_the_changes_that_version_0_2_showed() {
+    for log in [
+        include_str!("../../../tests/stored-by-7119d78/repair.ndjson"),
+        include_str!("../../../tests/stored-by-ca5c682/cluster-page.ndjson"),
+        include_str!("../../../tests/stored-by-ca5c682/exercise.ndjson"),
+        include_str!("../../../tests/stored-by-ca5c682/restore.ndjson"),
+    ] {
+        let (mut view, mut then, mut compared) = (RunView::default(), ChangeProgress::default(), 0);
+        for record in records(log) {
+            view.apply(&record);
+            then.apply(record.ms, &record.event);
+            let now =
+                view.changes.rows().iter().map(|row| format!("{} {:?}", row.change, row.status));
+            let old =
+                then.changes().iter().map(|row| format!("{} {:?}", row.description, row.status));
+            assert_eq!(now.collect::<Vec<_>>(), old.collect::<Vec<_>>(), "at {}", record.ms);
+            assert_eq!(view.changes.describe_count(), then.describe_count(), "at {}", record.ms);
+            assert_eq!(view.changes.is_verifying(), then.is_verifying(), "at {}", record.ms);
+            compared += usize::from(then.current().is_some() || then.is_verifying());
+        }
+        assert!(compared > 0);
+    }
+}
+
+#[test]
+fn changes_with_the_same_title_are_told_apart() {
+    let mut view = check();
+    let report = |view: &mut RunView, ms, serials: &[usize]| {
+        let change = |serial: &usize| PlannedChange {
+            serial: *serial,
+            title: "Restart".to_owned(),
+            differences: Vec::new(),
+            removes: None,
+        };
+        let name = view.nodes[0].plan.name.clone();
+        let voters = vec![Voter { name, status: VoterStatus::Serving }];
+        let detail = Detail::Changes { remaining: serials.iter().map(change).collect(), voters };
+        view.apply(&Record::new(ms, Entry::new(RunEvent::Unknown, detail)));
+    };
+    report(&mut view, 0, &[0, 1, 2]);
+    view.apply(&Record::new(1, RunEvent::Went));
+    report(&mut view, 10, &[2, 0, 1]);
+    report(&mut view, 15, &[2, 0, 1]);
+    report(&mut view, 30, &[1]);
+    let rows: Vec<_> =
+        view.changes.rows().iter().map(|row| (row.change.serial, row.status)).collect();
+    let (done, running) =
+        (ChangeStatus::Done { took_ms: Some(20) }, ChangeStatus::Running { since_ms: 30 });
+    assert_eq!(rows, [(2, done), (0, ChangeStatus::NotNeeded), (1, running)]);
+    let (node, task) = (view.nodes[0].plan.name.clone(), TaskId::new(Step::Start, "started"));
+    view.apply(&Record::new(31, RunEvent::TaskStarted { node, task }));
+    assert_eq!(view.changes.voters()[0].status, VoterStatus::Restarting);
+}
+
+#[test]
+fn up_is_offered_only_for_problems_that_it_fixes() {
+    let node = check().nodes[0].plan.name.clone();
+    let down = found("no-answer/failed", Some(&node), &[("reason", &"timed out")]);
+    let repairable = down.clone().with_remedy_of("no-answer/repairable");
+    let consequence = found("no-read", Some(&node), &[]);
+    let takeover = found("takeover", None, &[("nodes", &node), ("name", &"lab")]);
+    for (problems, expected) in [
+        (vec![], Repair::Complete),
+        (vec![takeover], Repair::NeedsConsent),
+        (vec![down.clone()], Repair::Nothing),
+        (vec![consequence.clone()], Repair::Nothing),
+        (vec![repairable.clone(), consequence], Repair::Complete),
+        (vec![repairable, down], Repair::Partial),
+    ] {
+        let mut view = check();
+        let (node, step, outcome) = (node.clone(), Step::Start, StepOutcome::Differs);
+        view.apply(&Record::new(
+            1,
+            RunEvent::StepEnded { node, step, outcome, took_ms: 0, by: By::Quorate },
+        ));
+        for problem in &problems {
+            view.apply(&Record::new(2, problem.clone()));
+        }
+        assert_eq!(view.repair(), expected, "{problems:?}");
+    }
+}
+
+#[test]
+fn a_new_log_is_not_decoded_as_an_old_one() {
+    let mut view = check();
+    view.apply(&Record::new(
+        1,
+        RunEvent::Found {
+            finding: found("restore-loses-writes", None, &[("revision", &1)]).finding(),
+        },
+    ));
+    assert!(!view.is_restore());
+    let mut old = RunView::default();
+    records(include_str!("../../../tests/stored-by-ca5c682/restore.ndjson"))
+        .for_each(|record| old.apply(&record));
+    assert!(old.is_restore());
+}

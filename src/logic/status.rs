@@ -1,0 +1,535 @@
+//! Interprets a poll: whether clients can write, and how many more members can fail.
+
+mod no_answer;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::no_answer::{DownCause, NoAnswer, NoAnswerKind};
+
+use crate::{
+    cluster::{Address, MemberId, fault_tolerance, quorum},
+    event::{
+        observation::{KnownMember, MemberSeen},
+        words::{all, capitalize, number},
+    },
+    logic::steps::verify::{self, measurement::nearly_full},
+};
+
+/// The result of polling all members once.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Status {
+    /// Members in cluster file order, followed by any that are only in etcd's member list.
+    pub members: Vec<MemberStatus>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct MemberStatus {
+    pub name: String,
+    pub address: Address,
+    pub response: Result<MemberSeen, NoAnswer>,
+    /// The maximum database size, if known.
+    pub quota_bytes: Option<u64>,
+    /// The diagnosis, if the member is down.
+    pub cause: Option<DownCause>,
+    #[serde(default)]
+    pub readings: Readings,
+}
+
+/// What a poll measures on the side.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Readings {
+    /// The store's revision, which every write increases by one.
+    pub revision: Option<u64>,
+    /// How long the linearizable read took.
+    pub read_us: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Health {
+    /// All members are up.
+    Healthy,
+    /// Clients can write, but not all members are up.
+    Degraded,
+    /// Clients cannot write.
+    NoWrites,
+    /// No member could be queried.
+    Unknown,
+}
+
+impl Health {
+    /// A stable identifier for machine-readable output.
+    #[must_use]
+    pub fn id(self) -> &'static str {
+        match self {
+            Self::Healthy => "healthy",
+            Self::Degraded => "degraded",
+            Self::NoWrites => "no-writes",
+            Self::Unknown => "unknown",
+        }
+    }
+}
+
+impl MemberStatus {
+    /// Whether the member served a linearizable read.
+    #[must_use]
+    pub fn is_up(&self) -> bool {
+        self.response.as_ref().is_ok_and(|seen| seen.reads)
+    }
+
+    /// Why the member does not count as up, as a lower-case clause.
+    #[must_use]
+    pub fn problem(&self) -> Option<String> {
+        match &self.response {
+            Err(why) => Some(why.to_string()),
+            Ok(_) if self.is_learner() => Some("it is a learner, and has no vote yet".to_owned()),
+            Ok(seen) => (!seen.reads).then(|| "it answers, but has no quorum".to_owned()),
+        }
+    }
+
+    /// Learners refuse linearizable reads by design.
+    #[must_use]
+    pub fn is_learner(&self) -> bool {
+        self.response.as_ref().is_ok_and(MemberSeen::is_learner)
+    }
+
+    /// Whether the member answers, but its status is available only over SSH, or with a password.
+    #[must_use]
+    pub fn needs_login(&self) -> bool {
+        self.fails_with(NoAnswerKind::NeedsLogin) || self.fails_with(NoAnswerKind::NeedsPassword)
+    }
+
+    /// Whether the member's certificate has expired. etcd may still be running.
+    fn has_expired(&self) -> bool {
+        self.fails_with(NoAnswerKind::Expired)
+    }
+
+    #[must_use]
+    pub fn fails_with(&self, kind: NoAnswerKind) -> bool {
+        self.response.as_ref().is_err_and(|error| error.kind == kind)
+    }
+
+    /// Whether nothing changed that a page shows as a fault. Times and sizes differ in every poll.
+    fn has_same_state(&self, other: &Self) -> bool {
+        let state = |member: &Self| {
+            let seen = member
+                .response
+                .clone()
+                .map(|seen| (seen.reads, seen.leader, seen.errors, seen.knows));
+            (seen, member.cause.as_ref().map(|cause| (cause.message.clone(), cause.can_start)))
+        };
+        state(self) == state(other)
+    }
+
+    fn has_alarm(&self, kind: &str) -> bool {
+        self.response.as_ref().is_ok_and(|seen| seen.has_alarm(kind))
+    }
+}
+
+/// The headline for a healthy cluster with this many voters.
+#[must_use]
+pub fn healthy_headline(voters: usize) -> String {
+    healthy_sentences(voters).join(" ")
+}
+
+/// The state of a healthy cluster, and what it means.
+#[must_use]
+pub fn healthy_sentences(voters: usize) -> [String; 2] {
+    let is = if voters == 1 { "is" } else { "are" };
+    let tolerance = match fault_tolerance(voters) {
+        0 => "None may fail.".to_owned(),
+        spare => format!("You can lose {}.", number(spare)),
+    };
+    [format!("{} {is} up.", capitalize(&all(voters, "member"))), tolerance]
+}
+
+impl Status {
+    /// The member list: from a consistent read, or the longest that any member knows.
+    pub(crate) fn member_list(&self) -> &[KnownMember] {
+        let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
+        let newest = seen.max_by_key(|seen| (seen.reads, seen.knows.len()));
+        newest.map(|seen| seen.knows.as_slice()).unwrap_or_default()
+    }
+
+    /// Turns the responses of members that are not part of the majority's cluster into errors.
+    pub(crate) fn exclude_strangers(&mut self) {
+        let all = || self.members.iter().filter_map(|member| member.response.as_ref().ok());
+        let support = |seen: &&MemberSeen| {
+            let same = all().filter(|other| other.cluster == seen.cluster);
+            let followers = same.clone().filter(|other| other.reads && other.leader == seen.leader);
+            (same.count(), seen.reads, followers.count(), seen.knows.len())
+        };
+        let Some(ours) = all().max_by_key(support).cloned() else { return };
+        for member in &mut self.members {
+            let Ok(seen) = &member.response else { continue };
+            // During an election the leaders differ too, but all members know each other.
+            let knows_leader = seen.knows.iter().any(|known| Some(known.id) == ours.leader);
+            if seen.cluster != ours.cluster {
+                let message = format!("it belongs to another cluster, {}", seen.cluster);
+                member.response = Err(NoAnswer::new(NoAnswerKind::Stranger, message));
+            } else if seen.reads && ours.reads && seen.leader != ours.leader && !knows_leader {
+                let message = "it has split off, and has its own leader";
+                member.response = Err(NoAnswer::new(NoAnswerKind::Stranger, message));
+            }
+        }
+    }
+
+    /// Reduces an expired certificate to its symptom, for a user who is to find that out.
+    pub(crate) fn conceal_expiry(&mut self) {
+        for member in self.members.iter_mut().filter(|member| member.has_expired()) {
+            member.response = Err(NoAnswer::new(NoAnswerKind::Other, "the TLS handshake fails"));
+        }
+    }
+
+    /// Whether this poll shows what `earlier` showed.
+    #[must_use]
+    pub fn has_same_state(&self, earlier: &Self) -> bool {
+        self.members.len() == earlier.members.len()
+            && self.members.iter().zip(&earlier.members).all(|(now, then)| now.has_same_state(then))
+    }
+
+    /// The highest share of its quota that a database uses, in percent, if it is nearly full.
+    #[must_use]
+    pub fn nearly_full(&self) -> Option<u64> {
+        let usage = self.members.iter().filter_map(|member| {
+            nearly_full(member.response.as_ref().ok()?.db_bytes, member.quota_bytes)
+        });
+        usage.max().filter(|_| !self.is_full())
+    }
+
+    /// The number of voting members. Falls back to the cluster file if no member responded.
+    fn voters(&self) -> usize {
+        match self.member_list().iter().filter(|known| !known.learner).count() {
+            0 => self.members.len(),
+            voters => voters,
+        }
+    }
+
+    /// Counts the responding voters that match a predicate.
+    fn count_voters(&self, predicate: impl Fn(&MemberStatus) -> bool) -> usize {
+        let learners = self.member_list().iter().filter(|known| known.learner);
+        let learners: BTreeSet<MemberId> = learners.map(|known| known.id).collect();
+        let is_voter = |seen: &MemberSeen| !learners.contains(&seen.id);
+        let voters =
+            self.members.iter().filter(|member| member.response.as_ref().is_ok_and(is_voter));
+        voters.filter(|member| predicate(member)).count()
+    }
+
+    /// Whether an alarm is blocking writes.
+    #[must_use]
+    pub fn has_alarm(&self) -> bool {
+        self.is_full() || self.members.iter().any(|member| member.has_alarm("CORRUPT"))
+    }
+
+    /// Whether the database has reached its quota.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.members.iter().any(|member| member.has_alarm("NOSPACE"))
+    }
+
+    /// All certificates have expired: no client can connect, even if the members are up.
+    #[must_use]
+    pub fn has_expired(&self) -> bool {
+        self.members.iter().all(MemberStatus::has_expired)
+    }
+
+    /// etcd refused a read because the certificate's user lacks the permission.
+    #[must_use]
+    pub fn has_authentication(&self) -> bool {
+        let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
+        seen.flat_map(|seen| &seen.errors).any(|error| error == verify::AUTH_ENABLED)
+    }
+
+    /// How many more members may fail before writes stop.
+    #[must_use]
+    pub fn spare_voters(&self) -> usize {
+        self.count_voters(MemberStatus::is_up).saturating_sub(quorum(self.voters()))
+    }
+
+    #[must_use]
+    pub fn health(&self) -> Health {
+        if self.members.iter().all(|member| member.response.is_err()) {
+            let down = |member: &MemberStatus| {
+                member.fails_with(NoAnswerKind::NotListening) || member.has_expired()
+            };
+            let needed = quorum(self.members.len());
+            let too_many = self.members.iter().filter(|member| down(member)).count() >= needed;
+            return if too_many { Health::NoWrites } else { Health::Unknown };
+        }
+        let up = self.count_voters(MemberStatus::is_up);
+        if up == 0 || self.has_alarm() {
+            return Health::NoWrites;
+        }
+        let all = up == self.voters() && self.members.iter().all(MemberStatus::is_up);
+        if all { Health::Healthy } else { Health::Degraded }
+    }
+
+    /// Summarizes the cluster's health in a sentence or two.
+    #[must_use]
+    pub fn headline(&self) -> String {
+        self.sentences().join(" ").trim_end().to_owned()
+    }
+
+    /// The cluster's state, and what it means for clients unless that goes without saying.
+    #[must_use]
+    pub fn sentences(&self) -> [String; 2] {
+        match self.health() {
+            Health::Healthy => healthy_sentences(self.voters()),
+            Health::Degraded => {
+                let tolerance = match self.spare_voters() {
+                    0 => ", but no other member may fail".to_owned(),
+                    1 => "; you can lose one more member".to_owned(),
+                    spare => format!("; you can lose {} more members", number(spare)),
+                };
+                [self.describe_unavailable(), format!("Writes still work{tolerance}.")]
+            }
+            Health::NoWrites => [self.why_no_writes(), String::new()],
+            Health::Unknown
+                if self.members.iter().any(|m| m.fails_with(NoAnswerKind::NeedsPassword)) =>
+            {
+                [
+                    "etcd answers, but its status needs a user and password.".to_owned(),
+                    String::new(),
+                ]
+            }
+            Health::Unknown if self.members.iter().any(MemberStatus::needs_login) => {
+                ["etcd answers, but its status needs an SSH login.", "Run `quorate check`."]
+                    .map(String::from)
+            }
+            Health::Unknown => ["No member answers.".to_owned(), String::new()],
+        }
+    }
+
+    /// A sentence that names the members that are not up.
+    fn describe_unavailable(&self) -> String {
+        let unavailable: Vec<_> = self.members.iter().filter(|member| !member.is_up()).collect();
+        let names: Vec<_> = unavailable.iter().map(|member| member.name.as_str()).collect();
+        let down = |member: &&MemberStatus| member.fails_with(NoAnswerKind::NotListening);
+        let isolated = |member: &&MemberStatus| member.response.is_ok();
+        let is_stranger = |member: &&MemberStatus| member.fails_with(NoAnswerKind::Stranger);
+        let predicate =
+            match (unavailable.iter().all(down), unavailable.iter().all(isolated), names.len()) {
+                (true, _, 1) => "is down",
+                (true, ..) => "are down",
+                (.., 1) if unavailable.iter().all(is_stranger) => "runs a separate cluster",
+                _ if unavailable.iter().all(is_stranger) => "are not part of this cluster",
+                (.., 1) if unavailable.iter().all(|member| member.is_learner()) => "is a learner",
+                _ if unavailable.iter().any(|member| member.is_learner()) => "do not serve clients",
+                (_, true, _) => "cannot reach the others",
+                _ if unavailable.iter().all(|member| member.needs_login()) => {
+                    "cannot be checked without SSH"
+                }
+                (.., 1) => "does not answer",
+                _ => "do not answer",
+            };
+        let expired = unavailable.iter().all(|member| member.has_expired());
+        match names.as_slice() {
+            [] => "Not all members could be asked.".to_owned(),
+            [one] if expired => format!("{one}'s certificate has expired."),
+            [one] => format!("{one} {predicate}."),
+            [first @ .., last] if expired => {
+                format!("The certificates of {} and {last} have expired.", first.join(", "))
+            }
+            [first @ .., last] => format!("{} and {last} {predicate}.", first.join(", ")),
+        }
+    }
+
+    fn why_no_writes(&self) -> String {
+        let alarm = |kind| self.members.iter().any(|member| member.has_alarm(kind));
+        if alarm("NOSPACE") {
+            return "No writes: the database is full.".to_owned();
+        }
+        if alarm("CORRUPT") {
+            return "No writes: the members' data differs.".to_owned();
+        }
+        if self.has_expired() {
+            return "No client can connect: the members' certificates have expired.".to_owned();
+        }
+        let (voters, responding) = (self.voters(), self.count_voters(|_| true));
+        let needed = quorum(voters);
+        if responding >= needed {
+            return "No writes: the members have no leader. They may not reach each other."
+                .to_owned();
+        }
+        let (only, are) = match responding {
+            0 => ("none".to_owned(), "is"),
+            1 => ("only one".to_owned(), "is"),
+            _ => (format!("only {}", number(responding)), "are"),
+        };
+        let need = if needed == 1 { "is" } else { "are" };
+        format!(
+            "No writes: {only} of {} members {are} up, and {} {need} needed.",
+            number(voters),
+            number(needed)
+        )
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+    use crate::cluster::{ClusterId, EtcdVersion};
+
+    pub(crate) fn no_answer(kind: NoAnswerKind) -> Result<bool, NoAnswer> {
+        Err(NoAnswer::new(kind, "no answer"))
+    }
+
+    /// Builds a status with one member per entry: `Ok(true)` is up, `Ok(false)` has no quorum, and
+    /// `Err` does not respond.
+    pub(crate) fn status(said: &[Result<bool, NoAnswer>]) -> Status {
+        let known = |n: usize| KnownMember {
+            id: MemberId(n as u64),
+            name: format!("n{n}"),
+            peer_urls: Vec::new(),
+            client_urls: Vec::new(),
+            learner: false,
+        };
+        let list: Vec<_> = (1..=said.len()).map(known).collect();
+        let member_status = |(index, said): (usize, &Result<bool, NoAnswer>)| {
+            let name = format!("n{}", index + 1);
+            let seen = |reads| MemberSeen {
+                node: name.parse().unwrap(),
+                cluster: ClusterId(1),
+                id: MemberId(index as u64 + 1),
+                leader: Some(MemberId(1)),
+                term: 2,
+                version: EtcdVersion::new(3, 6, 17),
+                db_bytes: 0,
+                reads,
+                took_us: 0,
+                knows: list.clone(),
+                errors: Vec::new(),
+            };
+            let address = format!("10.0.0.{}", index + 1).parse().unwrap();
+            MemberStatus {
+                address,
+                response: said.clone().map(seen),
+                name,
+                quota_bytes: None,
+                cause: None,
+                readings: Readings::default(),
+            }
+        };
+        Status { members: said.iter().enumerate().map(member_status).collect() }
+    }
+
+    #[test]
+    fn the_headline_describes_cluster_health() {
+        let up = || Ok(true);
+        let down = || no_answer(NoAnswerKind::NotListening);
+        let unavailable = || no_answer(NoAnswerKind::TimedOut);
+        let no_login = || no_answer(NoAnswerKind::NeedsLogin);
+        let expired = || no_answer(NoAnswerKind::Expired);
+        let cases = [
+            (vec![up(); 5], Health::Healthy, "All five members are up. You can lose two."),
+            (vec![up(); 2], Health::Healthy, "Both members are up. None may fail."),
+            (vec![up()], Health::Healthy, "The member is up. None may fail."),
+            (
+                vec![up(), up(), up(), down(), up()],
+                Health::Degraded,
+                "n4 is down. Writes still work; you can lose one more member.",
+            ),
+            (
+                vec![up(), unavailable(), up(), down(), up()],
+                Health::Degraded,
+                "n2 and n4 do not answer. Writes still work, but no other member may fail.",
+            ),
+            (
+                vec![Ok(false), Ok(false), down(), down(), down()],
+                Health::NoWrites,
+                "No writes: only two of five members are up, and three are needed.",
+            ),
+            (
+                vec![down(); 3],
+                Health::NoWrites,
+                "No writes: none of three members is up, and two are needed.",
+            ),
+            (
+                vec![Ok(false); 3],
+                Health::NoWrites,
+                "No writes: the members have no leader. They may not reach each other.",
+            ),
+            (
+                vec![up(), up(), Ok(false)],
+                Health::Degraded,
+                "n3 cannot reach the others. Writes still work, but no other member may fail.",
+            ),
+            (
+                vec![up(), up(), up(), expired(), up()],
+                Health::Degraded,
+                "n4's certificate has expired. Writes still work; you can lose one more member.",
+            ),
+            (
+                vec![expired(), up(), up(), expired(), up()],
+                Health::Degraded,
+                "The certificates of n1 and n4 have expired. Writes still work, but no other member may fail.",
+            ),
+            (
+                vec![expired(); 3],
+                Health::NoWrites,
+                "No client can connect: the members' certificates have expired.",
+            ),
+            (
+                vec![no_login(); 3],
+                Health::Unknown,
+                "etcd answers, but its status needs an SSH login. Run `quorate check`.",
+            ),
+            (vec![unavailable(); 3], Health::Unknown, "No member answers."),
+        ];
+        for (responses, health, headline) in cases {
+            let status = status(&responses);
+            assert_eq!((status.health(), status.headline().as_str()), (health, headline));
+        }
+    }
+
+    /// The headline and health after `change` to the third of three healthy members.
+    fn with_third(change: impl FnOnce(&mut MemberSeen)) -> (String, Health) {
+        let mut status = status(&[Ok(true), Ok(true), Ok(true)]);
+        change(status.members[2].response.as_mut().unwrap());
+        status.exclude_strangers();
+        (status.headline(), status.health())
+    }
+
+    #[test]
+    fn a_member_with_another_cluster_id_or_its_own_leader_is_not_up() {
+        let separate =
+            "n3 runs a separate cluster. Writes still work, but no other member may fail.";
+        let expected = (separate.to_owned(), Health::Degraded);
+        assert_eq!(with_third(|seen| seen.cluster = ClusterId(2)), expected);
+        let split_off = |seen: &mut MemberSeen| {
+            seen.leader = Some(seen.id);
+            seen.knows.drain(..2);
+        };
+        assert_eq!(with_third(split_off), expected);
+        let election = with_third(|seen| seen.leader = Some(seen.id));
+        assert_eq!(election.1, Health::Healthy);
+    }
+
+    #[test]
+    fn a_learner_is_called_a_learner() {
+        let (headline, _) = with_third(|seen| (seen.reads, seen.knows[2].learner) = (false, true));
+        assert!(headline.starts_with("n3 is a learner."), "{headline}");
+    }
+
+    #[test]
+    fn a_database_is_nearly_full_above_80_percent_of_a_known_quota() {
+        for (quota, expected) in
+            [(Some(1000), Some(90)), (Some(1125), None), (Some(0), None), (None, None)]
+        {
+            let mut status = status(&[Ok(true)]);
+            status.members[0].response.as_mut().unwrap().db_bytes = 900;
+            status.members[0].quota_bytes = quota;
+            assert_eq!(status.nearly_full(), expected, "{quota:?}");
+        }
+    }
+
+    #[test]
+    fn a_full_database_blocks_writes_with_all_members_up() {
+        let mut full = status(&[Ok(true), Ok(true), Ok(true)]);
+        let seen = full.members[0].response.as_mut().unwrap();
+        seen.errors.push("memberID:1 alarm:NOSPACE ".to_owned());
+        assert_eq!(full.health(), Health::NoWrites);
+        assert_eq!(full.headline(), "No writes: the database is full.");
+    }
+}

@@ -1,0 +1,50 @@
+//! Builds the tasks of each step from a node's facts and [`NodeInputs`]. This module does no I/O.
+
+pub mod assignment;
+pub mod backup;
+pub mod certificates;
+pub mod configure;
+mod context;
+pub mod defragment;
+mod existing;
+pub(crate) mod files;
+pub mod firewall;
+mod inputs;
+pub mod install;
+pub mod members;
+mod node_files;
+pub mod node_lock;
+pub mod preflight;
+pub(crate) mod recover;
+pub mod request;
+pub mod reset;
+pub mod start;
+pub(crate) mod switch;
+#[cfg(test)]
+mod tests;
+pub mod verify;
+
+pub use self::{
+    assignment::Assignment,
+    context::NodeContext,
+    existing::{ExistingCluster, Role},
+    inputs::{NodeInputs, SurveyedNode},
+    node_files::{ClientFiles, NodeFiles},
+    preflight::cross_node::check_across_nodes,
+    request::{Consents, Operation, OperationKind, Request},
+};
+use crate::{event::Step, logic::script::Task};
+
+/// Returns a step's tasks for a node of a new cluster, in order. Preflight and verify have none.
+#[must_use]
+pub fn setup_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
+    match step {
+        // The engine schedules membership and drill tasks individually.
+        Step::Preflight | Step::Members | Step::Verify | Step::Drill => Vec::new(),
+        Step::Certificates => certificates::tasks(node),
+        Step::Install => install::tasks(node),
+        Step::Configure => configure::tasks(node),
+        Step::Start => start::tasks(node),
+        Step::Reset => reset::tasks(node),
+    }
+}

@@ -1,0 +1,75 @@
+//! A node's part in a change to an existing cluster.
+
+use crate::{
+    cluster::EtcdVersion,
+    event::Step,
+    logic::{
+        plan::{Action, CaStage, Change, ChangeKind},
+        script::Task,
+        survey::records::{FileVersion, ReplacedValue, RestoreRecord},
+    },
+};
+
+/// One node's work in a round.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Assignment {
+    pub kind: ChangeKind,
+    pub actions: Vec<Action>,
+    pub ca_stage: CaStage,
+    /// The CA certificates that members accept beside the new one, as PEM.
+    pub old_cas: String,
+    /// The release to install. `None`: the node keeps its etcd.
+    pub version: Option<EtcdVersion>,
+    /// A request that this node sends to the cluster, and what follows from it.
+    pub request: Vec<Task>,
+    /// The file version to record on the node when the change ends.
+    pub file: Option<FileVersion>,
+    /// The values that this file and earlier ones have replaced, to record with it.
+    pub replaced: Vec<ReplacedValue>,
+    /// Set if the change restores data.
+    pub restore: Option<RestoreRecord>,
+    /// etcd refuses the node's data, so a recovery continues with only its database.
+    pub salvages: bool,
+    /// When the run started.
+    pub run_unix: Option<i64>,
+}
+
+impl Assignment {
+    #[must_use]
+    pub fn new(change: &Change, actions: Vec<Action>) -> Self {
+        let Change { kind, ca_stage, version, .. } = *change;
+        Self {
+            kind,
+            actions,
+            ca_stage,
+            old_cas: String::new(),
+            version,
+            request: Vec::new(),
+            file: None,
+            replaced: Vec::new(),
+            restore: None,
+            salvages: false,
+            run_unix: None,
+        }
+    }
+
+    pub fn steps(&self) -> impl Iterator<Item = Step> {
+        self.actions.iter().map(|action| step_of(*action))
+    }
+}
+
+/// The step under which an action is shown.
+#[must_use]
+pub fn step_of(action: Action) -> Step {
+    match action {
+        Action::WriteCaFiles | Action::WriteCertificates | Action::RollBack => Step::Certificates,
+        Action::Download | Action::Install | Action::InstallTools => Step::Install,
+        Action::Start
+        | Action::StartAlone
+        | Action::Switch
+        | Action::Enable
+        | Action::FinishRestore => Step::Start,
+        _ if action.is_request() => Step::Members,
+        _ => Step::Configure,
+    }
+}

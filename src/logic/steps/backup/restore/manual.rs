@@ -1,0 +1,119 @@
+//! The tasks of a restore, split into single commands for a user who does it by hand.
+
+use super::{FAILURE, STAGE_TASK, staged_dir, staged_variables};
+use crate::{
+    cluster::{EtcdVersion, Identity},
+    event::Step,
+    logic::{
+        script::{
+            Script, Task,
+            layout::{self, quoted_data_dir},
+            quote,
+        },
+        steps::{
+            NodeContext,
+            backup::{shell, snapshot::Snapshot},
+            configure::data_dir,
+        },
+        survey::{records::RestoreRecord, wal},
+    },
+};
+
+/// In root's home, where the user's shell opens.
+const SNAPSHOT_FILE: &str = "/root/snapshot.db";
+
+fn task(name: &str, title: &str, probe: impl Into<String>, change: Script) -> Task {
+    Task::new(Step::Configure, name, title, Script::new(probe), change)
+}
+
+fn user_task(name: &str, title: &str, probe: impl Into<String>, command: String) -> Task {
+    task(name, title, probe, Script::new(format!("{command}\n"))).with_command(command)
+}
+
+/// Replaces [`super::stage`].
+#[must_use]
+pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot) -> Vec<Task> {
+    let file = Script::builder()
+        .include(shell::for_member(node, FAILURE))
+        .var("file", SNAPSHOT_FILE)
+        .var("checksum", &snapshot.file.digest);
+    let is_uploaded = file.clone().line(
+        r#"[ "$(checksum_in "$file" 2>/dev/null)" = "$checksum" ] || { echo 'quorate is copying it'; exit 1; }"#,
+    );
+    let upload = file.line(r#"require_upload "$file" "$checksum""#).build();
+    let upload = upload.with_upload(snapshot.file.clone(), SNAPSHOT_FILE);
+    let members = node.cluster.members.iter().map(|member| (member.name.clone(), member.address));
+    let id = Identity::of(&record.token, members).members.get(&node.member.name).copied();
+    let staged = staged_variables(node, record);
+    let is_restored = staged
+        .clone()
+        .var("ids_hex", id.map_or("none".to_owned(), |id| wal::ids_hex(id, record.cluster)))
+        .include(include_str!("probe_restored.sh"));
+    let is_owned = staged.clone().include(include_str!("probe_owner.sh"));
+    let chown = format!("chown -R etcd:etcd {}", quote(&staged_dir(node.cluster)));
+    let mark = staged.clone().line(r#"mkdir "$staged/$token""#).build();
+    let title = "Restore the snapshot beside the current data";
+    vec![
+        task("snapshot", "Copy the snapshot", is_uploaded, upload),
+        user_task(STAGE_TASK, title, is_restored, restore_command(node, record, snapshot)),
+        user_task("restore-owner", "Give the restored data to etcd", is_owned, chown),
+        task(
+            "restore-complete",
+            "Mark the restored data as complete",
+            staged.line(r#"[ -d "$staged/$token" ]"#),
+            mark,
+        ),
+    ]
+}
+
+fn restore_command(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot) -> String {
+    let version = node.release().or(node.facts.installed);
+    // The offline commands moved to etcdutl in 3.5.
+    let has_etcdutl = version.is_some_and(|version| version >= EtcdVersion::new(3, 5, 0));
+    let tool = if has_etcdutl { "etcdutl" } else { "etcdctl" };
+    // A release may be unpacked, but not in use yet.
+    let tool = node.release().map_or(tool.to_owned(), |own| layout::program_path(Some(own), tool));
+    let api = if version < Some(EtcdVersion::new(3, 4, 0)) { "ETCDCTL_API=3 " } else { "" };
+    let bump = if version.is_some_and(EtcdVersion::can_bump_revision) {
+        let revisions = record.revision.saturating_sub(snapshot.content.revision);
+        format!(" --bump-revision {revisions} --mark-compacted")
+    } else {
+        String::new()
+    };
+    format!(
+        "{api}{tool} snapshot restore {SNAPSHOT_FILE} --name {} --data-dir {} \
+         --initial-cluster-token {} --initial-advertise-peer-urls {}{bump} --initial-cluster {}",
+        node.member.name,
+        quote(&staged_dir(node.cluster)),
+        record.token,
+        node.member.address.peer_url(),
+        node.cluster.initial_cluster(),
+    )
+}
+
+/// Replaces `exchange`, the task from [`super::replace_data`].
+#[must_use]
+pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord, exchange: Task) -> Vec<Task> {
+    let (data, staged) = (quoted_data_dir(node.cluster), staged_dir(node.cluster));
+    let staged = quote(&staged);
+    let is_aside = Script::builder()
+        .line(format!("[ -e {data}/member ] || exit 0"))
+        .subshell(&exchange.probe.text, ">/dev/null && exit 0")
+        .line(format!("echo {data}/member has the old data; exit 1"));
+    let write_record = record.write_function().line("set -e").line("record_restore").build();
+    let remove_staged = Script::new(format!("rm -r {staged}\n"));
+    let (stop, move_aside) =
+        ("systemctl stop etcd".to_owned(), data_dir::move_aside_command(node.cluster));
+    vec![
+        user_task("stopped", "Stop etcd", include_str!("probe_stopped.sh"), stop),
+        user_task("old-data", "Move the old data aside", is_aside, move_aside),
+        task("restore-record", "Record the restore", record.probe_script(), write_record),
+        exchange.with_command(format!("mv {staged}/member {data}/")),
+        task(
+            "restore-cleanup",
+            "Remove the empty folder",
+            format!("[ ! -e {staged} ]\n"),
+            remove_staged,
+        ),
+    ]
+}

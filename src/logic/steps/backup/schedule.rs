@@ -1,0 +1,123 @@
+//! The systemd timer with which each node backs up its member, even while this computer is off.
+
+use super::{save, shell};
+use crate::{
+    cluster::{Digest, backup::BackupPolicy},
+    event::Step,
+    logic::{
+        script::{
+            Script, Task,
+            layout::{BACKUP_LEDGER, BACKUP_SCRIPT as SCRIPT, STATE_DIR},
+            quote,
+        },
+        steps::{
+            NodeContext,
+            files::{cat, write_atomically},
+        },
+    },
+};
+
+pub const TASK_NAME: &str = "backup-schedule";
+const SERVICE: &str = "/etc/systemd/system/quorate-backup.service";
+pub(crate) const TIMER: &str = "/etc/systemd/system/quorate-backup.timer";
+
+fn status_file() -> String {
+    format!("{STATE_DIR}/backup")
+}
+
+/// Prints the line that [`crate::logic::survey::records::TimerState`] parses.
+#[must_use]
+pub fn read_state() -> Script {
+    Script::new(format!("cat {} 2>/dev/null || :\n", status_file()))
+}
+
+/// Installs the timer, or removes one that the cluster file no longer has.
+#[must_use]
+pub fn task(node: &NodeContext<'_>) -> Option<Task> {
+    match &node.inputs.etcd.backup {
+        Some(policy) => Some(install(node, policy)),
+        None => node.facts.backup_timer.is_some().then(|| remove(Step::Configure)),
+    }
+}
+
+fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
+    let BackupPolicy { schedule, keep, dir, .. } = policy;
+    let service = format!(
+        "[Unit]\nDescription=Back up etcd\nAfter=etcd.service\nRequiresMountsFor={dir}\n\n\
+         [Service]\nType=oneshot\nUser=root\nExecStart={SCRIPT}\nTimeoutStartSec=6h\nNice=10\nIOSchedulingPriority=7\n"
+    );
+    let timer = format!(
+        "[Unit]\nDescription=Back up etcd on a schedule\n\n\
+         [Timer]\nOnCalendar={schedule}\nPersistent=true\nAccuracySec=5s\n\n[Install]\nWantedBy=timers.target\n"
+    );
+    let files = [
+        (SCRIPT, "0700", script(node, policy)),
+        (SERVICE, "0644", service),
+        (TIMER, "0644", timer),
+    ];
+    let digest = Digest::of(
+        files.iter().map(|(.., content)| content.as_str()).collect::<String>().as_bytes(),
+    );
+    let probe = Script::builder()
+        .var("sha256", digest)
+        .var("status_file", status_file())
+        .var("policy", format!("{schedule}, keep {keep} in {dir}"))
+        .args([SCRIPT, SERVICE, TIMER])
+        .include(include_str!("probe_schedule.sh"));
+    let [script, service, timer] = files.map(|(path, mode, content)| {
+        write_atomically(path, "root:root", mode, node.facts, |temp| cat(&content, temp))
+    });
+    let change = Script::builder()
+        .line(format!("systemd-analyze calendar {} || exit 1", quote(schedule)))
+        .var("script", SCRIPT)
+        .var("ledger", BACKUP_LEDGER)
+        .include(include_str!("start_ledger.sh"))
+        .include(script)
+        .line(format!("{SCRIPT} --reschedule"))
+        .include(service)
+        .include(timer)
+        .line("systemctl enable -q quorate-backup.timer")
+        .line("systemctl restart quorate-backup.timer");
+    Task::new(Step::Configure, TASK_NAME, "Schedule backups", probe.build(), change.build())
+        .with_undo(remove(Step::Configure).change.text)
+}
+
+/// [`crate::logic::survey::records::InstalledSchedule`] parses the variables at the top.
+fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
+    format!(
+        "#!/bin/sh\n# Backs up this node's etcd. quorate writes this file from [backup] in the cluster file.\n\
+         umask 077\nexport LC_ALL=C\n\
+         schedule='{}' keep={} status_file={}\nprefix={}\nfile={}\nafter={}\n\
+         ledger={BACKUP_LEDGER} gets_copy={}\n{}\n{}",
+        policy.schedule,
+        policy.keep,
+        status_file(),
+        save::prefix(node),
+        save::path(node, "scheduled"),
+        quote(after_command(policy).as_deref().unwrap_or(":")),
+        if after_command(policy) == policy.after { "''" } else { "yes" },
+        shell::for_timer(node),
+        include_str!("scheduled.sh"),
+    )
+}
+
+/// The `after` command as it runs. One that does not name the backup gets a disposable copy as its
+/// last argument: `cp -t DIR` needs that, and `tee -a LOG` would damage the original.
+#[must_use]
+pub fn after_command(policy: &BackupPolicy) -> Option<String> {
+    let command = policy.after.as_ref()?;
+    let names_backup = ["$1", "${1", "$@"].iter().any(|word| command.contains(word));
+    Some(if names_backup { command.clone() } else { format!("{command} \"$backup_copy\"") })
+}
+
+/// Removes the timer. The backups stay.
+#[must_use]
+pub fn remove(step: Step) -> Task {
+    let status = status_file();
+    let probe =
+        format!("[ ! -e {status} ] || {{ echo 'scheduled backups should stop'; exit 1; }}\n");
+    let change = Script::builder()
+        .args([SCRIPT, SERVICE, TIMER, &status])
+        .include(include_str!("remove_schedule.sh"));
+    Task::new(step, TASK_NAME, "Stop the scheduled backups", Script::new(probe), change.build())
+}

@@ -1,0 +1,81 @@
+//! Shell functions for the scripts that work with a member's database.
+
+use std::time::Duration;
+
+use crate::{
+    cluster::{Cluster, Etcd, backup::DEFAULT_DIR},
+    logic::{
+        script::{
+            LOGGED_IN, Script,
+            layout::{self, CA, MIN_FREE_KIB, client_pair},
+            quote,
+        },
+        steps::NodeContext,
+        survey::{Facts, inspect, local_etcd, process::Process},
+    },
+};
+
+/// Defines the shell functions `checksum_in`, `matches_checksum` and `is_intact`.
+pub(super) const VERIFY: &str = include_str!("verify.sh");
+
+/// For `copy_database`, which the timer never calls.
+const CMP: &str = include_str!("cmp.sh");
+
+/// Enough to pass over a database several times, at the 3 MB/s of an overloaded machine.
+pub(crate) fn timeout(db_bytes: Option<u64>) -> Duration {
+    db_bytes.map_or(Duration::from_hours(4), |bytes| Duration::from_secs(900 + 2 * (bytes >> 20)))
+}
+
+pub(in crate::logic::steps) fn backup_dir(etcd: &Etcd) -> &str {
+    etcd.backup.as_ref().map_or(DEFAULT_DIR, |policy| &policy.dir)
+}
+
+/// The functions for a member with quorate's files. `fail` prints `failure` before its reason.
+pub(crate) fn for_member(node: &NodeContext<'_>, failure: &str) -> String {
+    let etcdctl = layout::program_path(node.release(), "etcdctl");
+    let ctl = format!("logged_in {etcdctl} {}", connection_flags(node));
+    let (data, tools) =
+        (layout::quoted_data_dir(node.cluster), layout::program_path(node.release(), ""));
+    [LOGGED_IN, CMP].concat() + &functions(&data, &tools, &ctl, failure)
+}
+
+/// The functions for the timer, which has no password for etcd.
+pub(super) fn for_timer(node: &NodeContext<'_>) -> String {
+    let ctl = format!("tool etcdctl {}", connection_flags(node));
+    // Both places, so that an upgrade does not change the script.
+    functions(&layout::quoted_data_dir(node.cluster), "/opt/etcd/current:/usr/bin", &ctl, "")
+}
+
+fn connection_flags(node: &NodeContext<'_>) -> String {
+    let [cert, key] = client_pair(&node.inputs.etcd);
+    let url = node.member.address.client_url();
+    format!("--endpoints '{url}' --cacert {CA} --cert {cert} --key {key}")
+}
+
+/// The functions for any etcd, with the paths and certificates of its running process.
+pub(in crate::logic::steps) fn for_process(
+    cluster: &Cluster,
+    facts: &Facts,
+    failure: &str,
+) -> String {
+    let data = facts.data_dir(cluster).to_string_lossy();
+    let installed = || layout::program_path(facts.upstream, "");
+    let tools = facts.process.as_ref().map_or_else(installed, Process::program_dir);
+    local_etcd::process_ctl(facts)
+        .include(CMP)
+        .include(functions(&quote(&data), &tools, "process_ctl", failure))
+        .into()
+}
+
+/// The timer's script on the nodes contains these lines. Any change makes `up` rewrite it.
+fn functions(data: &str, tools: &str, ctl: &str, failure: &str) -> String {
+    let tools = quote(tools.trim_end_matches('/'));
+    Script::builder()
+        .line(format!("data={data} tools={tools} reserve_kib={MIN_FREE_KIB}"))
+        .line(format!(r#"own_ctl() {{ {ctl} "$@"; }}"#))
+        .line(format!(r#"fail() {{ echo "{failure}$*" >&2; exit 1; }}"#))
+        .include(inspect::REVISION)
+        .include(VERIFY)
+        .include(include_str!("shell.sh"))
+        .into()
+}

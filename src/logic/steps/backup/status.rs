@@ -1,0 +1,235 @@
+//! Which backups exist, and whether the scheduled ones work.
+
+use std::fmt::Display;
+
+use serde::Serialize;
+
+use crate::{
+    base::units::age,
+    cluster::MemberName,
+    event::words::count,
+    logic::{
+        findings::{Diagnosis, found},
+        survey::records::TimerState,
+    },
+};
+
+/// How long a scheduled backup and its `after` command may take before it counts as overdue.
+const GRACE_SECS: i64 = 3600;
+
+impl TimerState {
+    /// The warning for a node that lacks the timer in the cluster file.
+    #[must_use]
+    pub fn missing(node: &MemberName) -> Diagnosis {
+        found("backups-not-scheduled", Some(node), &[])
+    }
+
+    #[must_use]
+    pub fn warning(&self, node: &MemberName, now_unix: i64) -> Option<Diagnosis> {
+        if let Some(reason) = &self.failure {
+            return Some(found("scheduled-backup-failed", Some(node), &[("reason", reason)]));
+        }
+        let late = now_unix.saturating_sub(self.due_unix);
+        (late > GRACE_SECS).then(|| found("backup-overdue", Some(node), &[("age", &age(late))]))
+    }
+}
+
+/// Which backups are verified and listed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    All,
+    /// In each place, the newest good one, and any that are newer.
+    Latest,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct BackupEntry {
+    /// `None`: the file is on this computer.
+    pub node: Option<MemberName>,
+    pub path: String,
+    pub taken_unix: i64,
+    pub bytes: u64,
+    /// The snapshot was taken without a quorum or under a CORRUPT alarm, or is damaged.
+    pub doubtful: bool,
+    /// The file does not match its checksum.
+    pub damaged: bool,
+    /// The backup is known to be from before a reset, a restore or the member's replacement.
+    pub earlier_cluster: bool,
+}
+
+impl BackupEntry {
+    /// Parses the output of [`super::save::list`].
+    #[must_use]
+    pub fn parse_list(node: &MemberName, output: &str) -> Vec<Self> {
+        let mut entries: Vec<Self> = Vec::new();
+        for line in output.lines() {
+            match (line, entries.last_mut()) {
+                ("damaged", Some(entry)) => (entry.damaged, entry.doubtful) = (true, true),
+                ("earlier", Some(entry)) => entry.earlier_cluster = true,
+                _ => entries.extend(Self::parse(node, line)),
+            }
+        }
+        entries
+    }
+
+    /// Parses a file's modification time, size and path.
+    #[must_use]
+    pub fn parse(node: &MemberName, line: &str) -> Option<Self> {
+        let mut fields = line.splitn(3, ' ');
+        let (taken_unix, bytes) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
+        let path = fields.next()?.to_owned();
+        let doubtful = path.ends_with("_before-recover.db");
+        let node = Some(node.clone());
+        Some(Self {
+            node,
+            path,
+            taken_unix,
+            bytes,
+            doubtful,
+            damaged: false,
+            earlier_cluster: false,
+        })
+    }
+
+    /// The warning for a place whose newest backup is this one.
+    #[must_use]
+    pub fn damage_warning(&self) -> Option<Diagnosis> {
+        let values: [(_, &dyn Display); 2] = [("place", &self.place()), ("path", &self.path)];
+        self.damaged.then(|| found("backup-damaged", self.node.as_ref(), &values))
+    }
+
+    /// Why this is not an ordinary backup of the current cluster.
+    #[must_use]
+    pub fn caveat(&self) -> Option<&'static str> {
+        let caveats = [
+            (self.damaged, "damaged"),
+            (self.doubtful, "may be stale"),
+            (self.earlier_cluster, "earlier cluster"),
+        ];
+        caveats.into_iter().find_map(|(applies, caveat)| applies.then_some(caveat))
+    }
+
+    /// The backup's age and place: `3 h ago, on icc-etcd-2`.
+    #[must_use]
+    pub fn describe(&self, now_unix: i64) -> String {
+        let origin = if self.earlier_cluster { ", of an earlier cluster" } else { "" };
+        let age = age(now_unix.saturating_sub(self.taken_unix));
+        format!("{age} ago, on {}{origin}", self.place())
+    }
+
+    #[must_use]
+    pub fn place(&self) -> &str {
+        self.node.as_ref().map_or("this computer", MemberName::as_str)
+    }
+
+    /// Why a node saved this backup, from the end of its name. Empty for a manual one.
+    #[must_use]
+    pub fn occasion(&self) -> &str {
+        let name = self.path.strip_suffix(".db").filter(|_| self.node.is_some());
+        name.and_then(|name| name.rsplit_once('_')).map_or("", |(_, occasion)| occasion)
+    }
+
+    /// The argument for `quorate restore`.
+    #[must_use]
+    pub fn location(&self) -> String {
+        self.node.as_ref().map_or_else(|| self.path.clone(), |node| format!("{node}:{}", self.path))
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BackupStatus {
+    /// Newest first.
+    pub backups: Vec<BackupEntry>,
+    pub warnings: Vec<Diagnosis>,
+    /// Nodes that could not be asked, with the reason.
+    pub unreachable: Vec<(MemberName, String)>,
+    /// The nodes that have answered, if the cluster file has a schedule.
+    pub schedules: Vec<NodeSchedule>,
+}
+
+/// How a node's scheduled backups are doing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeSchedule {
+    pub node: MemberName,
+    /// When the next backup is due; `None` if the node has no timer.
+    pub due_unix: Option<i64>,
+    /// The last backup has failed or is damaged, or there is no timer.
+    pub has_failed: bool,
+}
+
+impl NodeSchedule {
+    #[must_use]
+    pub fn new(
+        node: &MemberName,
+        timer: Option<&TimerState>,
+        newest: Option<&BackupEntry>,
+    ) -> Self {
+        let has_failed = timer.is_none_or(|timer| timer.failure.is_some())
+            || newest.is_some_and(|backup| backup.damaged);
+        Self { node: node.clone(), due_unix: timer.map(|timer| timer.due_unix), has_failed }
+    }
+}
+
+impl BackupStatus {
+    #[must_use]
+    pub fn last_good(&self) -> Option<&BackupEntry> {
+        self.backups.iter().find(|backup| !backup.doubtful)
+    }
+
+    /// The first warning, with a count of the others. They usually have the same cause.
+    #[must_use]
+    pub fn warning(&self) -> Option<String> {
+        let (first, rest) = self.warnings.split_first()?;
+        let more =
+            if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
+        Some(format!("{}{more}", first.finding().says))
+    }
+
+    /// One sentence with the age of the last good backup.
+    #[must_use]
+    pub fn headline(&self, now_unix: i64) -> String {
+        let known = self.last_good().map_or_else(
+            || format!("No {}backup found", if self.backups.is_empty() { "" } else { "good " }),
+            |backup| format!("Last backup: {}", backup.describe(now_unix)),
+        );
+        match self.unreachable.len() {
+            0 => format!("{known}."),
+            nodes => format!("{known}; {} could not be asked.", count(nodes, "node")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_or_overdue_backup_is_a_warning() {
+        let node = "n1".parse().unwrap();
+        for (line, now, expected) in [
+            ("1000 ok", 1000 + GRACE_SECS, None),
+            ("1000 ok", 1001 + GRACE_SECS, Some("backup-overdue")),
+            ("1000 pending", 90_000, Some("backup-overdue")),
+            ("1000 failed no space", 0, Some("scheduled-backup-failed")),
+        ] {
+            let warning = TimerState::parse(line).unwrap().warning(&node, now);
+            assert_eq!(warning.as_ref().map(Diagnosis::id), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn the_headline_skips_doubtful_backups_and_admits_what_is_unknown() {
+        let node: MemberName = "n1".parse().unwrap();
+        let lines =
+            "9000 5 /b/c_before-recover.db\n8000 5 /b/d.db\ndamaged\n0 5 /b/e.db\nearlier\n";
+        let status = BackupStatus {
+            backups: BackupEntry::parse_list(&node, lines),
+            unreachable: vec![(node, String::new())],
+            ..BackupStatus::default()
+        };
+        assert_eq!(
+            status.headline(10_800),
+            "Last backup: 3 h ago, on n1, of an earlier cluster; 1 node could not be asked."
+        );
+    }
+}

@@ -1,0 +1,133 @@
+//! Step 2: copies the CA certificate, the member's certificate and its key to `/etc/etcd`.
+//!
+//! The user etcd does not exist before the packages are installed, so at first only root can read the
+//! key; [`super::configure`] gives it to etcd. A renewed key belongs to etcd from the start.
+
+use super::{
+    NodeContext,
+    files::{ExpectedFile, back_up_existing, cat, temp_path, write_atomically, write_temp_file},
+};
+use crate::{
+    event::Step,
+    logic::{
+        script::{
+            LocalFile, Script, Task,
+            layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
+            move_aside,
+        },
+        survey::Facts,
+    },
+};
+
+/// Returns the tasks that create `/etc/etcd` and copy the member's and the client's TLS files.
+#[must_use]
+pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
+    let step = Step::Certificates;
+    let directory = Task::new(
+        step,
+        "directory",
+        "Create /etc/etcd",
+        Script::new("[ -d /etc/etcd ] || { echo '/etc/etcd does not exist'; exit 1; }\n"),
+        Script::new("install -d -o root -g root -m 0755 /etc/etcd\n"),
+    )
+    .with_command("mkdir -p /etc/etcd");
+    let mut tasks =
+        vec![directory, public_file(step, "ca", "Copy ca.pem", CA, &node.files.ca, node.facts)];
+    if node.facts.etcd_runs() && node.facts.installed.is_some() && !node.facts.is_foreign() {
+        tasks.push(replace_pair(node));
+    } else {
+        tasks.extend([
+            public_file(
+                step,
+                "certificate",
+                "Copy kubernetes.pem",
+                CERT,
+                &node.files.cert,
+                node.facts,
+            ),
+            private_file(step, "key", KEY, &node.files.key, node.facts),
+        ]);
+    }
+    if let Some(client) = &node.files.client {
+        tasks.extend([
+            public_file(step, "client-ca", "Copy client-ca.pem", CLIENT_CA, &client.ca, node.facts),
+            public_file(
+                step,
+                "client-cert",
+                "Copy client.pem",
+                CLIENT_CERT,
+                &client.cert,
+                node.facts,
+            ),
+            private_file(step, "client-key", CLIENT_KEY, &client.key, node.facts),
+        ]);
+    }
+    tasks
+}
+
+/// A task that replaces certificate and key at once. A running etcd reads both for each new connection, and
+/// refuses it if they do not match.
+fn replace_pair(node: &NodeContext<'_>) -> Task {
+    let cert = ExpectedFile::public(CERT, &node.files.cert);
+    let key = ExpectedFile::private(KEY, &node.files.key.digest);
+    let key_line = format!("{}\n", node.files.key.placeholder());
+    let change = Script::builder()
+        .line("set -e")
+        .include(write_temp_file(CERT, "root:root", "0644", |temp| cat(&node.files.cert, temp)))
+        .include(write_temp_file(KEY, "root:etcd", "0640", |temp| cat(&key_line, temp)))
+        .include(back_up_existing(CERT, node.facts))
+        .include(back_up_existing(KEY, node.facts))
+        .line(format!("mv -f {} {CERT}", temp_path(CERT)))
+        .line(format!("mv -f {} {KEY}", temp_path(KEY)));
+    Task::new(
+        Step::Certificates,
+        "certificate",
+        "Replace kubernetes.pem and its key",
+        cert.probe().include(key.probe()).build(),
+        change.build().with_inline_file(node.files.key.clone()),
+    )
+    .with_command(format!("{}; {}", copy_command(CERT, "0644"), copy_command(KEY, "0640 -g etcd")))
+    .with_undo(move_aside::rename(CERT) + &move_aside::rename(KEY))
+    .passed_in_survey(cert.is_in(node.facts) && key.is_in(node.facts))
+}
+
+/// Copies the file with the same name from the current directory, as the lab does.
+fn copy_command(path: &str, mode: &str) -> String {
+    let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
+    format!("install -m {mode} {name} {dir}/")
+}
+
+/// A task that copies a key, which only root can read.
+fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Facts) -> Task {
+    let expected = ExpectedFile::private(path, &key.digest);
+    let line = format!("{}\n", key.placeholder());
+    let change = write_atomically(path, "root:root", "0600", facts, |temp| cat(&line, temp));
+    Task::new(
+        step,
+        name,
+        &format!("Copy {}, readable only by root", key.name),
+        expected.probe().build(),
+        change.build().with_inline_file(key.clone()),
+    )
+    .with_command(copy_command(path, "0600"))
+    .with_undo(move_aside::rename(path))
+    .passed_in_survey(expected.is_in(facts))
+}
+
+/// A task that writes a world-readable file.
+#[must_use]
+pub fn public_file(
+    step: Step,
+    name: &str,
+    title: &str,
+    path: &str,
+    content: &str,
+    facts: &Facts,
+) -> Task {
+    let expected = ExpectedFile::public(path, content);
+    let change = write_atomically(path, "root:root", "0644", facts, |temp| cat(content, temp));
+    Task::new(step, name, title, expected.probe().build(), change.build())
+        .with_command(copy_command(path, "0644"))
+        .with_undo(move_aside::rename(path))
+        .passed_in_survey(expected.is_in(facts))
+}

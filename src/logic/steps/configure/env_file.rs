@@ -1,0 +1,586 @@
+//! Reads, compares and writes `/etc/default/etcd`, preserving the settings that the user added.
+
+use std::{borrow::Cow, collections::BTreeSet};
+
+use super::kept;
+use crate::{
+    cluster::{Address, Cluster, Member, MemberName},
+    logic::{
+        script::{
+            Script, ScriptBuilder,
+            layout::{CLIENT_CA, ENV_FILE},
+            task::OUTDATED,
+        },
+        steps::{NodeContext, NodeInputs, files::cat},
+        survey::{
+            Facts,
+            settings::{
+                KEPT_LIST_PREFIX, KEY_LIST_PREFIX, MANAGED_PATTERN, READ_SETTINGS,
+                is_bootstrap_setting,
+            },
+        },
+    },
+};
+
+const INITIAL_CLUSTER: &str = "ETCD_INITIAL_CLUSTER";
+const INITIAL_CLUSTER_STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
+/// Precedes the settings of a member that has joined. Also used as a regular expression.
+const JOINED_COMMENT: &str =
+    "# Rewritten after the join, so that etcd refuses to start without its data.";
+
+/// Returns a member's base settings, in the order that the lessons use.
+#[must_use]
+pub fn settings(cluster: &Cluster, member: &Member) -> Vec<(&'static str, String)> {
+    let local = format!("https://localhost:{}", crate::cluster::CLIENT_PORT);
+    vec![
+        ("ETCD_NAME", member.name.to_string()),
+        ("ETCD_DATA_DIR", cluster.data_dir.to_string_lossy().into_owned()),
+        ("ETCD_LISTEN_PEER_URLS", member.address.peer_url()),
+        ("ETCD_LISTEN_CLIENT_URLS", format!("{},{local}", member.address.client_url())),
+        ("ETCD_INITIAL_ADVERTISE_PEER_URLS", member.address.peer_url()),
+        ("ETCD_INITIAL_CLUSTER", cluster.initial_cluster()),
+        ("ETCD_INITIAL_CLUSTER_STATE", "new".to_owned()),
+        ("ETCD_INITIAL_CLUSTER_TOKEN", cluster.token.to_string()),
+        ("ETCD_ADVERTISE_CLIENT_URLS", member.address.client_url()),
+        ("ETCD_CERT_FILE", crate::logic::script::layout::CERT.to_owned()),
+        ("ETCD_KEY_FILE", crate::logic::script::layout::KEY.to_owned()),
+        ("ETCD_CLIENT_CERT_AUTH", "true".to_owned()),
+        ("ETCD_TRUSTED_CA_FILE", crate::logic::script::layout::CA.to_owned()),
+        ("ETCD_PEER_CERT_FILE", crate::logic::script::layout::CERT.to_owned()),
+        ("ETCD_PEER_KEY_FILE", crate::logic::script::layout::KEY.to_owned()),
+        ("ETCD_PEER_CLIENT_CERT_AUTH", "true".to_owned()),
+        ("ETCD_PEER_TRUSTED_CA_FILE", crate::logic::script::layout::CA.to_owned()),
+    ]
+}
+
+/// The bootstrap settings of a member that has joined. etcd ignores them while it has data. Without
+/// data, they keep it from starting as a new member and voting twice in the same term.
+fn joined_settings(member: &Member) -> [(&'static str, String); 2] {
+    [(INITIAL_CLUSTER, own_entry(member)), (INITIAL_CLUSTER_STATE, "existing".to_owned())]
+}
+
+/// The member's entry in `ETCD_INITIAL_CLUSTER`.
+pub(crate) fn own_entry(member: &Member) -> String {
+    format!("{}={}", member.name, member.address.peer_url())
+}
+
+/// A variable name and its value.
+type Setting = (Cow<'static, str>, String);
+
+/// Renders the settings as `KEY="value"` lines. Validation ensures that no value contains a quote.
+pub(crate) fn content(node: &NodeContext<'_>) -> String {
+    let line = |(key, value): &Setting| format!("{key}=\"{value}\"\n");
+    let list =
+        |prefix, names: String| if names.is_empty() { names } else { format!("{prefix}{names}\n") };
+    let kept = kept::of_member(node.member, node.facts, node.inputs);
+    let mark = list(KEPT_LIST_PREFIX, kept.keys().map(|key| format!(" {key}")).collect())
+        + &list(
+            KEY_LIST_PREFIX,
+            node.inputs.etcd.variables().map(|(key, _)| format!(" {key}")).collect(),
+        );
+    let generated: String = generated_settings(node.cluster, node.member, node.facts, node.inputs)
+        .iter()
+        .map(line)
+        .collect();
+    generated
+        + &mark
+        + &cluster_file_settings(node.inputs).map(|setting| line(&setting)).collect::<String>()
+}
+
+fn cluster_file_settings(inputs: &NodeInputs) -> impl Iterator<Item = Setting> {
+    inputs.etcd.variables().map(|(key, value)| (key.into(), value.to_owned()))
+}
+
+/// Settings that quorate once took from the cluster file, and that are no longer in it.
+pub(crate) fn removed_keys<'a>(
+    facts: &'a Facts,
+    inputs: &NodeInputs,
+) -> impl Iterator<Item = &'a String> {
+    facts
+        .set_by_file
+        .iter()
+        .filter(|key| !inputs.etcd.variables().any(|(wanted, _)| wanted == **key))
+}
+
+/// A regular expression for the settings managed on this node, including `[etcd.settings]`.
+fn managed_pattern(facts: &Facts, inputs: &NodeInputs) -> Cow<'static, str> {
+    let extra_keys: BTreeSet<_> = inputs
+        .etcd
+        .variables()
+        .map(|(key, _)| key)
+        .chain(removed_keys(facts, inputs).cloned())
+        .collect();
+    if extra_keys.is_empty() {
+        return MANAGED_PATTERN.into();
+    }
+    format!("({MANAGED_PATTERN}|{})", extra_keys.into_iter().collect::<Vec<_>>().join("|")).into()
+}
+
+/// Whether a node's file differs from `[etcd.settings]`.
+#[must_use]
+pub fn lacks_settings(facts: &Facts, inputs: &NodeInputs) -> bool {
+    let has_prefix =
+        |line: &str| facts.settings_lines.iter().any(|actual| actual.starts_with(line));
+    cluster_file_settings(inputs)
+        .any(|(key, value)| !facts.settings_lines.contains(&format!("{key}={value}")))
+        || removed_keys(facts, inputs).any(|key| has_prefix(&format!("{key}=")))
+}
+
+/// Remembers removed settings until etcd has restarted, because a run may be interrupted before that.
+#[must_use]
+pub fn record_removed_keys(node: &NodeContext<'_>) -> String {
+    let names: Vec<_> = removed_keys(node.facts, node.inputs).map(String::as_str).collect();
+    if names.is_empty() {
+        return String::new();
+    }
+    format!("echo {} >>{REMOVED_KEYS_FILE}\n", names.join(" "))
+}
+
+/// Lists the names of removed settings. `/run` is enough, because a reboot restarts etcd anyway.
+pub(crate) const REMOVED_KEYS_FILE: &str = "/run/quorate-removed-settings";
+
+/// All settings for a node's first start.
+fn first_start_settings(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Vec<Setting> {
+    generated_settings(cluster, member, facts, inputs)
+        .into_iter()
+        .chain(cluster_file_settings(inputs))
+        .collect()
+}
+
+/// The generated settings for a node's first start. A member that joins a running cluster must list
+/// exactly the current members' peer URLs. etcd ignores all names in that list except its own.
+fn generated_settings(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Vec<Setting> {
+    let mut entries: Vec<Setting> =
+        settings(cluster, member).into_iter().map(|(key, value)| (key.into(), value)).collect();
+    entries = with_overrides(entries, kept::of_member(member, facts, inputs));
+    if inputs.etcd.client_ca.is_some() {
+        let clients = entries.iter_mut().filter(|(key, _)| key == "ETCD_TRUSTED_CA_FILE");
+        clients.for_each(|(_, value)| CLIENT_CA.clone_into(value));
+    }
+    let running = inputs.existing.as_ref().and_then(|existing| existing.members.as_ref());
+    let joins = facts.data.is_none() || inputs.foreign_data(cluster, facts).is_some();
+    let Some(members) = running.filter(|_| joins) else { return entries };
+    let own = member.address.peer_url();
+    let peers = members.iter().flat_map(|known| {
+        let own = known.peer_urls.contains(&own);
+        let label = if own { member.name.to_string() } else { known.id.to_string() };
+        known.peer_urls.iter().map(move |url| format!("{label}={url}"))
+    });
+    let members = peers.collect::<Vec<_>>().join(",");
+    with_overrides(
+        entries,
+        [(INITIAL_CLUSTER, members), (INITIAL_CLUSTER_STATE, "existing".to_owned())],
+    )
+}
+
+/// Returns the settings that the node's file should contain.
+#[must_use]
+pub fn planned_settings(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Vec<Setting> {
+    let has_data = facts.data.is_some() && inputs.foreign_data(cluster, facts).is_none();
+    let first = first_start_settings(cluster, member, facts, inputs);
+    if has_data { with_overrides(first, joined_settings(member)) } else { first }
+}
+
+fn with_overrides(
+    mut entries: Vec<Setting>,
+    overrides: impl IntoIterator<Item = (&'static str, String)>,
+) -> Vec<Setting> {
+    for (key, value) in overrides {
+        entries
+            .iter_mut()
+            .filter(|(known, _)| *known == key)
+            .for_each(|(_, v)| v.clone_from(&value));
+    }
+    entries
+}
+
+/// Whether a node's file already has managed settings that differ from the planned ones.
+#[must_use]
+pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeInputs) -> bool {
+    let wanted = generated_settings(cluster, member, facts, inputs);
+    let is_generated = |line: &String| {
+        line.split_once('=').is_some_and(|(key, _)| wanted.iter().any(|(known, _)| *known == key))
+    };
+    // The settings for joining an existing cluster are rewritten each time.
+    let first_start = facts.data.is_none() && inputs.existing.is_none();
+    let is_compared = |key: &str| first_start || !is_bootstrap_setting(key);
+    facts.settings_lines.iter().any(is_generated)
+        && wanted.iter().any(|(key, value)| {
+            is_compared(key) && !facts.settings_lines.contains(&format!("{key}={value}"))
+        })
+}
+
+/// The address from the advertised peer URL in a node's file.
+#[must_use]
+pub fn address(facts: &Facts) -> Option<Address> {
+    Address::in_url(value(facts, "ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
+}
+
+/// The member's name in a node's file.
+#[must_use]
+pub fn name(facts: &Facts) -> Option<MemberName> {
+    value(facts, "ETCD_NAME")?.parse().ok()
+}
+
+/// The value of a variable in a node's file.
+pub(crate) fn value<'a>(facts: &'a Facts, key: &str) -> Option<&'a str> {
+    facts.settings_lines.iter().find_map(|line| line.strip_prefix(key)?.strip_prefix('='))
+}
+
+/// Whether a node has no data although its settings show that it joined this cluster.
+#[must_use]
+pub fn lost_its_data(node: &NodeContext<'_>) -> bool {
+    node.facts.data.is_none() && has_joined(node.member, node.facts)
+}
+
+/// Whether a node's file has the settings that [`mark_joined`] writes.
+pub(crate) fn has_joined(member: &Member, facts: &Facts) -> bool {
+    let has_setting = |(key, value)| facts.settings_lines.contains(&format!("{key}={value}"));
+    joined_settings(member).into_iter().all(has_setting)
+}
+
+/// Defines `compare_settings LABEL`, which compares the settings on standard input with the planned
+/// ones. It prints each mismatch after the label, and fails. Keys `overridden` by another file are
+/// skipped.
+pub(crate) fn compare_function(node: &NodeContext<'_>, overridden: &[String]) -> ScriptBuilder {
+    let wanted: Vec<_> = first_start_settings(node.cluster, node.member, node.facts, node.inputs)
+        .into_iter()
+        .filter(|(key, _)| !overridden.iter().any(|other| other == key))
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    let removed: Vec<_> = removed_keys(node.facts, node.inputs).map(String::as_str).collect();
+    Script::builder()
+        .var("wanted", wanted.join("\n"))
+        .var("data", node.cluster.data_dir.display())
+        .var("removed_keys", removed.join(" "))
+        .include(include_str!("env_file/compare.sh"))
+}
+
+/// Returns a probe that fails unless the file has the planned settings.
+pub(crate) fn probe_planned(node: &NodeContext<'_>) -> ScriptBuilder {
+    compare_function(node, &[])
+        .include(READ_SETTINGS)
+        .line(format!("read_settings {ENV_FILE} | compare_settings 'is:        '"))
+}
+
+/// Defines `other_lines`, which prints the file's comments and the user's own settings.
+fn unmanaged_lines(facts: &Facts, inputs: &NodeInputs) -> ScriptBuilder {
+    let pattern = managed_pattern(facts, inputs);
+    let lists = match (pattern == MANAGED_PATTERN, facts.kept_keys.is_empty()) {
+        (true, true) => String::new(),
+        (false, true) => KEY_LIST_PREFIX.to_owned(),
+        (_, false) => format!("({KEY_LIST_PREFIX}|{KEPT_LIST_PREFIX})"),
+    };
+    other_lines(&pattern, &lists)
+}
+
+fn other_lines(managed: &str, key_list: &str) -> ScriptBuilder {
+    let variables = Script::builder().var("managed", managed).var("key_list", key_list);
+    variables.var("joined_comment", JOINED_COMMENT).include(include_str!("env_file/other_lines.sh"))
+}
+
+/// Returns a script that writes the managed settings to `temp`, followed by the user's lines.
+pub(crate) fn write_script(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder {
+    write_managed(node, temp)
+        .include(unmanaged_lines(node.facts, node.inputs))
+        .include(include_str!("env_file/keep_other_lines.sh"))
+}
+
+/// Returns a script that writes only the managed settings to `temp`, and sets `$temp`.
+pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder {
+    Script::builder()
+        .line(format!("temp={temp}"))
+        .include(cat(&content(node), r#""$temp""#))
+        .var("data", node.moves_data_from().unwrap_or(&node.cluster.data_dir).display())
+        .var("own_entry", own_entry(node.member))
+        .var("joined_comment", JOINED_COMMENT)
+        .include(include_str!("env_file/keep_joined.sh"))
+}
+
+/// Returns a probe that exits with [`OUTDATED`] if the member could still bootstrap a new cluster.
+#[must_use]
+pub fn probe_joined(member: &Member) -> String {
+    let variables = Script::builder().var("own_entry", own_entry(member)).var("outdated", OUTDATED);
+    variables.include(include_str!("env_file/probe_joined.sh")).into()
+}
+
+/// Returns a script that records in the settings that the member has joined.
+#[must_use]
+pub fn mark_joined(member: &Member) -> String {
+    other_lines("ETCD_INITIAL_CLUSTER(_STATE)?", "")
+        .var("own_entry", own_entry(member))
+        .include(include_str!("env_file/mark_joined.sh"))
+        .into()
+}
+
+/// Returns a script that removes the managed settings and keeps a dated copy of the file.
+#[must_use]
+pub fn remove_managed(facts: &Facts, inputs: &NodeInputs) -> String {
+    unmanaged_lines(facts, inputs).include(include_str!("env_file/remove_managed.sh")).into()
+}
+
+/// Returns a probe that fails if the file contains managed settings.
+#[must_use]
+pub fn probe_unconfigured(facts: &Facts, inputs: &NodeInputs) -> String {
+    let pattern = managed_pattern(facts, inputs);
+    format!(
+        "[ ! -e {ENV_FILE} ] || ! grep -qE '^[[:space:]]*{pattern}[[:space:]]*=' {ENV_FILE} || {{ echo '{ENV_FILE} has settings'; exit 1; }}\n"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{fs, path::PathBuf, process::Command, sync::Arc};
+
+    use super::*;
+    use crate::{
+        cluster::{ClusterId, MemberId, file::tests::lab},
+        event::observation::KnownMember,
+        logic::{
+            steps::{ExistingCluster, NodeFiles},
+            survey::settings::{expand, parse_key_list},
+        },
+    };
+
+    /// A temporary settings file and data directory, for running scripts in a real shell.
+    struct Node {
+        dir: tempfile::TempDir,
+        cluster: Cluster,
+        files: NodeFiles,
+        facts: Facts,
+        inputs: NodeInputs,
+    }
+
+    impl Node {
+        fn new(file: &str) -> Self {
+            let dir = tempfile::tempdir().unwrap();
+            fs::write(dir.path().join("etcd"), file).unwrap();
+            let cluster = Cluster { data_dir: dir.path().join("data"), ..lab() };
+            let files = NodeFiles::placeholder(PathBuf::new(), Arc::default());
+            Self { dir, cluster, files, facts: Facts::default(), inputs: NodeInputs::default() }
+        }
+
+        fn context(&self) -> NodeContext<'_> {
+            let member = &self.cluster.members[0];
+            NodeContext {
+                cluster: &self.cluster,
+                member,
+                files: &self.files,
+                facts: &self.facts,
+                inputs: &self.inputs,
+            }
+        }
+
+        fn create_data(&self) {
+            fs::create_dir_all(self.cluster.data_dir.join("member/wal")).unwrap();
+        }
+
+        fn file(&self) -> String {
+            fs::read_to_string(self.dir.path().join("etcd")).unwrap()
+        }
+
+        fn run(&self, script: &str) -> (i32, String) {
+            let path = |name: &str| self.dir.path().join(name).display().to_string();
+            let script = script
+                .replace(ENV_FILE, &path("etcd"))
+                .replace("/etc/default/.etcd", &path(".etcd"));
+            let out = Command::new("/bin/sh").args(["-c", &script]).output().unwrap();
+            assert!(out.stderr.is_empty(), "{out:?}\n{script}");
+            (out.status.code().unwrap(), String::from_utf8(out.stdout).unwrap())
+        }
+
+        fn differs(&self) -> (i32, String) {
+            let compare = String::from(compare_function(&self.context(), &[]));
+            self.run(&format!(
+                "{compare}{READ_SETTINGS}read_settings {ENV_FILE} | compare_settings 'is: '"
+            ))
+        }
+
+        fn write(&self) {
+            let script = String::from(write_script(&self.context(), "/etc/default/.etcd.new"));
+            assert_eq!(self.run(&format!("{script}mv /etc/default/.etcd.new {ENV_FILE}\n")).0, 0);
+        }
+    }
+
+    #[test]
+    fn the_pattern_covers_the_written_and_the_dangerous_settings() {
+        let cluster = lab();
+        let keys = settings(&cluster, &cluster.members[0]).into_iter().map(|(key, _)| key);
+        let dangerous =
+            ["ETCD_FORCE_NEW_CLUSTER", "ETCD_CONFIG_FILE", "ETCD_DISCOVERY", "ETCD_DISCOVERY_SRV"];
+        assert_eq!(
+            expand(MANAGED_PATTERN),
+            keys.chain(dangerous).map(str::to_owned).collect::<BTreeSet<_>>()
+        );
+    }
+
+    /// The expected values are those of systemd 252.
+    #[test]
+    fn settings_are_parsed_as_systemd_parses_them() {
+        for (file, expected) in [
+            ("ETCD_NAME=a\n", "a"),
+            ("ETCD_NAME=\"a\"  \n", "a"),
+            ("  ETCD_NAME = 'a'\n", "a"),
+            ("ETCD_NAME=a \t\r\n", "a"),
+            ("ETCD_NAME=a,\\\nb\n", "a,b"),
+            ("ETCD_NAME=\"a,\\\nb\"\n", "a,b"),
+            ("ETCD_NAME=old\nETCD_NAME=a\n", "a"),
+            ("# ETCD_NAME=old\n; ETCD_NAME=old\nETCD_NAME=a=b\n", "a=b"),
+            ("ETCD_NAME=\n", ""),
+            ("ETCD_NAME=it's\n", "it's"),
+        ] {
+            let read = Node::new(file).run(&format!("{READ_SETTINGS}read_settings {ENV_FILE}\n")).1;
+            assert_eq!(read, format!("ETCD_NAME={expected}\n"), "{file:?}");
+        }
+        assert_eq!(
+            Node::new("# ETCD_NAME=a\nPATH=/bin\n")
+                .run(&format!("{READ_SETTINGS}read_settings {ENV_FILE}\n"))
+                .1,
+            ""
+        );
+    }
+
+    #[test]
+    fn user_settings_are_preserved_and_not_compared() {
+        let own = "# Package's words.\nETCD_QUOTA_BACKEND_BYTES=8589934592\n\
+                   ETCD_NAME='old' \\\n  still\nETCD_LISTEN_METRICS_URLS=\"http://a\"\n";
+        let node = Node::new(own);
+        let (status, output) = node.differs();
+        assert_eq!(status, 1);
+        assert!(
+            output.contains("is: ETCD_NAME=") && output.contains("should be: ETCD_NAME=icc-etcd-1")
+        );
+        assert!(!output.contains("QUOTA"), "{output}");
+        node.write();
+        assert_eq!(node.differs(), (0, String::new()));
+        for kept in [
+            "# Package's words.",
+            "ETCD_QUOTA_BACKEND_BYTES=8589934592",
+            "METRICS_URLS=\"http://a\"",
+        ] {
+            assert!(node.file().contains(kept), "{}", node.file());
+        }
+        assert!(!node.file().contains("still"), "{}", node.file());
+        node.run(&remove_managed(&Facts::default(), &NodeInputs::default()));
+        assert_eq!(node.run(&probe_unconfigured(&Facts::default(), &NodeInputs::default())).0, 0);
+        assert_eq!(node.file().lines().count(), 3, "{}", node.file());
+    }
+
+    #[test]
+    fn settings_removed_from_the_cluster_file_are_removed_from_the_node() {
+        let etcd_with = |settings: &[(&str, &str)]| {
+            let pairs =
+                settings.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
+            std::sync::Arc::new(crate::cluster::Etcd {
+                settings: pairs.collect(),
+                ..crate::cluster::Etcd::default()
+            })
+        };
+        let mut node = Node::new("ETCD_LOG_LEVEL=warn\nETCD_SNAPSHOT_COUNT=5\n");
+        node.inputs.etcd =
+            etcd_with(&[("quota-backend-bytes", "8589934592"), ("snapshot-count", "10000")]);
+        let output = node.differs().1;
+        assert!(
+            output.contains("is: ETCD_SNAPSHOT_COUNT=5\nshould be: ETCD_SNAPSHOT_COUNT=10000\n")
+        );
+        node.write();
+        assert_eq!(node.differs(), (0, String::new()), "{}", node.file());
+        assert_eq!(node.file().matches("SNAPSHOT_COUNT=").count(), 1, "{}", node.file());
+
+        let file = node.file();
+        let mark = file
+            .lines()
+            .find_map(|line| line.strip_prefix("# ").filter(|l| KEY_LIST_PREFIX.contains(&l[..8])));
+        node.facts.set_by_file = parse_key_list(mark.unwrap());
+        node.inputs.etcd = etcd_with(&[("quota-backend-bytes", "1")]);
+        let output = node.differs().1;
+        assert!(
+            output.contains("is: ETCD_SNAPSHOT_COUNT=10000\nshould be: no ETCD_SNAPSHOT_COUNT\n"),
+            "{output}"
+        );
+        node.write();
+        assert_eq!(node.differs(), (0, String::new()), "{}", node.file());
+        let last = "# Set by the cluster file: ETCD_QUOTA_BACKEND_BYTES\n\
+                    ETCD_QUOTA_BACKEND_BYTES=\"1\"\nETCD_LOG_LEVEL=warn\n";
+        assert!(node.file().ends_with(last), "{}", node.file());
+        node.run(&remove_managed(&node.facts, &node.inputs));
+        assert_eq!(node.file(), "ETCD_LOG_LEVEL=warn\n");
+    }
+
+    #[test]
+    fn once_it_has_data_a_member_never_starts_as_a_new_one() {
+        let node = Node::new("");
+        let member = &node.cluster.members[0];
+        node.write();
+        assert!(node.file().contains("ETCD_INITIAL_CLUSTER_STATE=\"new\""));
+        assert_eq!(node.run(&probe_joined(member)).0, OUTDATED);
+        node.create_data();
+        node.run(&mark_joined(member));
+        assert_eq!(node.run(&probe_joined(member)), (0, String::new()));
+        assert_eq!(node.differs(), (0, String::new()));
+        assert_eq!(node.file().lines().count(), 18);
+        // Rewriting the file keeps the member marked as joined.
+        node.write();
+        assert_eq!(node.run(&probe_joined(member)), (0, String::new()));
+        // Without data, the bootstrap settings are compared again.
+        fs::remove_dir_all(&node.cluster.data_dir).unwrap();
+        let output = node.differs().1;
+        assert!(output.contains("is: ETCD_INITIAL_CLUSTER_STATE=existing"), "{output}");
+    }
+
+    /// With this flag, etcd would remove all other members at its next start.
+    #[test]
+    fn a_leftover_force_flag_is_reported_and_removed() {
+        let node = Node::new("");
+        node.write();
+        fs::write(node.dir.path().join("etcd"), node.file() + "ETCD_FORCE_NEW_CLUSTER='true'\n")
+            .unwrap();
+        let (status, output) = node.differs();
+        assert_eq!(status, 1);
+        assert_eq!(
+            output,
+            "is: ETCD_FORCE_NEW_CLUSTER=true\nshould be: no ETCD_FORCE_NEW_CLUSTER\n"
+        );
+        node.write();
+        assert_eq!(node.differs(), (0, String::new()));
+    }
+
+    #[test]
+    fn a_member_that_joins_names_itself_and_the_others_by_id() {
+        let cluster = lab();
+        let known = |id: u64, index: usize| KnownMember {
+            id: MemberId(id),
+            name: String::new(),
+            peer_urls: vec![cluster.members[index].address.peer_url()],
+            client_urls: Vec::new(),
+            learner: false,
+        };
+        let existing = ExistingCluster {
+            id: ClusterId(1),
+            members: Some(vec![known(10, 0), known(11, 1)]),
+            roles: [].into(),
+            kept: [].into(),
+        };
+        let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
+        let settings =
+            generated_settings(&cluster, &cluster.members[1], &Facts::default(), &inputs);
+        let (_, members) = settings.iter().find(|(key, _)| key == INITIAL_CLUSTER).unwrap();
+        let [first, own] = [0, 1].map(|index| cluster.members[index].address.peer_url());
+        assert_eq!(*members, format!("{}={first},{}={own}", MemberId(10), cluster.members[1].name));
+    }
+}

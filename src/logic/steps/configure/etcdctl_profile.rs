@@ -1,0 +1,122 @@
+//! Makes a plain `etcdctl` on a node connect to the local etcd with the node's certificates.
+//!
+//! Nothing is exported into the user's shell: etcdctl rejects a flag whose variable is also set,
+//! and `snapshot save` accepts only one endpoint. Instead, a shell function supplies the defaults
+//! for each call. A wrapper script does the same for `sudo`, scripts and `ssh NODE etcdctl`, which
+//! read no profile.
+
+use crate::{
+    cluster::{Digest, EtcdVersion},
+    event::Step,
+    logic::{
+        script::{
+            Script, ScriptBuilder, Task, fill,
+            layout::{CA, PROFILE_HEADER, client_pair},
+            move_aside,
+            task::OUTDATED,
+        },
+        steps::{
+            NodeContext,
+            configure::layout::{PROFILE, profile_is_managed},
+            files::{cat, write_atomically},
+            install::tarball,
+        },
+    },
+};
+
+/// The wrapper for callers that read no profile. It precedes `/usr/bin` in the usual `PATH`, and
+/// package upgrades do not touch it.
+pub(crate) const WRAPPER: &str = "/usr/local/bin/etcdctl";
+/// The wrapper puts the real etcdctl first in `PATH`, so that it never calls itself.
+pub(crate) fn wrapper_script(node: &NodeContext<'_>) -> String {
+    let etcdctl = tarball::program(node.cluster, node.facts, node.inputs, "etcdctl");
+    let dir = etcdctl.trim_end_matches("/etcdctl");
+    format!(
+        "\
+#!/bin/sh
+# From quorate: etcdctl as /etc/profile.d/etcdctl.sh sets it up, for sudo, ssh and scripts.
+[ -x {etcdctl} ] || {{ echo 'etcdctl: {etcdctl} is not installed' >&2; exit 127; }}
+PATH={dir}:$PATH
+[ ! -r /etc/profile.d/etcdctl.sh ] || . /etc/profile.d/etcdctl.sh
+etcdctl \"$@\"
+"
+    )
+}
+
+/// The content of [`PROFILE`].
+#[must_use]
+pub fn profile(node: &NodeContext<'_>) -> String {
+    // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.
+    let defaults_to_v2 = node
+        .facts
+        .installed
+        .or(node.facts.offered)
+        .is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
+    let [cert, key] = client_pair(&node.inputs.etcd);
+    let api = if defaults_to_v2 { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
+    // In the Red Hat family, sudo leaves the wrapper's folder out of `PATH`.
+    let path = if node.facts.obstacles.lacks_apt { "  PATH=$PATH:/usr/local/bin\n" } else { "" };
+    fill(
+        include_str!("etcdctl_profile/profile.sh.in"),
+        &[
+            ("HEADER", &PROFILE_HEADER),
+            ("KEY", &key),
+            ("EXPORT_API", &api),
+            ("EXTEND_PATH", &path),
+            ("URL", &node.member.address.client_url()),
+            ("CA", &CA),
+            ("CERT", &cert),
+        ],
+    )
+}
+
+/// Defines the shell function `wrapper_is_managed`, which succeeds if quorate wrote [`WRAPPER`].
+fn wrapper_is_managed() -> ScriptBuilder {
+    Script::builder().line(format!(
+        "wrapper_is_managed() {{ sed -n 2p {WRAPPER} | grep -aq '^# From quorate'; }}"
+    ))
+}
+
+/// Writes the profile and the wrapper. A user's own etcdctl at the wrapper's path is left in place.
+#[must_use]
+pub fn task(node: &NodeContext<'_>) -> Task {
+    let (profile, wrapper) = (profile(node), wrapper_script(node));
+    let probe = Script::builder()
+        .var("profile", PROFILE)
+        .var("wrapper", WRAPPER)
+        .var("outdated", OUTDATED)
+        .var("profile_sha256", Digest::of(profile.as_bytes()))
+        .var("wrapper_sha256", Digest::of(wrapper.as_bytes()))
+        .include(profile_is_managed())
+        .include(wrapper_is_managed())
+        .include(include_str!("etcdctl_profile/probe.sh"));
+    let change =
+        write_atomically(PROFILE, "root:root", "0644", node.facts, |temp| cat(&profile, temp))
+            .include(wrapper_is_managed())
+            .line(format!("[ ! -e {WRAPPER} ] || wrapper_is_managed || exit 0"))
+            .include(write_atomically(WRAPPER, "root:root", "0755", node.facts, |temp| {
+                cat(&wrapper, temp)
+            }));
+    let title = "Set up etcdctl";
+    Task::new(Step::Configure, "etcdctl", title, probe.build(), change.build())
+        .with_undo(remove_script())
+}
+
+/// Moves the profile aside and deletes the wrapper, which is only generated code.
+fn remove_script() -> ScriptBuilder {
+    wrapper_is_managed()
+        .include(move_aside::rename(PROFILE))
+        .line(format!("[ ! -e {WRAPPER} ] || ! wrapper_is_managed || rm {WRAPPER}"))
+}
+
+/// Removes the profile and the wrapper, for `reset`.
+#[must_use]
+pub fn reset() -> Task {
+    let probe = wrapper_is_managed()
+        .line(format!("[ ! -e {PROFILE} ] || {{ echo '{PROFILE} is there'; exit 1; }}"))
+        .line(format!(
+            "[ ! -e {WRAPPER} ] || ! wrapper_is_managed || {{ echo '{WRAPPER} is there'; exit 1; }}"
+        ));
+    let title = format!("Move {PROFILE} aside");
+    Task::new(Step::Reset, "etcdctl", &title, probe.build(), Script::new(remove_script()))
+}

@@ -1,0 +1,185 @@
+//! The managed settings that a takeover leaves as they are, because clients depend on them.
+//!
+//! A comment in `/etc/default/etcd` lists them, and their values there are the user's from then on.
+
+use std::{
+    collections::BTreeMap,
+    net::{IpAddr, SocketAddr},
+};
+
+use super::env_file;
+use crate::{
+    cluster::{Address, CLIENT_PORT, Member},
+    logic::{
+        plan::Access,
+        steps::{NodeInputs, Role},
+        survey::{Facts, endpoint::Url, process::Process},
+    },
+};
+
+const LISTEN: &str = "ETCD_LISTEN_CLIENT_URLS";
+const ADVERTISE: &str = "ETCD_ADVERTISE_CLIENT_URLS";
+const CERT_AUTH: &str = "ETCD_CLIENT_CERT_AUTH";
+const CLIENT_CA: &str = "ETCD_TRUSTED_CA_FILE";
+const KEYS: [&str; 4] = [LISTEN, ADVERTISE, CERT_AUTH, CLIENT_CA];
+
+/// Values by variable. etcd ignores an empty one.
+pub type KeptSettings = BTreeMap<&'static str, String>;
+
+/// The settings that replace quorate's own on a member's node. A node without settings gets those
+/// of the other members.
+pub(crate) fn of_member(member: &Member, facts: &Facts, inputs: &NodeInputs) -> KeptSettings {
+    let existing = inputs.existing.as_deref();
+    let role = existing.map(|existing| existing.role(&member.name));
+    let is_member = matches!(role, Some(Role::Member(_)));
+    let is_managed = !facts.is_foreign() && facts.has_settings();
+    let mut kept = match existing {
+        _ if is_managed && !facts.kept_keys.is_empty() => of_node(member.address, facts),
+        _ if is_member && (is_managed || facts.process.is_some()) => of_node(member.address, facts),
+        Some(existing) => existing.kept.clone(),
+        None => KeptSettings::new(),
+    };
+    if let Some(urls) = kept.get_mut(LISTEN) {
+        *urls = with_own_listener(urls, member.address);
+    }
+    kept
+}
+
+/// What another member needs, so that the same clients can connect to it.
+pub(crate) fn for_new_members(member: &Member, facts: &Facts) -> KeptSettings {
+    let mut kept = of_node(member.address, facts);
+    kept.remove(ADVERTISE);
+    let is_portable =
+        |url: &Url<'_>| url.ip().is_some_and(|ip| ip.is_loopback() || ip.is_unspecified());
+    if let Some(urls) = kept.remove(LISTEN) {
+        let urls =
+            urls.split(',').filter(|url| Url::parse(url).is_some_and(|url| is_portable(&url)));
+        let urls = urls.collect::<Vec<_>>().join(",");
+        kept.extend((!urls.is_empty()).then_some((LISTEN, urls)));
+    }
+    kept
+}
+
+fn of_node(address: Address, facts: &Facts) -> KeptSettings {
+    match &facts.process {
+        Some(process) if facts.lacks_tls() => return with_tls(address, process, facts),
+        Some(process) if facts.is_foreign() => return of_process(address, process),
+        _ => {}
+    }
+    // The URLs follow the member to a new address.
+    let host = |address: Address| match address.ip() {
+        IpAddr::V4(ip) => format!("//{ip}:"),
+        IpAddr::V6(ip) => format!("//[{ip}]:"),
+    };
+    let (old, new) = (host(env_file::address(facts).unwrap_or(address)), host(address));
+    let value = |key| env_file::value(facts, key).unwrap_or_default().replace(&old, &new);
+    let listed = KEYS.into_iter().filter(|key| facts.kept_keys.contains(*key));
+    listed.map(|key| (key, value(key))).filter(|(_, value)| is_safe(value)).collect()
+}
+
+fn of_process(address: Address, process: &Process) -> KeptSettings {
+    let own = address.client_url();
+    let local = ["localhost", "127.0.0.1"].map(|host| format!("https://{host}:{CLIENT_PORT}"));
+    let urls_unless = |key, is_standard: &dyn Fn(&str) -> bool| {
+        let urls = process.urls(key).collect::<Vec<_>>().join(",");
+        (!process.urls(key).all(is_standard) && is_safe(&urls)).then_some((key, urls))
+    };
+    let kept = [
+        urls_unless(LISTEN, &|url| url == own || local.iter().any(|local| local == url)),
+        urls_unless(ADVERTISE, &|url| url == own),
+        // With it, the JSON gateway refuses a password from a client whose certificate has a name.
+        (!process.is_on(CERT_AUTH)).then(|| (CERT_AUTH, false.to_string())),
+        // With a CA, etcd demands a certificate from every client.
+        process.setting(CLIENT_CA).is_none().then(|| (CLIENT_CA, String::new())),
+    ];
+    kept.into_iter().flatten().collect()
+}
+
+/// A member that gets TLS keeps its addresses and ports, and its clients their passwords.
+fn with_tls(address: Address, process: &Process, facts: &Facts) -> KeptSettings {
+    let mut secured = process.clone();
+    secured.settings.remove(ADVERTISE);
+    secured
+        .settings
+        .entry(LISTEN.to_owned())
+        .and_modify(|urls| *urls = urls.replace("http:", "https:"));
+    let mut kept = of_process(address, &secured);
+    let has_users = facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open);
+    kept.retain(|key, _| *key == LISTEN || *key == CERT_AUTH && has_users);
+    kept
+}
+
+/// quorate and the other members connect to the member's address.
+fn with_own_listener(urls: &str, address: Address) -> String {
+    let own = SocketAddr::new(address.ip(), CLIENT_PORT);
+    let others = urls.split(',').filter(|url| !url.is_empty());
+    let is_covered = others.clone().filter_map(Url::parse).any(|url| url.listens_on(own));
+    let own = (!is_covered).then(|| address.client_url());
+    own.as_deref().into_iter().chain(others).collect::<Vec<_>>().join(",")
+}
+
+/// Why a takeover cannot keep the process's client URLs, as a clause.
+pub(crate) fn obstacle(address: Address, process: &Process) -> Option<String> {
+    let own = SocketAddr::new(address.ip(), CLIENT_PORT);
+    let is_in_the_way =
+        |url: &&str| Url::parse(url).is_some_and(|url| url.listens_on(own) && !url.has_tls);
+    let plain = process.urls(LISTEN).find(is_in_the_way);
+    let odd = process.urls(LISTEN).chain(process.urls(ADVERTISE)).find(|url| !is_safe(url));
+    let plain = plain.map(|url| format!("it listens on {url}, where quorate needs TLS"));
+    plain.or(odd.map(|url| format!("the URL {url:?} cannot be written into an environment file")))
+}
+
+fn is_safe(value: &str) -> bool {
+    value.chars().all(|c| c.is_ascii_alphanumeric() || ":/.,[]-_%".contains(c))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::{
+        cluster::{ClusterId, MemberId, file::tests::lab},
+        logic::steps::ExistingCluster,
+    };
+
+    #[test]
+    fn a_takeover_keeps_every_way_in_and_a_new_member_gets_them_too() {
+        let cluster = lab();
+        let (member, new) = (&cluster.members[0], &cluster.members[1]);
+        let (own, other) = (member.address.client_url(), new.address.client_url());
+        let settings = [
+            (LISTEN, format!("{own},http://127.0.0.1:2379,https://192.0.2.7:2379")),
+            (ADVERTISE, "https://a.test:2379".to_owned()),
+            (CLIENT_CA, "/ca".to_owned()),
+            ("ETCD_LISTEN_PEER_URLS", member.address.peer_url()),
+        ];
+        let settings = settings.map(|(key, value)| (key.to_owned(), value)).into();
+        let facts =
+            Facts { process: Some(Process { settings, ..Process::default() }), ..Facts::default() };
+        let existing = ExistingCluster {
+            id: ClusterId(1),
+            members: None,
+            roles: [(member.name.clone(), Role::Member(MemberId(1)))].into(),
+            kept: for_new_members(member, &facts),
+        };
+        let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
+        let values =
+            |member, facts| of_member(member, facts, &inputs).into_values().collect::<Vec<_>>();
+        let listen = format!("{own},http://127.0.0.1:2379,https://192.0.2.7:2379");
+        assert_eq!(values(member, &facts), ["https://a.test:2379", "false", &listen]);
+        let bare = Facts::default();
+        assert_eq!(values(new, &bare), ["false", &format!("{other},http://127.0.0.1:2379")]);
+
+        let moved = Facts {
+            kept_keys: [LISTEN.to_owned()].into(),
+            settings_lines: vec![
+                format!("ETCD_INITIAL_ADVERTISE_PEER_URLS={}", member.address.peer_url()),
+                format!("{LISTEN}={listen}"),
+            ],
+            ..Facts::default()
+        };
+        assert_eq!(values(new, &moved), [listen.replace(&own, &other)]);
+        assert!(of_member(member, &facts, &NodeInputs::default()).is_empty(), "a new cluster");
+    }
+}

@@ -1,0 +1,82 @@
+//! The context in which a node's tasks are built.
+
+use std::{collections::BTreeMap, path::Path};
+
+use crate::{
+    cluster::{Cluster, ClusterId, EtcdVersion, Member, MemberName},
+    logic::{
+        plan::ChangeKind,
+        steps::{NodeFiles, NodeInputs, Role, SurveyedNode},
+        survey::{Facts, facts::Data},
+    },
+};
+
+/// Everything that the tasks of a node depend on.
+#[derive(Clone, Copy, Debug)]
+pub struct NodeContext<'a> {
+    pub cluster: &'a Cluster,
+    pub member: &'a Member,
+    pub files: &'a NodeFiles,
+    pub facts: &'a Facts,
+    pub inputs: &'a NodeInputs,
+}
+
+impl<'a> NodeContext<'a> {
+    #[must_use]
+    pub fn new(
+        cluster: &'a Cluster,
+        member: &'a Member,
+        files: &'a NodeFiles,
+        surveyed: &'a SurveyedNode,
+    ) -> Self {
+        Self { cluster, member, files, facts: &surveyed.facts, inputs: &surveyed.inputs }
+    }
+
+    /// See [`NodeInputs::cluster_id`].
+    #[must_use]
+    pub fn cluster_id(&self) -> ClusterId {
+        self.inputs.cluster_id(self.cluster)
+    }
+
+    /// See [`NodeInputs::release`].
+    #[must_use]
+    pub fn release(&self) -> Option<EtcdVersion> {
+        self.inputs.release(self.cluster, self.facts)
+    }
+
+    /// See [`NodeInputs::foreign_data`].
+    #[must_use]
+    pub fn foreign_data(&self) -> Option<Data> {
+        self.inputs.foreign_data(self.cluster, self.facts)
+    }
+
+    /// The directory that the data leaves, if the node's current change moves it.
+    #[must_use]
+    pub fn moves_data_from(&self) -> Option<&'a Path> {
+        self.inputs.assignment.as_ref().filter(|own| own.kind == ChangeKind::MoveData)?;
+        self.facts.previous_data_dir.as_ref().map(|previous| &*previous.dir)
+    }
+
+    /// Whether the node has the data of a member of the existing cluster.
+    #[must_use]
+    pub fn is_member(&self) -> bool {
+        let role = self.inputs.existing.as_ref().map(|existing| existing.role(&self.member.name));
+        matches!(role, Some(Role::Member(_)))
+    }
+
+    /// The nodes that have both files and facts, in the order of the cluster file.
+    pub fn all(
+        cluster: &'a Cluster,
+        node_files: &'a BTreeMap<MemberName, NodeFiles>,
+        surveys: &'a BTreeMap<MemberName, SurveyedNode>,
+    ) -> impl Iterator<Item = Self> {
+        cluster.members.iter().filter_map(move |member| {
+            Some(Self::new(
+                cluster,
+                member,
+                node_files.get(&member.name)?,
+                surveys.get(&member.name)?,
+            ))
+        })
+    }
+}

@@ -1,0 +1,140 @@
+//! Parts of scripts that check and write one file on a node.
+
+use std::fmt::Display;
+
+use crate::{
+    cluster::Digest,
+    logic::{
+        script::{Script, ScriptBuilder, here_doc, move_aside},
+        survey::Facts,
+    },
+};
+
+/// Defines the shell function `remove_generated FILE SHA256`.
+pub(crate) const REMOVE_GENERATED: &str = include_str!("files/remove_generated.sh");
+
+/// Who can read a file.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Access {
+    Private,
+    WorldReadable,
+}
+
+/// The content and permissions that a file should have.
+pub(crate) struct ExpectedFile<'a> {
+    pub(crate) path: &'a str,
+    pub(crate) digest: Digest,
+    pub(crate) access: Access,
+}
+
+impl<'a> ExpectedFile<'a> {
+    pub(crate) fn public(path: &'a str, content: &str) -> Self {
+        Self { path, digest: Digest::of(content.as_bytes()), access: Access::WorldReadable }
+    }
+
+    pub(crate) fn private(path: &'a str, digest: &Digest) -> Self {
+        Self { path, digest: digest.clone(), access: Access::Private }
+    }
+
+    pub(crate) fn probe(&self) -> ScriptBuilder {
+        probe_content(self.path, &self.digest).include(match self.access {
+            Access::Private => include_str!("files/probe_private.sh"),
+            Access::WorldReadable => include_str!("files/probe_world_readable.sh"),
+        })
+    }
+
+    /// Whether [`Self::probe`] would have passed at the time of the survey.
+    pub(crate) fn is_in(&self, facts: &Facts) -> bool {
+        let others = facts.file_modes.get(self.path).map(|mode| mode & 0o007);
+        facts.files.get(self.path).is_some_and(|sum| sum == self.digest.as_str())
+            && matches!(
+                (self.access, others),
+                (Access::Private, Some(0)) | (Access::WorldReadable, Some(4..))
+            )
+    }
+}
+
+/// Returns a probe that exits with 1 unless the file's SHA-256 is `digest`. Sets `$file`.
+pub(crate) fn probe_content(path: &str, digest: &impl Display) -> ScriptBuilder {
+    let variables = Script::builder().var("file", path).var("sha256", digest);
+    variables.include(include_str!("files/probe_content.sh"))
+}
+
+/// Returns a script that writes a file atomically. The commands from `create` write a temporary
+/// file, which gets its final owner and mode, is synced, and is then renamed.
+pub(crate) fn write_atomically(
+    path: &str,
+    owner: &str,
+    mode: &str,
+    facts: &Facts,
+    create: impl FnOnce(&str) -> ScriptBuilder,
+) -> ScriptBuilder {
+    Script::builder()
+        .line("set -e")
+        .include(write_temp_file(path, owner, mode, create))
+        .include(back_up_existing(path, facts))
+        .line(format!("mv -f {} {path}", temp_path(path)))
+}
+
+/// The lessons quote these commands, so they have real paths instead of variables.
+pub(crate) fn write_temp_file(
+    path: &str,
+    owner: &str,
+    mode: &str,
+    create: impl FnOnce(&str) -> ScriptBuilder,
+) -> ScriptBuilder {
+    let temp = temp_path(path);
+    let any = temp.trim_end_matches(".$$");
+    Script::builder()
+        .line(format!(r#"for old in {any}*; do [ -d "/proc/${{old##*.}}" ] || rm -f "$old"; done"#))
+        .include(create(&temp))
+        .line(format!("chown {owner} {temp}"))
+        .line(format!("chmod {mode} {temp}"))
+        .line(format!("sync {temp}"))
+}
+
+/// The temporary name of a file. It contains the shell's process ID, so that no two writers share it,
+/// and a file left by a killed writer can be recognized.
+pub(crate) fn temp_path(path: &str) -> String {
+    let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
+    format!("{dir}/.{name}.new.$$")
+}
+
+pub(crate) fn back_up_existing(path: &str, facts: &Facts) -> String {
+    if facts.has_file(path) { move_aside::back_up_numbered(path) } else { String::new() }
+}
+
+/// Writes `content`, which ends in a newline, to the path that the shell word `target` expands to.
+pub(crate) fn cat(content: &str, target: &str) -> ScriptBuilder {
+    Script::builder().line(format!("cat >{target} {}", here_doc(content)))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{fs, os::unix::fs::PermissionsExt, process::Command};
+
+    use super::*;
+
+    #[test]
+    fn the_survey_and_the_probe_agree_about_a_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = &dir.path().join("a").display().to_string();
+        for expected in
+            [ExpectedFile::public(path, "a"), ExpectedFile::private(path, &Digest::of(b"a"))]
+        {
+            assert!(!expected.is_in(&Facts::default()));
+            for (content, mode) in
+                [("a", 0o640), ("a", 0o644), ("a", 0o602), ("a", 0o643), ("b", 0o640), ("b", 0o644)]
+            {
+                fs::write(path, content).unwrap();
+                fs::set_permissions(path, fs::Permissions::from_mode(mode)).unwrap();
+                let mut facts = Facts::default();
+                facts.files.insert(path.clone(), Digest::of(content.as_bytes()).to_string());
+                facts.file_modes.insert(path.clone(), mode);
+                let probe = String::from(expected.probe());
+                let output = Command::new("sh").args(["-c", &probe]).output().unwrap();
+                assert_eq!(expected.is_in(&facts), output.status.success(), "{content} {mode:o}");
+            }
+        }
+    }
+}

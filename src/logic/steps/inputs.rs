@@ -1,0 +1,128 @@
+//! What a node's tasks depend on besides its facts: the user's choices and the state of the run.
+
+use std::sync::Arc;
+
+use crate::{
+    cluster::{Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, kubeadm},
+    logic::{
+        steps::{
+            Assignment, ExistingCluster, Request,
+            configure::env_file,
+            firewall::FirewallPlan,
+            install::{peer_copy::PeerCopy, tarball::RelayedArchive},
+        },
+        survey::{
+            Facts,
+            facts::{Data, RunningEtcd},
+        },
+    },
+};
+
+/// The run's inputs for one node. None of them is observed on that node.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct NodeInputs {
+    /// The `[etcd]` section of the cluster file, with settings named as this node's etcd expects.
+    pub etcd: Arc<Etcd>,
+    pub request: Arc<Request>,
+    /// The user agreed to move aside what is in the way.
+    pub may_move_aside: bool,
+    /// Packages and files that the user agreed to copy from other nodes.
+    pub peer_copies: Vec<PeerCopy>,
+    /// Set if the node cannot download its release.
+    pub relayed_archive: Option<RelayedArchive>,
+    /// The rules for all firewalls, once all nodes were surveyed.
+    pub firewalls: Arc<FirewallPlan>,
+    /// The existing cluster, once all nodes were surveyed.
+    pub existing: Option<Arc<ExistingCluster>>,
+    /// The node's part in the current change to an existing cluster.
+    pub assignment: Option<Assignment>,
+}
+
+impl NodeInputs {
+    /// Renames the settings that quorate chose to their spelling in `version`. A member that
+    /// already runs that version with the old names gets a warning instead of a restart.
+    pub(crate) fn follow_renames(&mut self, facts: &Facts, version: Option<EtcdVersion>) {
+        let Some(renamed) =
+            version.and_then(|version| kubeadm::with_renamed_settings(&self.etcd, version))
+        else {
+            return;
+        };
+        if facts.installed != version || env_file::lacks_settings(facts, self) {
+            self.etcd = Arc::new(renamed);
+        }
+    }
+
+    /// The upstream release that the node has or will get, or `None` for the distribution's
+    /// package. An existing member keeps its installation.
+    #[must_use]
+    pub fn release(&self, cluster: &Cluster, facts: &Facts) -> Option<EtcdVersion> {
+        if let Some(assignment) = &self.assignment {
+            return assignment.version.or(facts.upstream);
+        }
+        let member = facts.data.is_some() && self.foreign_data(cluster, facts).is_none();
+        if member && facts.installed.is_some() {
+            return facts.upstream;
+        }
+        self.etcd.version.or(facts.upstream)
+    }
+
+    /// The ID of the cluster that the node should belong to.
+    #[must_use]
+    pub fn cluster_id(&self, cluster: &Cluster) -> ClusterId {
+        self.existing
+            .as_ref()
+            .map_or_else(|| Identity::predict(cluster).cluster, |existing| existing.id)
+    }
+
+    /// The running etcd, if it belongs to another cluster and somebody has used it.
+    #[must_use]
+    pub fn foreign_etcd<'f>(&self, cluster: &Cluster, facts: &'f Facts) -> Option<&'f RunningEtcd> {
+        facts
+            .running
+            .as_ref()
+            .filter(|etcd| etcd.cluster != self.cluster_id(cluster) && !etcd.is_fresh())
+    }
+
+    /// The data in the data directory, if it is another cluster's, or a removed member's.
+    #[must_use]
+    pub fn foreign_data(&self, cluster: &Cluster, facts: &Facts) -> Option<Data> {
+        let wanted = self.cluster_id(cluster);
+        facts.data.filter(|data| match data {
+            Data::Member(member, cluster) => *cluster != wanted || self.is_removed(*member),
+            Data::Unknown => true,
+        })
+    }
+
+    /// Whether the existing cluster has removed that member.
+    fn is_removed(&self, id: MemberId) -> bool {
+        let members = self.existing.as_ref().and_then(|existing| existing.members.as_ref());
+        members.is_some_and(|members| !members.iter().any(|member| member.id == id))
+    }
+}
+
+/// A node's facts and inputs. Each survey replaces both, because the names of the settings depend
+/// on the installed version.
+#[derive(Clone, Debug, PartialEq)]
+pub struct SurveyedNode {
+    pub facts: Facts,
+    pub inputs: NodeInputs,
+}
+
+impl SurveyedNode {
+    /// Pairs `facts` with the desired etcd version and settings. That version replaces apt's in
+    /// [`Facts::offered`].
+    #[must_use]
+    pub fn new(mut facts: Facts, etcd: &Arc<Etcd>) -> Self {
+        facts.offered = etcd.version.or(facts.offered);
+        let mut inputs = NodeInputs { etcd: Arc::clone(etcd), ..NodeInputs::default() };
+        inputs.follow_renames(&facts, facts.installed.or(etcd.version));
+        Self { facts, inputs }
+    }
+}
+
+impl From<Facts> for SurveyedNode {
+    /// Pairs `facts` with the default inputs.
+    fn from(facts: Facts) -> Self {
+        Self { facts, inputs: NodeInputs::default() }
+    }
+}

@@ -1,0 +1,343 @@
+//! Installs etcd from an upstream release archive. Each version has its own directory, so an
+//! upgrade only changes a symlink and restarts etcd.
+
+mod findings;
+mod scripts;
+pub(crate) mod unit;
+
+use std::time::Duration;
+
+pub use self::findings::findings;
+use super::{apt, drop_in};
+use crate::{
+    cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source},
+    event::Step,
+    logic::{
+        script::{
+            LocalFile, Script, ScriptBuilder, Task,
+            layout::{RELEASES_DIR, program_path},
+        },
+        steps::{NodeContext, NodeInputs, certificates::public_file},
+        survey::{Facts, obstacles::LocalUnit},
+    },
+};
+
+/// The architectures that upstream builds for, and what `uname -m` calls them.
+pub const ARCHITECTURES: [(&str, &str); 4] =
+    [("amd64", "x86_64"), ("arm64", "aarch64"), ("ppc64le", "ppc64le"), ("s390x", "s390x")];
+/// The root-only directory in which an archive is downloaded, verified and unpacked.
+const STAGING_DIR: &str = "/opt/etcd/.new";
+/// An apt pin that blocks the etcd package, because purging it later would delete the data.
+pub(crate) const PIN_FILE: &str = "/etc/apt/preferences.d/quorate-etcd";
+pub(crate) const PIN_CONTENT: &str = "\
+# etcd is an upstream release here, in /opt/etcd. Removing the package would delete its data.
+Package: etcd etcd-server etcd-client
+Pin: release *
+Pin-Priority: -1
+";
+/// The exit status of a [`trial_download`] that has not received a file.
+pub const CANNOT_DOWNLOAD: i32 = 3;
+/// Long enough for downloads over a slow connection.
+const INSTALL_TIMEOUT: Duration = Duration::from_mins(20);
+
+/// An archive that this computer has downloaded for a node that cannot.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RelayedArchive {
+    pub version: EtcdVersion,
+    /// The error is the downloader's message.
+    pub file: Result<LocalFile, String>,
+}
+
+/// The file name of an upstream release archive.
+#[must_use]
+pub fn archive_name(version: EtcdVersion, arch: &str) -> String {
+    format!("etcd-v{version}-linux-{arch}.tar.gz")
+}
+
+/// Looks up a file in a `SHA256SUMS` listing (sha256sum(1): `HASH NAME` or `HASH *NAME`).
+#[must_use]
+pub fn checksum<'a>(sums: &'a str, name: &str) -> Option<&'a str> {
+    sums.lines().find_map(|line| {
+        let (sum, file) = line.trim_end().split_once([' ', '\t'])?;
+        (file.trim_start_matches([' ', '*']) == name).then_some(sum)
+    })
+}
+
+/// The version-independent path of an etcd binary on a node.
+#[must_use]
+pub fn program(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs, name: &str) -> String {
+    let dir =
+        if inputs.release(cluster, facts).is_some() { "/opt/etcd/current" } else { "/usr/bin" };
+    format!("{dir}/{name}")
+}
+
+/// The expected target of `/proc/PID/exe` for the node's etcd.
+#[must_use]
+pub fn executable(node: &NodeContext<'_>) -> String {
+    program_path(node.release(), "etcd")
+}
+
+/// The archive's download URL, or `None` if quorate uploads the archive.
+fn url(etcd: &Etcd, version: EtcdVersion) -> Option<String> {
+    match &etcd.source {
+        Source::Folder(_) => None,
+        Source::Upstream => Some(scripts::url(scripts::UPSTREAM_URL, version)),
+        Source::Mirror(mirror) => Some(scripts::url(mirror, version)),
+    }
+}
+
+/// The release that a node gets, if it does not have it yet. A member goes up one minor version at most.
+pub(in crate::logic::steps) fn missing_release(
+    cluster: &Cluster,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Option<EtcdVersion> {
+    let is_next = |wanted: &EtcdVersion| {
+        facts.installed.is_some_and(|installed| {
+            (installed.minor..=installed.minor + 1).contains(&wanted.minor)
+        })
+    };
+    let upgrade = inputs.etcd.version.filter(|_| inputs.request.operation.installs_new_version());
+    let wanted = upgrade.filter(is_next).or_else(|| inputs.release(cluster, facts));
+    wanted.filter(|version| facts.upstream != Some(*version))
+}
+
+/// The release that a node lacks, and the URL of the archive for its architecture.
+#[must_use]
+pub fn missing_archive(
+    cluster: &Cluster,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Option<(EtcdVersion, String)> {
+    let version = missing_release(cluster, facts, inputs)?;
+    Some((version, url(&inputs.etcd, version)?.replace("{arch}", architecture(facts)?)))
+}
+
+/// Upstream's name for the node's architecture. A node that was not surveyed counts as x86-64.
+fn architecture(facts: &Facts) -> Option<&'static str> {
+    let machine = if facts.arch.is_empty() { "x86_64" } else { &facts.arch };
+    ARCHITECTURES.iter().find(|(_, uname)| *uname == machine).map(|(arch, _)| *arch)
+}
+
+/// Returns a preflight script that checks whether a node can download its release. Only one node
+/// downloads the whole archive.
+#[must_use]
+pub fn trial_download(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Option<Script> {
+    let version =
+        missing_release(cluster, facts, inputs).filter(|v| facts.own_release() != Some(*v))?;
+    let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
+    let text = scripts::trial(&url(&inputs.etcd, version)?, version, check_archive);
+    Some(Script::new(text).with_timeout(Duration::from_mins(2)))
+}
+
+/// Installs the release and everything that the package would provide: user, binaries and unit.
+pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
+    let mut tasks = download(node, version);
+    if node.facts.obstacles.lacks_apt {
+        tasks.extend([create_user(), link_current(version), unit::task(node)]);
+        return tasks;
+    }
+    if node.inputs.assignment.is_some() {
+        tasks.extend([create_user(), link_current(version), retire_package(node)]);
+    } else {
+        tasks.extend([
+            purge_package(node.cluster, node.member),
+            create_user(),
+            link_current(version),
+        ]);
+    }
+    tasks.extend([unit::task(node), pin(node.facts)]);
+    tasks
+}
+
+/// Unpacks a release without using it yet. The one that the node already runs is copied instead.
+pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
+    if let Some(process) =
+        node.facts.process.as_ref().filter(|_| node.facts.own_release() == Some(version))
+    {
+        return vec![Task {
+            change: scripts::copy_programs(process, version),
+            ..unpack(node, version, None)
+        }];
+    }
+    let url = url(&node.files.etcd, version).filter(|_| local_archive(node, version).is_none());
+    let mut tasks = Vec::new();
+    let is_https = url.as_ref().is_some_and(|url| url.starts_with("https:"));
+    if is_https && !node.facts.obstacles.lacks_apt {
+        tasks.push(install_ca_bundle(version));
+    }
+    tasks.push(unpack(node, version, url.as_deref()));
+    tasks
+}
+
+/// Purges the package from a running member without stopping etcd or touching its user and data.
+fn retire_package(node: &NodeContext<'_>) -> Task {
+    let task = purge_package(node.cluster, node.member);
+    let probe = Script::builder()
+        .include(&task.probe.text)
+        .line("[ ! -e /etc/default/.etcd.kept ] || { echo 'the settings have not been moved back'; exit 1; }");
+    let change = drop_in::remove_function(node.cluster, node.member)
+        .include(include_str!("tarball/retire_package.sh"))
+        .line("remove_drop_in");
+    Task { probe: probe.build(), change: change.build().with_timeout(INSTALL_TIMEOUT), ..task }
+}
+
+/// Removing the package stops etcd, and purging it deletes `/var/lib/etcd`, even much later. So the
+/// package is purged before the release starts, with the data moved out of the way meanwhile.
+fn purge_package(cluster: &Cluster, member: &Member) -> Task {
+    let probe = include_str!("tarball/probe_no_package.sh");
+    let change =
+        drop_in::remove_function(cluster, member).include(include_str!("tarball/purge_package.sh"));
+    Task::new(
+        Step::Install,
+        "package-away",
+        "Remove the distribution's etcd package, and keep all data",
+        Script::new(probe),
+        change.build().with_timeout(INSTALL_TIMEOUT),
+    )
+    .with_resurvey()
+}
+
+/// HTTPS downloads need the system's CA bundle.
+fn install_ca_bundle(version: EtcdVersion) -> Task {
+    let probe = format!(
+        "[ -x {RELEASES_DIR}/{version}/etcd ] || [ -s /etc/ssl/certs/ca-certificates.crt ] || \
+         {{ echo 'ca-certificates is not installed'; exit 1; }}\n"
+    );
+    // apt waits for dpkg's locks, but not for those of its lists and downloads.
+    let change = apt::retry_function(apt::LOCK_MESSAGE)
+        .include(include_str!("tarball/install_ca_bundle.sh"));
+    Task::new(
+        Step::Install,
+        "ca-certificates",
+        "Install ca-certificates, for the download",
+        Script::new(probe),
+        change.build().with_timeout(INSTALL_TIMEOUT),
+    )
+}
+
+pub(crate) fn create_user() -> Task {
+    let probe = "{ getent group etcd && getent passwd etcd; } >/dev/null || \
+                 { echo 'the user etcd does not exist'; exit 1; }\n";
+    let change = include_str!("tarball/create_user.sh");
+    let title = "Create the user etcd";
+    Task::new(Step::Install, "user", title, Script::new(probe), Script::new(change))
+}
+
+fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Task {
+    let dir = format!("{RELEASES_DIR}/{version}");
+    let probe = format!(
+        "{{ [ -x {dir}/etcd ] && [ -x {dir}/etcdctl ]; }} || {{ echo 'etcd {version} is not installed'; exit 1; }}\n"
+    );
+    let change = if let Some(url) = url {
+        Script::new(scripts::install_from_url(url, version))
+    } else if let Some(file) = local_archive(node, version) {
+        let to = format!("{STAGING_DIR}/{}", file.name);
+        Script::new(scripts::install_from_upload(&to, &file.digest, version))
+            .with_upload(file.clone(), to)
+    } else {
+        Script::new(format!("echo 'no archive of etcd {version} for this machine'; exit 1\n"))
+    };
+    Task::new(
+        Step::Install,
+        "unpack",
+        &format!("Install etcd {version}"),
+        Script::new(probe),
+        change.with_timeout(INSTALL_TIMEOUT),
+    )
+    .with_undo(format!("[ ! -e {dir}/{MARK} ] || rm -r {dir}\n", MARK = scripts::MARKER_FILE))
+}
+
+/// The node's archive on this computer: from the source folder, or downloaded for the node.
+fn local_archive<'k>(node: &NodeContext<'k>, version: EtcdVersion) -> Option<&'k LocalFile> {
+    match node.inputs.relayed_archive.as_ref().filter(|archive| archive.version == version) {
+        Some(archive) => archive.file.as_ref().ok(),
+        None => node.files.archives.get(architecture(node.facts)?),
+    }
+}
+
+fn link_current(version: EtcdVersion) -> Task {
+    let variables = Script::builder().var("releases", RELEASES_DIR).var("version", version);
+    let probe = variables.clone().include(include_str!("tarball/probe_current.sh"));
+    let change = variables.include(include_str!("tarball/link_current.sh"));
+    let title = format!("Make etcd {version} the current one");
+    Task::new(Step::Install, "current", &title, probe.build(), change.build())
+        .with_undo(unlink_script())
+        .with_resurvey()
+}
+
+fn unlink_script() -> ScriptBuilder {
+    Script::builder()
+        .var("releases", RELEASES_DIR)
+        .include(include_str!("tarball/unlink_current.sh"))
+}
+
+fn pin(facts: &Facts) -> Task {
+    let title = "Keep apt from installing another etcd";
+    public_file(Step::Install, "pin", title, PIN_FILE, PIN_CONTENT, facts)
+        .with_undo(format!("rm -f {PIN_FILE}\n"))
+}
+
+/// Whether an upstream release is requested for the node, or at least partly installed.
+fn uses_release(node: &NodeContext<'_>) -> bool {
+    node.inputs.etcd.version.is_some()
+        || node.facts.upstream.is_some()
+        || node.facts.obstacles.unit == Some(LocalUnit::Managed)
+}
+
+/// Uninstalls the releases, for `reset`. They are deleted, since they can be downloaded again.
+/// Directories that quorate did not create are kept.
+#[must_use]
+pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
+    if !uses_release(node) {
+        return Vec::new();
+    }
+    let variables = Script::builder()
+        .var("pin", PIN_FILE)
+        .var("new", STAGING_DIR)
+        .var("marker", scripts::MARKER_FILE);
+    let probe = variables
+        .clone()
+        .var("releases", RELEASES_DIR)
+        .include(include_str!("tarball/probe_no_releases.sh"));
+    let change = variables
+        .include(unlink_script())
+        .include(crate::logic::steps::reset::REMOVE_DIR)
+        .include(include_str!("tarball/remove_releases.sh"));
+    let title = "Remove the upstream release";
+    let release = Task::new(Step::Reset, "upstream", title, probe.build(), change.build());
+    vec![unit::reset(node.cluster), release]
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn installing_the_ca_bundle_waits_for_the_lock_of_apts_lists() {
+        let folder = tempfile::tempdir().unwrap();
+        // The lists are missing, and locked during the first update.
+        let apt = r#"cat >apt-get <<'END'
+#!/bin/sh
+[ "$1" = update ] || exec test -e lists
+[ ! -e tried ] || exec touch lists
+touch tried
+echo 'E: Could not get lock. It is held by process 7'
+exit 100
+END
+chmod +x apt-get
+PATH=$PWD:$PATH"#;
+        let script = install_ca_bundle(EtcdVersion::new(3, 6, 17)).change.text;
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!("{apt}\n{script}")]).current_dir(&folder);
+        let output = shell.output().unwrap();
+        assert!(output.status.success() && folder.path().join("lists").exists(), "{output:?}");
+    }
+}

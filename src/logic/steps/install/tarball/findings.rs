@@ -1,0 +1,104 @@
+//! Preflight checks for installing an upstream release.
+
+use std::collections::BTreeMap;
+
+use super::{architecture, archive_name, missing_release};
+use crate::{
+    cluster::{Cluster, MemberName, etcd::Source},
+    logic::{
+        findings::{Diagnosis, found, journal},
+        script::layout::RELEASES_DIR,
+        steps::{NodeFiles, SurveyedNode},
+    },
+};
+
+/// Checks that every node can get the release it needs.
+#[must_use]
+pub fn findings(
+    cluster: &Cluster,
+    files_by_node: &BTreeMap<MemberName, NodeFiles>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Vec<Diagnosis> {
+    let nodes =
+        surveys.iter().filter_map(|(name, node)| Some((name, files_by_node.get(name)?, node)));
+    let per_node =
+        nodes.filter_map(|(name, files, node)| check_archive(cluster, name, files, node));
+    per_node.chain(kept_release(cluster, surveys)).collect()
+}
+
+/// Reports a node whose archive is missing, or cannot be downloaded or installed.
+fn check_archive(
+    cluster: &Cluster,
+    name: &MemberName,
+    files: &NodeFiles,
+    SurveyedNode { facts, inputs }: &SurveyedNode,
+) -> Option<Diagnosis> {
+    let version = missing_release(cluster, facts, inputs)?;
+    let Some(arch) = architecture(facts) else {
+        return Some(found("no-release-for-machine", Some(name), &[("arch", &facts.arch)]));
+    };
+    // etcd's `checkSupportArch` makes it exit. A node's own programs may have been built without that.
+    let is_refused = version.minor < 5 && matches!(arch, "arm64" | "s390x");
+    if is_refused && facts.own_release() != Some(version) {
+        return Some(found(
+            "release-too-old",
+            Some(name),
+            &[("version", &version), ("arch", &arch)],
+        ));
+    }
+    if let Some(path) = &facts.obstacles.read_only_release {
+        return Some(found("release-folder/read-only", Some(name), &[("path", path)]));
+    }
+    if let Some(path) = &facts.obstacles.noexec_release {
+        return Some(found("release-folder/noexec", Some(name), &[("path", path)]));
+    }
+    let closed = ["/opt", RELEASES_DIR].into_iter().find_map(|path| {
+        facts.file_modes.get(path).filter(|mode| *mode & 0o011 == 0).map(|mode| (path, mode))
+    });
+    if let Some((path, mode)) = closed {
+        let mode = format!("{mode:o}");
+        return Some(found(
+            "release-folder/closed",
+            Some(name),
+            &[("path", &path), ("mode", &mode)],
+        ));
+    }
+    match &files.etcd.source {
+        _ if facts.own_release() == Some(version) => None,
+        Source::Folder(folder) if !files.archives.contains_key(arch) => {
+            let file = archive_name(version, arch);
+            let values: [(&str, &dyn std::fmt::Display); 2] =
+                [("file", &file), ("folder", &folder.display())];
+            Some(found("archive-missing", Some(name), &values))
+        }
+        Source::Folder(_) => None,
+        Source::Upstream | Source::Mirror(_) => {
+            let error = facts.download_error.as_deref()?;
+            let mut finding = journal(name, &[error]).into_iter().next()?;
+            match inputs.relayed_archive.as_ref().map(|archive| &archive.file) {
+                Some(Ok(_)) => {
+                    let relayed = found("release-relayed", Some(name), &[("version", &version)]);
+                    return Some(Diagnosis { evidence: vec![error.to_owned()], ..relayed });
+                }
+                Some(Err(own)) => finding.evidence.push(format!("on this computer: {own}")),
+                None => {}
+            }
+            Some(finding)
+        }
+    }
+}
+
+/// Notes that members keep their upstream release when the cluster file has no version.
+fn kept_release(
+    cluster: &Cluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<Diagnosis> {
+    let members = surveys.values().filter(|SurveyedNode { facts, inputs }| {
+        facts.data.is_some() && inputs.foreign_data(cluster, facts).is_none()
+    });
+    let version = members
+        .filter(|node| node.inputs.etcd.version.is_none())
+        .filter_map(|node| node.facts.upstream)
+        .min()?;
+    Some(found("release-kept", None, &[("has", &version)]))
+}

@@ -1,0 +1,81 @@
+//! Scripts that download, verify and unpack a release archive on a node.
+
+use super::{STAGING_DIR, archive_name};
+use crate::{
+    cluster::{Digest, EtcdVersion},
+    logic::{
+        script::{RELABEL, Script, ScriptBuilder, layout::RELEASES_DIR},
+        survey::process::Process,
+    },
+};
+
+pub(super) const UPSTREAM_URL: &str =
+    "https://github.com/etcd-io/etcd/releases/download/v{version}";
+/// Marks a directory as created by quorate. Contains the archive's name and SHA-256.
+pub(super) const MARKER_FILE: &str = ".quorate";
+
+/// The archive's URL, with `{arch}` left for the node to fill in. A source that does not end in
+/// `.tar.gz` is treated as a directory.
+pub(super) fn url(source: &str, version: EtcdVersion) -> String {
+    let filled = source.replace("{version}", &version.to_string());
+    if filled.ends_with(".tar.gz") {
+        return filled;
+    }
+    format!("{}/{}", filled.trim_end_matches('/'), archive_name(version, "{arch}"))
+}
+
+/// Sets `$url` for the node's architecture, and `$file`, its target in `$new`.
+const SOURCE: &str = include_str!("scripts/source.sh");
+/// Defines `refuse MESSAGE`, and creates the folder of the releases.
+const REFUSE: &str = include_str!("scripts/refuse.sh");
+/// Verifies the checksum and unpacks the archive. Runs `etcd --version` to detect a wrong version
+/// or architecture.
+const VERIFY: &str = include_str!("scripts/verify.sh");
+const MOVE_INTO_PLACE: &str = include_str!("scripts/move_into_place.sh");
+
+/// Checks that the node can download the checksums and, with `check_archive`, a valid archive.
+/// Downloads are deleted immediately. A timeout of the archive is inconclusive and counts as success.
+pub(super) fn trial(url: &str, version: EtcdVersion, check_archive: bool) -> String {
+    let archive = Script::builder().line(r#"fetch "$url" "$file""#).include(VERIFY);
+    Script::builder()
+        .var("version", version)
+        .var("source", url)
+        .var("cannot_download", super::CANNOT_DOWNLOAD)
+        .line("new=$(mktemp -d -p /var/tmp)")
+        .include(SOURCE)
+        .include(include_str!("scripts/trial.sh"))
+        .include_if(check_archive, archive)
+        .into()
+}
+
+/// Downloads the archive, verifies and unpacks it. The downloader can resume, reports its progress on
+/// fd 3, and stops at 1 GB.
+pub(super) fn install_from_url(url: &str, version: EtcdVersion) -> String {
+    let download = prelude(version).var("source", url).include(SOURCE).include(REFUSE);
+    let download = download.include(include_str!("scripts/download.sh"));
+    download.include(VERIFY).include(MOVE_INTO_PLACE).into()
+}
+
+/// Verifies and unpacks an uploaded archive.
+pub(super) fn install_from_upload(file: &str, digest: &Digest, version: EtcdVersion) -> String {
+    let variables = prelude(version).var("file", file).var("wanted", digest);
+    variables.include(REFUSE).include(VERIFY).include(MOVE_INTO_PLACE).into()
+}
+
+/// Makes a release of the programs that `process` runs from.
+pub(super) fn copy_programs(process: &Process, version: EtcdVersion) -> Script {
+    let variables = prelude(version).var("file", &process.executable).include(REFUSE);
+    variables.include(include_str!("scripts/copy_programs.sh")).include(MOVE_INTO_PLACE).build()
+}
+
+fn prelude(version: EtcdVersion) -> ScriptBuilder {
+    Script::builder()
+        .var("version", version)
+        .var("releases", RELEASES_DIR)
+        .var("new", STAGING_DIR)
+        .var("marker", MARKER_FILE)
+        .include(RELABEL)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,58 @@
+//! The files that a node gets from this computer.
+
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
+
+use crate::{
+    cluster::{Digest, Etcd},
+    logic::script::LocalFile,
+};
+
+/// The files to copy to a node. Certificates are public and embedded in the scripts. Keys are
+/// represented only by their path, size and digest.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeFiles {
+    /// The CA certificate, as it is written on the node.
+    pub ca: String,
+    /// The member's certificate, as it is written on the node.
+    pub cert: String,
+    /// The member's key.
+    pub key: LocalFile,
+    /// The etcd version and settings from the cluster file.
+    pub etcd: Arc<Etcd>,
+    /// The release archives to upload, by architecture (such as `amd64`).
+    pub archives: Arc<BTreeMap<String, LocalFile>>,
+    /// Present if clients have a separate CA.
+    pub client: Option<ClientFiles>,
+}
+
+/// The files that a node needs to connect to etcd when clients have a separate CA.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClientFiles {
+    /// The clients' CA certificate.
+    pub ca: String,
+    /// The client certificate that the node itself uses.
+    pub cert: String,
+    pub key: LocalFile,
+}
+
+impl NodeFiles {
+    /// Returns placeholders, for a `plan` that has no certificates to read yet.
+    #[must_use]
+    pub fn placeholder(path: PathBuf, etcd: Arc<Etcd>) -> Self {
+        let name = "kubernetes-key.pem".to_owned();
+        let key = LocalFile { path, name, bytes: 0, digest: Digest::of(b"") };
+        let client = etcd.client_ca.is_some().then(|| ClientFiles {
+            ca: "(client-ca.pem)\n".to_owned(),
+            cert: "(client.pem)\n".to_owned(),
+            key: LocalFile { name: "client-key.pem".to_owned(), ..key.clone() },
+        });
+        Self {
+            ca: "(ca.pem)\n".to_owned(),
+            cert: "(kubernetes.pem)\n".to_owned(),
+            key,
+            etcd,
+            archives: Arc::default(),
+            client,
+        }
+    }
+}

@@ -1,0 +1,358 @@
+//! Step 1: checks that each node can become a member, before anything is changed.
+
+pub mod cross_node;
+pub mod obstacles;
+
+use std::{collections::BTreeSet, fmt::Display};
+
+use super::{
+    NodeContext, Role,
+    configure::{env_file, etcdctl_profile},
+    install::{apt_cache, tarball},
+};
+use crate::{
+    cluster::{Digest, EtcdVersion, Member, kubeadm},
+    event::{observation::NodeSeen, words},
+    logic::{
+        findings::{Diagnosis, found},
+        script::layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
+        steps::preflight::layout::MIN_FREE_KIB,
+        survey::{
+            facts::{Data, PortState},
+            process::Process,
+            tools,
+        },
+    },
+};
+
+/// Less free space gets a warning, because etcd's default quota is 2 GB.
+const RECOMMENDED_FREE_KIB: u64 = 2 << 20;
+
+/// Runs all preflight checks for one node.
+#[must_use]
+pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
+    let checks = [
+        check_systemd(node),
+        check_tools(node),
+        check_package_source(node),
+        check_hostname(node),
+        check_address(node),
+        check_disk(node),
+        check_apt_lock(node),
+        check_apt_candidate(node),
+        check_client_ca(node),
+        check_peer_ports(node),
+        foreign_data(node),
+        foreign_files(node),
+        data_elsewhere(node),
+    ];
+    let obstacles = obstacles::findings(node);
+    checks.into_iter().flatten().chain(obstacles).chain(check_ports(node)).collect()
+}
+
+fn node_finding(node: &NodeContext<'_>, key: &str, values: &[(&str, &dyn Display)]) -> Diagnosis {
+    found(key, Some(&node.member.name), values)
+}
+
+fn check_systemd(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    if node.facts.obstacles.lacks_systemd {
+        return Some(node_finding(node, "no-systemd", &[]));
+    }
+    let version = node.facts.obstacles.systemd_version.filter(|v| *v < tools::MIN_SYSTEMD)?;
+    let values: [(&str, &dyn Display); 2] =
+        [("version", &version), ("needed", &tools::MIN_SYSTEMD)];
+    Some(node_finding(node, "no-systemd/old", &values))
+}
+
+fn check_tools(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let installs = tarball::missing_release(node.cluster, node.facts, node.inputs).is_some();
+    let missing = node.facts.obstacles.missing_tools.iter().map(String::as_str);
+    let missing: Vec<_> = missing.filter(|tool| installs || tools::ALWAYS.contains(tool)).collect();
+    let packages: BTreeSet<_> = missing.iter().map(|tool| tools::package(tool)).collect();
+    let values: [(&str, &dyn Display); 2] =
+        [("tools", &words::list(&missing)), ("packages", &Vec::from_iter(packages).join(" "))];
+    (!missing.is_empty()).then(|| node_finding(node, "tools-missing", &values))
+}
+
+/// Without apt, etcd has to be an upstream release.
+fn check_package_source(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let has_source = node.inputs.etcd.version.or(node.facts.upstream).is_some();
+    let values: [(&str, &dyn Display); 2] =
+        [("system", &node.facts.system()), ("version", &kubeadm::RECOMMENDED)];
+    (node.facts.obstacles.lacks_apt && !has_source)
+        .then(|| node_finding(node, "no-debian", &values))
+}
+
+fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    if node.facts.hostname == node.member.name.as_str() {
+        return None;
+    }
+    if let Some(other) =
+        node.cluster.members.iter().find(|o| o.name.as_str() == node.facts.hostname)
+    {
+        let host = node.member.host();
+        return Some(node_finding(
+            node,
+            "wrong-machine",
+            &[("host", &host), ("other", &other.name)],
+        ));
+    }
+    Some(node_finding(node, "other-hostname", &[("hostname", &node.facts.hostname)]))
+}
+
+fn check_address(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    if node.facts.addresses.is_empty() || node.facts.addresses.contains(&node.member.address.ip()) {
+        return None;
+    }
+    let actual: Vec<_> = node.facts.addresses.iter().map(ToString::to_string).collect();
+    Some(node_finding(
+        node,
+        "address-not-there",
+        &[("address", &node.member.address), ("actual", &actual.join(", "))],
+    ))
+}
+
+fn check_disk(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let (free, _) = node.facts.disk.as_ref().filter(|(free, _)| *free < RECOMMENDED_FREE_KIB)?;
+    let space = match free >> 10 {
+        0 => "no disk space left".to_owned(),
+        free => format!("only {free} MB free"),
+    };
+    Some(if apt_cache::cleaning_helps(node.facts) {
+        let cache_mb = node.facts.apt_cache_kib >> 10;
+        node_finding(node, "apt-cache-full", &[("space", &space), ("cache_mb", &cache_mb)])
+    } else if *free < MIN_FREE_KIB {
+        let largest = node.facts.largest_dirs.iter();
+        let dir = node.cluster.data_dir.display();
+        Diagnosis {
+            evidence: largest.map(|(kib, path)| format!("{} MB in {path}", kib >> 10)).collect(),
+            ..node_finding(node, "disk-full", &[("space", &space), ("dir", &dir)])
+        }
+    } else {
+        node_finding(node, "disk-small", &[("space", &space)])
+    })
+}
+
+fn check_apt_lock(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let (pid, name) = node.facts.apt_lock.as_ref()?;
+    Some(node_finding(node, "apt-locked", &[("program", name), ("pid", pid)]))
+}
+
+fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Diagnosis> {
+    let main_pid = node.facts.unit.get("MainPID");
+    let member = node.facts.process.as_ref().filter(|_| node.is_member());
+    let others = node.facts.listeners.iter().filter(move |(pid, _)| {
+        // A container's ports are published by a proxy.
+        let is_other = |process: &Process| process.pid != *pid && !process.has_private_network;
+        main_pid != Some(&pid.to_string()) && member.is_none_or(is_other)
+    });
+    others.map(|(pid, name)| node_finding(node, "port-taken", &[("program", name), ("pid", pid)]))
+}
+
+fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    if node.facts.installed.is_some() || node.facts.offered.is_some() || !node.facts.has_apt_lists {
+        return None;
+    }
+    Some(match node.facts.obstacles.pinned.first() {
+        Some(path) => node_finding(node, "no-candidate/pinned", &[("path", path)]),
+        None => node_finding(node, "no-candidate", &[]),
+    })
+}
+
+/// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
+fn check_client_ca(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let version = node.facts.installed.or(node.facts.offered)?;
+    let is_unsupported =
+        node.inputs.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
+    is_unsupported.then(|| node_finding(node, "client-ca-unsupported", &[("version", &version)]))
+}
+
+fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let is_blocked =
+        |result: &PortState| matches!(result, PortState::Timeout | PortState::Unreachable);
+    let blocked: Vec<_> = node
+        .facts
+        .peer_ports
+        .iter()
+        .filter(|(to, result)| is_blocked(result) && !node.inputs.firewalls.opens(**to))
+        .map(|(to, _)| to.to_string())
+        .collect();
+    if blocked.is_empty() {
+        return None;
+    }
+    let peers = blocked.join(", ");
+    let unusual = node.facts.routes.iter().find_map(|(peer, route)| {
+        Some((route.dead_end(&peer.to_string())?, format!("ip route get {peer}: {}", route.line)))
+    });
+    let is_dropped = node.facts.peer_ports.values().any(|state| *state == PortState::Timeout);
+    let finding = match unusual {
+        Some((anomaly, line)) => Diagnosis {
+            evidence: vec![line],
+            ..node_finding(
+                node,
+                "peer-port-blocked/misrouted",
+                &[("peers", &peers), ("anomaly", &anomaly)],
+            )
+        },
+        None if is_dropped => node_finding(node, "peer-port-blocked", &[("peers", &peers)]),
+        None => match node.facts.peer_error.as_ref().filter(|error| *error != "no route to host") {
+            Some(error) => node_finding(
+                node,
+                "peer-port-blocked/failed",
+                &[("peers", &peers), ("error", error)],
+            ),
+            None => node_finding(node, "peer-port-blocked/rejected", &[("peers", &peers)]),
+        },
+    };
+    // In an existing cluster, a peer that does not answer may just be powered off.
+    Some(if node.inputs.existing.is_some() { finding.look() } else { finding })
+}
+
+fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    // Data that no client has written to is safe to replace, and a running etcd has its own
+    // finding.
+    let harmless = node.facts.never_written || node.facts.running.is_some();
+    // The planner decides about the data of removed members, and about damaged data.
+    let in_cluster = node.inputs.existing.as_ref().is_some_and(|existing| {
+        matches!(existing.role(&node.member.name), Role::Lost(_))
+            || node.facts.owner().is_some_and(|(_, cluster)| cluster == existing.id)
+    });
+    let data =
+        node.foreign_data().filter(|_| !node.inputs.may_move_aside && !harmless && !in_cluster)?;
+    let owner = match data {
+        Data::Member(member, cluster) => format!("member {member} of cluster {cluster}"),
+        Data::Unknown => "an unknown cluster".to_owned(),
+    };
+    let (key, state) = if node.facts.etcd_runs() {
+        ("foreign-data/running", "etcd is running on it")
+    } else {
+        ("foreign-data", "etcd is not running")
+    };
+    let dir = node.facts.data_dir(node.cluster).display();
+    Some(Diagnosis {
+        evidence: vec![
+            state.to_owned(),
+            format!("{} is part of cluster {}", node.member.name, node.cluster_id()),
+        ],
+        ..node_finding(node, key, &[("owner", &owner), ("dir", &dir), ("name", &node.cluster.name)])
+    })
+}
+
+/// Reports data in another directory, which the new cluster will not include.
+fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let is_new = node.inputs.existing.is_none() && node.facts.running.is_none();
+    let dir = node.facts.elsewhere.as_ref().filter(|_| is_new)?.dir.display();
+    Some(node_finding(node, "data-elsewhere", &[("dir", &dir)]))
+}
+
+fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let others = conflicting_files(node);
+    let existing = node.inputs.existing.as_ref();
+    // Never suggest moving aside the files of an etcd that is in use.
+    if others.is_empty()
+        || node.inputs.may_move_aside
+        || node.is_member() && node.facts.is_foreign()
+        || existing.is_some_and(|existing| existing.other_data_dir(node.facts).is_some())
+        || node.inputs.foreign_etcd(node.cluster, node.facts).is_some()
+    {
+        return None;
+    }
+    let files = others.join(", ");
+    Some(node_finding(node, "file-in-the-way", &[("files", &files), ("name", &node.cluster.name)]))
+}
+
+/// Returns the paths that `--move-aside` would rename, the data directory first.
+#[must_use]
+pub fn conflicting_paths(node: &NodeContext<'_>) -> Vec<String> {
+    let data = node.foreign_data().map(|_| node.cluster.data_dir.display().to_string());
+    let unit = obstacles::has_conflicting_unit(node).then(|| layout::LOCAL_UNIT_PATH.to_owned());
+    data.into_iter().chain(unit).chain(conflicting_files(node)).collect()
+}
+
+/// Returns the expected digests of the files that are replaced as a whole. The env file is compared
+/// setting by setting instead.
+pub(crate) fn expected_digests(node: &NodeContext<'_>) -> Vec<(&'static str, Digest)> {
+    let mut files = vec![
+        (CA, Digest::of(node.files.ca.as_bytes())),
+        (CERT, Digest::of(node.files.cert.as_bytes())),
+        (KEY, node.files.key.digest.clone()),
+        (layout::PROFILE, Digest::of(etcdctl_profile::profile(node).as_bytes())),
+    ];
+    if let Some(client) = &node.files.client {
+        files.extend([
+            (CLIENT_CA, Digest::of(client.ca.as_bytes())),
+            (CLIENT_CERT, Digest::of(client.cert.as_bytes())),
+            (CLIENT_KEY, client.key.digest.clone()),
+        ]);
+    }
+    files
+}
+
+/// Returns the existing files whose content differs from the plan, except those that quorate wrote
+/// and can replace without asking.
+fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
+    let wanted = expected_digests(node);
+    let differs = |(path, sum): &&(&str, Digest)| {
+        node.facts.files.get(*path).is_some_and(|actual| actual != sum.as_str())
+            && !node.facts.managed_files.contains(*path)
+    };
+    // A member's old certificates belong to this cluster, so replacing them is a renewal.
+    let role = node.inputs.existing.as_ref().map(|existing| existing.role(&node.member.name));
+    let is_ours = matches!(role, Some(Role::Member(_) | Role::Removed(_) | Role::Lost(_)));
+    let renewed = |path: &str| is_ours && path != layout::PROFILE;
+    let paths = wanted.iter().filter(differs).map(|(path, _)| *path).filter(|path| !renewed(path));
+    let cluster = &node.facts.before_data_move(node.cluster);
+    let settings_differ =
+        |member: &Member| env_file::differs(cluster, member, node.facts, node.inputs);
+    // Settings for the member's previous address or name also belong to this cluster.
+    let previous = || Member {
+        address: env_file::address(node.facts).unwrap_or(node.member.address),
+        name: env_file::name(node.facts).unwrap_or_else(|| node.member.name.clone()),
+        ..node.member.clone()
+    };
+    let is_own = || renewed(layout::ENV_FILE) && !settings_differ(&previous());
+    let settings = settings_differ(node.member) && !env_file::lost_its_data(node) && !is_own();
+    let settings = settings.then_some(layout::ENV_FILE);
+    paths.chain(settings).map(str::to_owned).collect()
+}
+
+/// Summarizes the survey for display. A pinned upstream release counts as the offered version.
+#[must_use]
+pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
+    let release = node.files.etcd.version;
+    let mut present = Vec::new();
+    present.extend(node.facts.installed.map(|version| format!("etcd {version} installed")));
+    let runs = node.facts.etcd_runs() || node.facts.process.is_some();
+    present.extend(runs.then(|| NodeSeen::RUNS.to_owned()));
+    present.extend(node.facts.data.map(|data| match (node.foreign_data(), data) {
+        (None, _) => "this cluster's data".to_owned(),
+        _ if node.facts.restored.as_ref().is_some_and(|record| record.is_applied(node.facts)) => {
+            "restored data".to_owned()
+        }
+        (Some(_), Data::Member(_, cluster)) => format!("data of cluster {cluster}"),
+        (Some(_), Data::Unknown) => "unknown data".to_owned(),
+    }));
+    let clients = [CLIENT_CA, CLIENT_CERT, CLIENT_KEY];
+    let has_client_ca = node.inputs.etcd.client_ca.is_some();
+    let counts = |path: &&String| has_client_ca || !clients.contains(&path.as_str());
+    let files =
+        node.facts.files.keys().filter(counts).count() + usize::from(node.facts.has_settings());
+    let total = if has_client_ca { 8 } else { 5 };
+    present.extend((files > 0).then(|| format!("{files} of {total} files in place")));
+    NodeSeen {
+        node: node.member.name.clone(),
+        system: node.facts.system(),
+        hostname: node.facts.hostname.clone(),
+        installed: node
+            .facts
+            .installed
+            .filter(|version| release.is_none_or(|wanted| wanted == *version)),
+        offered: release.or(node.facts.offered),
+        free_bytes: node.facts.disk.as_ref().map_or(0, |(free, _)| free << 10),
+        ahead_ms: node.facts.ahead_ms,
+        there: present,
+    }
+}
+
+#[cfg(test)]
+mod tests;

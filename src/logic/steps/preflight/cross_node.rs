@@ -1,0 +1,264 @@
+//! Preflight checks that compare the surveys of all nodes.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance},
+    event::{Severity, words},
+    logic::{
+        findings::{self, Diagnosis},
+        steps::{SurveyedNode, firewall},
+        survey::Facts,
+    },
+};
+
+/// The skew at which etcd warns (etcd `server/etcdserver/api/rafthttp/probing_status.go`).
+const SKEW_WARNING_MS: i64 = 1_000;
+/// Beyond this skew, new certificates may not be valid yet, and leases expire at the wrong time.
+const MAX_SKEW_MS: i64 = 30_000;
+
+/// Checks for clock skew, shared or cloned machines, mixed etcd versions and simultaneous reboots.
+#[must_use]
+pub fn check_across_nodes(
+    cluster: &Cluster,
+    nodes: &BTreeMap<MemberName, SurveyedNode>,
+) -> Vec<Diagnosis> {
+    let mut found = check_clocks(nodes);
+    found.extend(check_duplicates(cluster, nodes));
+    found.extend(check_versions(nodes));
+    found.extend(check_reboots(cluster, nodes));
+    found.extend(firewall::announcement(nodes));
+    found
+}
+
+/// Forgets the connections to nodes that this computer has not reached either. Those machines may be
+/// off, so their silence is no evidence of a firewall.
+pub fn forget_unreached_peers(cluster: &Cluster, nodes: &mut BTreeMap<MemberName, SurveyedNode>) {
+    let unreached = cluster.members.iter().filter(|member| !nodes.contains_key(&member.name));
+    let unreached: Vec<_> = unreached.map(|member| member.address.ip()).collect();
+    for node in nodes.values_mut() {
+        node.facts.peer_ports.retain(|peer, _| !unreached.contains(peer));
+    }
+}
+
+fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
+    let mut sorted: Vec<_> = nodes.values().map(|node| node.facts.ahead_ms).collect();
+    sorted.sort_unstable();
+    let Some(median) = sorted.get(sorted.len() / 2).copied() else { return Vec::new() };
+    let skew_ms = |facts: &Facts| facts.ahead_ms - median;
+    nodes
+        .iter()
+        .map(|(name, node)| (name, &node.facts))
+        .filter(|(_, facts)| skew_ms(facts).abs() > SKEW_WARNING_MS)
+        .map(|(name, facts)| {
+            let stop = skew_ms(facts).abs() > MAX_SKEW_MS;
+            let direction = if skew_ms(facts) > 0 { "ahead of" } else { "behind" };
+            let seconds =
+                format!("{}.{}", skew_ms(facts).abs() / 1000, skew_ms(facts).abs() % 1000 / 100);
+            let finding = findings::found(
+                "clock-skew",
+                Some(name),
+                &[("seconds", &seconds), ("direction", &direction)],
+            );
+            if stop { Diagnosis { severity: Severity::Stop, ..finding } } else { finding }
+        })
+        .collect()
+}
+
+/// Gives a machine its own SSH host keys. sshd reads them for each new connection.
+pub const NEW_HOST_KEYS: &str = "rm /etc/ssh/ssh_host_*; ssh-keygen -A";
+
+/// Finds members that share a machine, a machine ID or an SSH host key.
+fn check_duplicates(
+    cluster: &Cluster,
+    nodes: &BTreeMap<MemberName, SurveyedNode>,
+) -> Vec<Diagnosis> {
+    let mut found = Vec::new();
+    let names: Vec<_> = nodes.iter().map(|(name, node)| (name, &node.facts)).collect();
+    let has_address_of = |f: &Facts, other: &MemberName| {
+        cluster.member(other).is_some_and(|m| f.addresses.contains(&m.address.ip()))
+    };
+    let are_distinct = |first: &Facts, second: &Facts| {
+        first.machine_id != second.machine_id || first.hostname != second.hostname
+    };
+    for (index, (a, first)) in names.iter().enumerate() {
+        let others =
+            names.iter().filter(|(b, f)| are_distinct(first, f) && has_address_of(first, b));
+        let others: Vec<_> = others.map(|(b, _)| b).collect();
+        if !others.is_empty() {
+            found.push(findings::found(
+                "address-taken",
+                Some(a),
+                &[("others", &words::list(&others))],
+            ));
+        }
+        for (b, second) in names.iter().skip(index + 1) {
+            let shares_address = has_address_of(first, b) || has_address_of(second, a);
+            if shares_address && !are_distinct(first, second) {
+                found.push(findings::found("same-machine", None, &[("first", a), ("second", b)]));
+                continue;
+            }
+            if !first.machine_id.is_empty() && first.machine_id == second.machine_id {
+                found.push(findings::found("cloned-machine", None, &[("first", a), ("second", b)]));
+            }
+            if !first.host_keys.is_disjoint(&second.host_keys) {
+                found.push(findings::found(
+                    "cloned-host-key",
+                    None,
+                    &[("first", a), ("second", b), ("command", &NEW_HOST_KEYS)],
+                ));
+            }
+        }
+    }
+    found
+}
+
+/// Different minor versions are meant only for the duration of an upgrade.
+fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Diagnosis> {
+    // With a version in the cluster file, each node is checked against that instead.
+    if nodes.values().any(|node| node.inputs.etcd.version.is_some()) {
+        return Vec::new();
+    }
+    let mut by_minor: BTreeMap<(u16, u16), Vec<(&MemberName, EtcdVersion)>> = BTreeMap::new();
+    for (name, SurveyedNode { facts, .. }) in nodes {
+        if let Some(version) = facts.installed.or(facts.offered) {
+            by_minor.entry((version.major, version.minor)).or_default().push((name, version));
+        }
+    }
+    if by_minor.len() < 2 {
+        return Vec::new();
+    }
+    let groups: Vec<_> = by_minor
+        .values()
+        .map(|group| {
+            let names: Vec<_> = group.iter().map(|(name, _)| name.as_str()).collect();
+            let version = group.first().map(|(_, v)| v.to_string()).unwrap_or_default();
+            format!("{version} on {}", names.join(", "))
+        })
+        .collect();
+    vec![findings::found("mixed-versions", None, &[("versions", &groups.join("; "))])]
+}
+
+/// Finds more nodes with the same time for automatic reboots than the cluster can lose.
+fn check_reboots(
+    cluster: &Cluster,
+    nodes: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<Diagnosis> {
+    // With one or two members, another time would not help.
+    let tolerated = Some(fault_tolerance(cluster.members.len())).filter(|count| *count > 0)?;
+    let mut by_time: BTreeMap<&str, Vec<&MemberName>> = BTreeMap::new();
+    for (name, node) in nodes {
+        if let Some(time) = &node.facts.obstacles.reboot_time {
+            by_time.entry(time).or_default().push(name);
+        }
+    }
+    let (time, names) = by_time.into_iter().find(|(_, names)| names.len() > tolerated)?;
+    let names = words::list(&names);
+    Some(findings::found("same-reboot-time", None, &[("nodes", &names), ("time", &time)]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::{Release, file::tests::lab};
+
+    /// Checks five fresh machines after applying `change` to each one's facts.
+    fn found(change: impl Fn(&str, &mut Facts)) -> Vec<(String, Severity)> {
+        let cluster = lab();
+        let facts = |m: &crate::cluster::Member| {
+            let mut f = Facts::assumed(Release::Bookworm);
+            f.addresses = vec![m.address.ip()];
+            f.machine_id = m.name.to_string();
+            change(m.name.as_str(), &mut f);
+            (m.name.clone(), f.into())
+        };
+        let nodes = cluster.members.iter().map(facts).collect();
+        check_across_nodes(&cluster, &nodes)
+            .into_iter()
+            .map(|finding| (finding.finding().says, finding.severity))
+            .collect()
+    }
+
+    #[test]
+    fn identical_machines_have_no_findings() {
+        assert_eq!(found(|_, _| ()), []);
+        // This computer's own clock may be wrong: only differences between nodes count.
+        assert_eq!(found(|_, f| f.ahead_ms = 86_400_000), []);
+    }
+
+    #[test]
+    fn simultaneous_reboots_are_a_warning_only_if_they_cost_the_quorum() {
+        let early_until = |last: &'static str| {
+            found(move |name, f| {
+                let time = if name <= last { "02:00" } else { name };
+                f.obstacles.reboot_time = Some(time.to_owned());
+            })
+        };
+        assert_eq!(early_until("icc-etcd-2"), []);
+        let says = "icc-etcd-1, icc-etcd-2 and icc-etcd-3 reboot for updates at 02:00 UTC.";
+        assert_eq!(early_until("icc-etcd-3"), [(says.to_owned(), Severity::Look)]);
+    }
+
+    #[test]
+    fn names_the_machine_that_differs() {
+        let with_outlier = |change: fn(&mut Facts)| {
+            found(move |name, f| {
+                if name == "icc-etcd-3" {
+                    change(f);
+                }
+            })
+        };
+        let one = |says: &str, severity| vec![(says.to_owned(), severity)];
+        assert_eq!(with_outlier(|f| f.ahead_ms = 1_000), []);
+        assert_eq!(
+            with_outlier(|f| f.ahead_ms = -2_450),
+            one("The clock of icc-etcd-3 is 2.4 s behind the others.", Severity::Look)
+        );
+        assert_eq!(
+            with_outlier(|f| f.ahead_ms = 30_001),
+            one("The clock of icc-etcd-3 is 30.0 s ahead of the others.", Severity::Stop)
+        );
+        assert_eq!(
+            with_outlier(|f| f.machine_id = "icc-etcd-1".to_owned()),
+            one(
+                "icc-etcd-1 and icc-etcd-3 have the same machine-id: one was probably cloned.",
+                Severity::Look
+            )
+        );
+        let key = || "AAAAC3NzaC1lZDI1NTE5AAAA".to_owned();
+        assert_eq!(with_outlier(|f| f.host_keys.extend(["AAAA".to_owned()])), []);
+        assert_eq!(
+            found(|name, f| f.host_keys.extend((name > "icc-etcd-3").then(key))),
+            one(
+                "icc-etcd-4 and icc-etcd-5 have the same SSH host key: one was probably cloned.",
+                Severity::Look
+            )
+        );
+        assert_eq!(
+            with_outlier(|f| f.addresses.push("141.22.30.36".parse().unwrap())),
+            one("icc-etcd-3 has the address of icc-etcd-5.", Severity::Stop)
+        );
+        let become_fifth = |f: &mut Facts| {
+            f.addresses.push("141.22.30.36".parse().unwrap());
+            (f.machine_id, f.hostname) = ("icc-etcd-5".to_owned(), "icc-etcd-5".to_owned());
+        };
+        assert_eq!(
+            found(|name, f| if ["icc-etcd-3", "icc-etcd-5"].contains(&name) {
+                become_fifth(f);
+            }),
+            one(
+                "icc-etcd-3 and icc-etcd-5 are the same machine: it has both addresses.",
+                Severity::Stop
+            )
+        );
+        assert_eq!(
+            with_outlier(|f| f.installed = Some(EtcdVersion::new(3, 5, 16))),
+            one(
+                "The machines would get different versions of etcd: 3.4.23 on icc-etcd-1, icc-etcd-2, \
+                 icc-etcd-4, icc-etcd-5; 3.5.16 on icc-etcd-3.",
+                Severity::Stop
+            )
+        );
+        assert_eq!(with_outlier(|f| f.installed = Some(EtcdVersion::new(3, 4, 30))), []);
+    }
+}

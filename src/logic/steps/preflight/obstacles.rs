@@ -1,0 +1,103 @@
+//! Findings for node configuration that prevents etcd from being installed or started.
+
+use super::node_finding;
+use crate::logic::{
+    findings::{Diagnosis, found},
+    script::layout::LOCAL_UNIT_PATH,
+    steps::{NodeContext, configure::env_file},
+    survey::obstacles::{LocalUnit, Override},
+};
+
+/// Whether a local unit file would start the wrong etcd, or prevent masking the unit during
+/// installation (see `mask` in systemctl(1)).
+#[must_use]
+pub fn has_conflicting_unit(node: &NodeContext<'_>) -> bool {
+    let release = node.release().is_some();
+    match node.facts.obstacles.unit {
+        Some(LocalUnit::Managed) => !release,
+        Some(LocalUnit::Foreign) => true,
+        Some(LocalUnit::Compatible) => release || node.facts.installed.is_none(),
+        None => false,
+    }
+}
+
+pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
+    let found = [
+        check_unrelated_files(node),
+        check_read_only(node),
+        check_unit(node),
+        check_localhost(node),
+    ];
+    // Holds and `/usr/bin/etcd` do not affect an upstream release.
+    let package = node.release().is_none().then(|| [check_holds(node), check_executable(node)]);
+    let found = found.into_iter().chain(package.into_iter().flatten());
+    found.flatten().chain(check_overrides(node)).collect()
+}
+
+fn check_unrelated_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let dir = node.cluster.data_dir.display();
+    let others = node.facts.obstacles.unrelated_files.join(", ");
+    (!others.is_empty())
+        .then(|| node_finding(node, "data-dir-in-use", &[("dir", &dir), ("files", &others)]))
+}
+
+fn check_read_only(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let path = node.facts.obstacles.read_only.as_ref()?;
+    let dir = node.cluster.data_dir.display();
+    Some(node_finding(node, "data-dir-read-only", &[("dir", &dir), ("path", path)]))
+}
+
+/// quorate's settings make etcd listen on `localhost`; someone else's may not.
+fn check_localhost(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let is_needed = !node.facts.is_foreign() || node.inputs.may_move_aside;
+    (node.facts.obstacles.lacks_localhost && is_needed)
+        .then(|| node_finding(node, "no-localhost", &[]))
+}
+
+fn check_unit(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    // An existing member with a custom unit is handled by the takeover.
+    let is_taken_over = node.is_member() && node.facts.is_foreign();
+    let is_foreign = node.facts.obstacles.unit != Some(LocalUnit::Managed) && !is_taken_over;
+    let source = if node.release().is_some() { "quorate" } else { "the package" };
+    (has_conflicting_unit(node) && is_foreign && !node.inputs.may_move_aside).then(|| {
+        let name = &node.cluster.name;
+        node_finding(
+            node,
+            "other-unit",
+            &[("source", &source), ("path", &LOCAL_UNIT_PATH), ("name", name)],
+        )
+    })
+}
+
+fn check_holds(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let held = node.facts.obstacles.held.join(" ");
+    (!held.is_empty() && node.facts.installed.is_none()).then(|| {
+        let packages = held.replace(' ', " and ");
+        node_finding(node, "package-on-hold", &[("packages", &packages), ("args", &held)])
+    })
+}
+
+fn check_executable(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let mode = node.facts.obstacles.not_executable.as_ref()?;
+    // root may run a file with any execute bit.
+    let has_bit = u32::from_str_radix(mode, 8).is_ok_and(|mode| mode & 0o111 != 0);
+    let key = if has_bit { "etcd-not-executable/mount" } else { "etcd-not-executable" };
+    Some(node_finding(node, key, &[("mode", mode)]))
+}
+
+/// Reports only the overrides that differ from the planned value.
+fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis> + 'a {
+    let (member, wanted) = (node.member, env_file::settings(node.cluster, node.member));
+    // Someone else's unit does not read `/etc/default/etcd`, and is replaced as a whole.
+    let is_managed = !node.facts.is_foreign();
+    node.facts.obstacles.overridden.iter().filter(move |_| is_managed).filter_map(move |setting| {
+        let (_, planned) =
+            wanted.iter().find(|(key, value)| *key == setting.key && *value != setting.value)?;
+        let Override { path, key, value } = setting;
+        Some(found(
+            "setting-overridden",
+            Some(&member.name),
+            &[("key", key), ("value", value), ("path", path), ("planned", planned)],
+        ))
+    })
+}

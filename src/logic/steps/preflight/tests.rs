@@ -1,0 +1,228 @@
+use std::{path::PathBuf, sync::Arc};
+
+use super::*;
+use crate::{
+    cluster::{ClusterId, MemberId, Release, file::tests::lab},
+    event::Severity,
+    logic::{
+        steps::{ExistingCluster, NodeFiles, NodeInputs},
+        survey::{
+            Facts,
+            facts::OtherDataDir,
+            obstacles::{LocalUnit, Override},
+        },
+    },
+};
+
+fn findings_after(change: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
+    findings_with(&NodeInputs::default(), change)
+}
+
+fn findings_with(inputs: &NodeInputs, change: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
+    let cluster = lab();
+    let m = cluster.members.first().unwrap();
+    let mut f = Facts::assumed(Release::Bookworm);
+    f.hostname = "icc-etcd-1".to_owned();
+    f.addresses = vec![m.address.ip()];
+    f.disk = Some((RECOMMENDED_FREE_KIB, "ext4".to_owned()));
+    change(&mut f);
+    let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
+    let findings =
+        check_node(&NodeContext { cluster: &cluster, member: m, files: &files, facts: &f, inputs });
+    assert!(findings.iter().all(|finding| finding.finding().says.starts_with("icc-etcd-1 ")));
+    findings.into_iter().map(|finding| (finding.id().to_owned(), finding.severity)).collect()
+}
+
+#[test]
+fn nothing_is_wrong_with_a_fresh_machine() {
+    assert_eq!(findings_after(|_| ()), []);
+}
+
+#[test]
+fn each_fault_produces_exactly_its_finding() {
+    use Severity::{Look, Stop};
+    type Fault = (&'static str, Severity, fn(&mut Facts));
+    let faults: &[Fault] = &[
+        ("no-debian", Stop, |f| f.obstacles.lacks_apt = true),
+        ("no-systemd", Stop, |f| f.obstacles.lacks_systemd = true),
+        ("no-systemd", Stop, |f| f.obstacles.systemd_version = Some(219)),
+        ("tools-missing", Stop, |f| f.obstacles.missing_tools.push("flock".to_owned())),
+        ("wrong-machine", Stop, |f| f.hostname = "icc-etcd-2".to_owned()),
+        ("other-hostname", Look, |f| f.hostname = "web-7".to_owned()),
+        ("address-not-there", Stop, |f| f.addresses = vec!["10.0.0.1".parse().unwrap()]),
+        ("disk-full", Stop, |f| f.disk = Some((MIN_FREE_KIB - 1, "ext4".to_owned()))),
+        ("apt-cache-full", Look, |f| {
+            f.disk = Some((0, "ext4".to_owned()));
+            f.apt_cache_kib = MIN_FREE_KIB;
+        }),
+        ("disk-full", Stop, |f| {
+            f.disk = Some((0, "ext4".to_owned()));
+            f.apt_cache_kib = MIN_FREE_KIB - 1;
+        }),
+        ("disk-small", Look, |f| f.disk = Some((RECOMMENDED_FREE_KIB - 1, "ext4".to_owned()))),
+        ("apt-locked", Look, |f| f.apt_lock = Some((812, "unattended-upgr".to_owned()))),
+        ("port-taken", Stop, |f| f.listeners = vec![(77, "docker-proxy".to_owned())]),
+        ("no-candidate", Stop, |f| f.offered = None),
+        ("no-candidate", Stop, |f| {
+            f.offered = None;
+            f.obstacles.pinned = vec!["/etc/apt/preferences".to_owned()];
+        }),
+        ("peer-port-blocked", Stop, |f| {
+            f.peer_ports.insert("141.22.30.33".parse().unwrap(), PortState::Timeout);
+        }),
+        ("foreign-data", Stop, |f| f.data = Some(Data::Unknown)),
+        ("foreign-data", Stop, |f| f.data = Some(Data::Member(MemberId(1), ClusterId(2)))),
+        ("file-in-the-way", Stop, |f| {
+            f.files.insert(CA.to_owned(), "0".to_owned());
+        }),
+        ("file-in-the-way", Stop, |f| f.settings_lines = vec!["ETCD_NAME=old".to_owned()]),
+        ("data-dir-in-use", Stop, |f| f.obstacles.unrelated_files = vec!["www".to_owned()]),
+        ("data-dir-read-only", Stop, |f| f.obstacles.read_only = Some("/data".to_owned())),
+        ("other-unit", Stop, |f| f.obstacles.unit = Some(LocalUnit::Foreign)),
+        ("other-unit", Stop, |f| f.obstacles.unit = Some(LocalUnit::Compatible)),
+        ("package-on-hold", Stop, |f| f.obstacles.held = vec!["etcd-server".to_owned()]),
+        ("etcd-not-executable", Stop, |f| f.obstacles.not_executable = Some("644".to_owned())),
+        ("setting-overridden", Look, |f| {
+            f.obstacles.overridden = vec![overridden("ETCD_NAME", "other")];
+        }),
+    ];
+    for (id, severity, change) in faults {
+        assert_eq!(findings_after(change), [((*id).to_owned(), *severity)], "{id}");
+    }
+}
+
+#[test]
+fn a_public_address_behind_nat_is_sent_to_ssh_host() {
+    let cluster = lab();
+    let facts = Facts { addresses: vec!["10.0.0.1".parse().unwrap()], ..Facts::default() };
+    let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
+    let (member, inputs) = (&cluster.members[0], &NodeInputs::default());
+    let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts, inputs };
+    let remedy = check_address(&node).unwrap().finding().remedy;
+    assert!(remedy.contains("behind NAT goes in ssh_host"), "{remedy}");
+}
+
+/// Returns the env file lines of a member that has joined the cluster.
+fn joined_settings() -> Vec<String> {
+    let cluster = lab();
+    let m = &cluster.members[0];
+    let f = Facts { data: Some(own_data()), ..Facts::default() };
+    let settings = env_file::planned_settings(&cluster, m, &f, &NodeInputs::default()).into_iter();
+    settings.map(|(key, value)| format!("{key}={value}")).collect()
+}
+
+fn own_data() -> Data {
+    Data::Member(MemberId(0xf150_71bb_2bcc_0510), ClusterId(0xcb4d_04d9_08f0_8a13))
+}
+
+fn overridden(key: &str, value: &str) -> Override {
+    let path = "/etc/etcd/extra".to_owned();
+    Override { path, key: key.to_owned(), value: value.to_owned() }
+}
+
+#[test]
+fn extra_user_settings_do_not_conflict() {
+    // Lost data has its own finding. Moving the settings aside would let the member vote again.
+    assert_eq!(findings_after(|f| f.settings_lines = joined_settings()), []);
+    assert_eq!(
+        findings_after(|f| f.settings_lines = vec!["ETCD_QUOTA_BACKEND_BYTES=1".to_owned()]),
+        []
+    );
+    assert_eq!(
+        findings_after(|f| f.obstacles.overridden = vec![overridden("ETCD_LOG_LEVEL", "warn")]),
+        []
+    );
+    let member = |f: &mut Facts| {
+        f.settings_lines = joined_settings();
+        f.settings_lines.push("ETCD_QUOTA_BACKEND_BYTES=1".to_owned());
+        f.data = Some(own_data());
+        f.installed = f.offered;
+        f.obstacles.unit = Some(LocalUnit::Compatible);
+        f.obstacles.held = vec!["etcd-server".to_owned()];
+    };
+    assert_eq!(findings_after(member), []);
+}
+
+#[test]
+fn the_clusters_own_data_and_ports_do_not_conflict() {
+    let cluster = lab();
+    let ours = |f: &mut Facts| {
+        f.data = Some(own_data());
+        let settings = env_file::settings(&cluster, cluster.members.first().unwrap()).into_iter();
+        f.settings_lines = settings.map(|(key, value)| format!("{key}={value}")).collect();
+        f.listeners = vec![(427, "etcd".to_owned())];
+        f.unit.insert("MainPID".to_owned(), "427".to_owned());
+        f.peer_ports.insert("141.22.30.33".parse().unwrap(), PortState::Open);
+    };
+    assert_eq!(findings_after(ours), []);
+}
+
+/// The settings may still have the member's previous name.
+#[test]
+fn a_members_own_settings_are_not_in_the_way() {
+    let cluster = lab();
+    let first = cluster.members.first().unwrap();
+    let Data::Member(own, id) = own_data() else { panic!("known data") };
+    let findings_for = |role: Role, change: &dyn Fn(&mut Facts)| {
+        let previous = Member { name: "old".parse().unwrap(), ..first.clone() };
+        let roles = [(first.name.clone(), role)].into();
+        let existing = ExistingCluster { id, members: None, roles, kept: [].into() };
+        let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
+        findings_with(&inputs, |f| {
+            f.data = Some(own_data());
+            let settings = env_file::settings(&cluster, &previous).into_iter();
+            f.settings_lines = settings.map(|(key, value)| format!("{key}={value}")).collect();
+            change(f);
+        })
+    };
+    assert_eq!(findings_for(Role::Member(own), &|_| ()), []);
+    let in_the_way = [("file-in-the-way".to_owned(), Severity::Stop)];
+    assert_eq!(findings_for(Role::NonMember, &|_| ()), in_the_way);
+    // A changed data directory has its own finding, and is no reason to move settings aside.
+    let move_data_dir = |f: &mut Facts| {
+        f.elsewhere = Some(OtherDataDir {
+            dir: "/srv/etcd".into(),
+            data: own_data(),
+            db_bytes: None,
+            copy_kib: None,
+        });
+    };
+    assert_eq!(findings_for(Role::NonMember, &move_data_dir), []);
+}
+
+#[test]
+fn move_aside_suppresses_conflict_findings() {
+    let agreed = |f: &mut Facts| {
+        f.data = Some(Data::Unknown);
+        f.settings_lines = vec!["ETCD_NAME=old".to_owned()];
+        f.obstacles.unit = Some(LocalUnit::Foreign);
+    };
+    let inputs = NodeInputs { may_move_aside: true, ..NodeInputs::default() };
+    assert_eq!(findings_with(&inputs, agreed), []);
+}
+
+#[test]
+fn the_owner_of_data_is_named() {
+    let cluster = lab();
+    let m = cluster.members.first().unwrap();
+    let data = Data::Member(MemberId(0x8e9e_05c5_2164_694d), ClusterId(0xcdf8_1819_4e3a_8c32));
+    let f = Facts { data: Some(data), ..Facts::assumed(Release::Bookworm) };
+    let files = NodeFiles::placeholder(PathBuf::new(), Arc::default());
+    let node = NodeContext {
+        cluster: &cluster,
+        member: m,
+        files: &files,
+        facts: &f,
+        inputs: &NodeInputs::default(),
+    };
+    let finding = foreign_data(&node).unwrap();
+    assert_eq!(
+        finding.finding().says,
+        "icc-etcd-1 has the data of member 8e9e05c52164694d of cluster cdf818194e3a8c32 in \
+         /var/lib/etcd."
+    );
+    assert_eq!(
+        finding.evidence,
+        ["etcd is not running", "icc-etcd-1 is part of cluster cb4d04d908f08a13"]
+    );
+}

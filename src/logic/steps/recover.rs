@@ -1,0 +1,62 @@
+//! Disaster recovery: the member with the newest data continues alone.
+
+use super::{
+    Assignment, NodeContext,
+    backup::{restore, save, shell},
+    configure::env_file,
+    install::tarball,
+    start::{READ_UNIT, restart_guard},
+    verify::Query,
+};
+use crate::{
+    event::Step,
+    logic::{
+        script::{Script, Task, layout::client_pair},
+        survey::{inspect, response::DENIALS},
+    },
+};
+
+/// Turns a member into a single-member cluster that keeps its data. `--force-new-cluster` must not
+/// apply to later starts, when others may have joined, so etcd runs once in a transient unit.
+///
+/// A normal start comes first, to detect that there is a quorum after all or the member was
+/// removed. With a restore record, the revision is bumped too. Data that etcd refuses is only
+/// restored.
+pub(crate) fn force_new_cluster(node: &NodeContext<'_>, assignment: &Assignment) -> Task {
+    let (record, can_start) = (assignment.restore.as_ref(), !assignment.salvages);
+    let read = Query::Read.etcdctl(node.member.address, client_pair(&node.inputs.etcd));
+    let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
+    let can_read = Script::builder().line(format!(
+        "can_read() {{ {} 2>&1 | grep -q -e '^{{\"header\"'{denials}; }}",
+        read.trim_end()
+    ));
+    let probe =
+        can_read.clone().line("can_read || { echo 'it waits for members that are gone'; exit 1; }");
+    let mut change = can_read
+        .flag("restores", record.is_some())
+        .include(READ_UNIT)
+        .include(shell::for_member(node, save::FAILURE))
+        .line("systemctl daemon-reload")
+        .include_if(can_start, include_str!("recover/try_normal_start.sh"))
+        .line(format!("backup={}", save::path(node, "before-recover")))
+        .include(include_str!("recover/back_up.sh"));
+    if can_start {
+        change = change
+            .var("program", tarball::executable(node))
+            .include(include_str!("recover/force_new_cluster.sh"));
+    }
+    if let Some(record) = record {
+        change = change
+            .include(restore::functions(node, record, &env_file::own_entry(node.member)))
+            .include(include_str!("recover/restore_own_data.sh"))
+            .include(restore::exchange(node, record));
+    }
+    let timeout = restart_guard::TIMEOUT + 4 * inspect::read_timeout(node.facts);
+    Task::new(
+        Step::Start,
+        "alone",
+        "Save a backup, and drop the other members",
+        probe.build(),
+        change.line("systemctl start etcd").build().with_timeout(timeout),
+    )
+}

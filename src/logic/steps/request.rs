@@ -1,0 +1,160 @@
+//! What the user asks for beyond the cluster file: one operation, and consents.
+
+mod wording;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::backup::snapshot::Snapshot;
+use crate::{
+    cluster::{ClusterId, ClusterName, MemberName},
+    logic::script::quote,
+};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Request {
+    pub operation: Operation,
+    pub consents: Consents,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Operation {
+    /// Make the cluster match its file.
+    #[default]
+    Apply,
+    /// Restart the members that were started before this Unix time, in milliseconds.
+    Restart {
+        before_ms: i64,
+    },
+    /// Move a member to a new machine, which may have another host key. If its address is new, too,
+    /// the old entry leaves the cluster.
+    Replace(MemberName),
+    /// If too few members have their data, continue with the newest that is left.
+    Recover,
+    /// Replace all data with this snapshot.
+    Restore(Snapshot),
+    Defragment(Defragment),
+    /// Undo the setup.
+    Reset {
+        remove_packages: bool,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Defragment {
+    KeepHistory,
+    /// Discard old revisions first.
+    Compact,
+}
+
+/// An [`Operation`] without its arguments, as the log names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum OperationKind {
+    Apply,
+    Restart,
+    Replace,
+    Recover,
+    Restore,
+    Defragment,
+    Reset,
+    /// From a newer version.
+    #[serde(other)]
+    Other,
+}
+
+/// What quorate would refuse without the user's word.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Consents {
+    /// Nodes whose conflicting data and files may be moved aside.
+    pub move_aside: BTreeSet<MemberName>,
+    /// Members to remove that are not in the cluster file: names, IDs or peer URLs.
+    pub remove: Vec<String>,
+    /// The ID of an unknown running cluster that the user has confirmed.
+    pub adopt: Option<ClusterId>,
+    /// Members whose machines are off for good: names or IDs.
+    pub gone: Vec<String>,
+    /// Apply this file although another copy of it has changed the cluster since.
+    pub accept_older_file: bool,
+}
+
+impl From<Operation> for Request {
+    fn from(operation: Operation) -> Self {
+        Self { operation, consents: Consents::default() }
+    }
+}
+
+impl Request {
+    /// The command line that makes this request.
+    #[must_use]
+    pub fn command(&self, cluster: &ClusterName) -> String {
+        let Consents { move_aside, remove, adopt, gone, accept_older_file } = &self.consents;
+        let mut words = vec![match &self.operation {
+            Operation::Apply => format!("up {cluster}"),
+            Operation::Restart { .. } => format!("restart {cluster}"),
+            Operation::Replace(node) => format!("replace {node} {cluster}"),
+            Operation::Recover => format!("recover {cluster}"),
+            Operation::Restore(snapshot) => {
+                format!("restore {} {cluster}", quote(&snapshot.file.path.to_string_lossy()))
+            }
+            Operation::Defragment(Defragment::KeepHistory) => format!("defrag {cluster}"),
+            Operation::Defragment(Defragment::Compact) => format!("defrag {cluster} --compact"),
+            Operation::Reset { remove_packages: false } => format!("reset {cluster}"),
+            Operation::Reset { remove_packages: true } => format!("reset {cluster} --packages"),
+        }];
+        if self.operation.takes_consents() {
+            let (flag, values) = match self.operation {
+                Operation::Apply => ("--remove", remove),
+                _ => ("--gone", gone),
+            };
+            words.extend(values.iter().map(|value| format!("{flag} {}", quote(value))));
+            words.extend(move_aside.iter().map(|node| format!("--move-aside {node}")));
+            words.extend(adopt.map(|id| format!("--adopt {id}")));
+            words.extend(accept_older_file.then(|| "--accept-older-file".to_owned()));
+        }
+        format!("quorate {}", words.join(" "))
+    }
+}
+
+impl Operation {
+    /// Whether its command has the flags `--move-aside`, `--adopt` and `--accept-older-file`.
+    #[must_use]
+    pub fn takes_consents(&self) -> bool {
+        matches!(self, Self::Apply | Self::Recover | Self::Restore(_))
+    }
+
+    /// Whether members get the file's version of etcd. A restore sets all of them up again.
+    #[must_use]
+    pub fn installs_new_version(&self) -> bool {
+        matches!(self, Self::Apply | Self::Restore(_))
+    }
+
+    #[must_use]
+    pub fn kind(&self) -> OperationKind {
+        match self {
+            Self::Apply => OperationKind::Apply,
+            Self::Restart { .. } => OperationKind::Restart,
+            Self::Replace(_) => OperationKind::Replace,
+            Self::Recover => OperationKind::Recover,
+            Self::Restore(_) => OperationKind::Restore,
+            Self::Defragment(_) => OperationKind::Defragment,
+            Self::Reset { .. } => OperationKind::Reset,
+        }
+    }
+
+    #[must_use]
+    pub fn restart_before(&self) -> Option<i64> {
+        if let Self::Restart { before_ms } = self { Some(*before_ms) } else { None }
+    }
+
+    #[must_use]
+    pub fn replaced(&self) -> Option<&MemberName> {
+        if let Self::Replace(name) = self { Some(name) } else { None }
+    }
+
+    #[must_use]
+    pub fn snapshot(&self) -> Option<&Snapshot> {
+        if let Self::Restore(snapshot) = self { Some(snapshot) } else { None }
+    }
+}

@@ -1,0 +1,105 @@
+//! Undoes the setup: stops and disables etcd, and moves its data and files aside. Packages are
+//! removed only on request.
+
+use std::time::Duration;
+
+use super::{
+    NodeContext,
+    backup::schedule,
+    configure::{data_dir, env_file, etcdctl_profile},
+    firewall,
+    install::{apt, drop_in, tarball},
+};
+use crate::{
+    event::Step,
+    logic::{
+        script::{
+            Script, Task,
+            layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, STATE_DIR},
+            move_aside,
+        },
+        steps::{Operation, switch::file_functions},
+    },
+};
+
+const STEP: Step = Step::Reset;
+pub const STOP_TASK: &str = "stopped";
+
+/// Defines the shell function `remove_dir`. `dir` under `[backup]` can name any directory.
+pub(super) const REMOVE_DIR: &str = include_str!("reset/remove_dir.sh");
+
+/// Returns the tasks in reverse setup order. The settings are removed before the data. Otherwise,
+/// an interrupted reset would look like a member that has lost its data.
+#[must_use]
+pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
+    let unmask = apt::unmask_unit(STEP).with_resurvey();
+    let mut tasks =
+        vec![stop_etcd(), unmask, disable_etcd(), etcdctl_profile::reset(), remove_settings(node)];
+    tasks.extend([data_dir::reset(node.cluster), drop_in::reset(node.cluster, node.member)]);
+    let files = [("key", KEY), ("certificate", CERT), ("ca", CA)];
+    tasks.extend(files.map(|(name, path)| move_file_aside(name, path)));
+    let clients =
+        [("client-key", CLIENT_KEY), ("client-cert", CLIENT_CERT), ("client-ca", CLIENT_CA)];
+    let clients = clients.into_iter().filter(|(_, path)| node.facts.has_file(path));
+    tasks.extend(clients.map(|(name, path)| move_file_aside(name, path)));
+    tasks.extend(tarball::reset(node));
+    tasks.extend(node.facts.backup_timer.is_some().then(|| schedule::remove(STEP)));
+    tasks.extend(node.facts.has_state_dir.then(remove_state_dir));
+    tasks.extend(firewall::reset(node));
+    let removes_packages =
+        node.inputs.request.operation == Operation::Reset { remove_packages: true };
+    if removes_packages && !node.facts.obstacles.lacks_apt {
+        tasks.push(remove_packages());
+    }
+    tasks
+}
+
+fn stop_etcd() -> Task {
+    let probe = include_str!("reset/probe_stopped.sh");
+    Task::new(STEP, STOP_TASK, "Stop etcd", Script::new(probe), {
+        Script::new("systemctl stop etcd\n").with_timeout(Duration::from_secs(100))
+    })
+}
+
+fn disable_etcd() -> Task {
+    let probe = "[ \"$(systemctl is-enabled etcd 2>/dev/null)\" != enabled ] || \
+                 { echo 'etcd starts at boot'; exit 1; }\n";
+    Task::new(
+        STEP,
+        "disabled",
+        "Stop etcd from starting at boot",
+        Script::new(probe),
+        Script::new("systemctl disable etcd\n"),
+    )
+}
+
+fn remove_settings(node: &NodeContext<'_>) -> Task {
+    let change = Script::new(env_file::remove_managed(node.facts, node.inputs));
+    let probe = Script::new(env_file::probe_unconfigured(node.facts, node.inputs));
+    Task::new(STEP, "settings", "Move the settings aside", probe, change)
+}
+
+fn move_file_aside(name: &str, path: &str) -> Task {
+    Task::new(
+        STEP,
+        name,
+        &format!("Move {path} aside"),
+        Script::new(format!("[ ! -e {path} ] || {{ echo '{path} is there'; exit 1; }}\n")),
+        Script::new(move_aside::rename(path)),
+    )
+}
+
+fn remove_packages() -> Task {
+    let probe = Script::builder()
+        .args(apt::PACKAGES.split(' '))
+        .include(include_str!("reset/probe_no_packages.sh"));
+    Task::new(STEP, "packages", "Remove the packages", probe.build(), {
+        Script::new(apt::remove_script()).with_timeout(Duration::from_mins(5))
+    })
+}
+
+fn remove_state_dir() -> Task {
+    let probe = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");
+    let change = file_functions().include(REMOVE_DIR).line(r#"finish && remove_dir "$state""#);
+    Task::new(Step::Reset, "state", "Remove quorate's notes", Script::new(probe), change.build())
+}

@@ -1,0 +1,122 @@
+//! Step 6: the requests that verify each member, and the parsers for their responses.
+//!
+//! `member list` and `endpoint health` are not enough: the first shows members that never ran as
+//! started, and the second omits them. So each member is queried directly and compared with the
+//! plan.
+
+pub mod data;
+mod findings;
+pub mod history;
+pub mod measurement;
+mod membership;
+mod paths;
+mod query;
+
+use openssl::base64::encode_block;
+
+use crate::{
+    cluster::EtcdVersion,
+    event::Step,
+    logic::script::{Script, Task, layout::PROFILE},
+};
+
+pub use self::{
+    findings::{findings, has_key_access, has_slow_disk, may_drill},
+    paths::PathFault,
+    query::{Query, pad_beyond_mtu},
+};
+
+/// The key used for the test write.
+pub const KEY: &str = "quorate/proof";
+/// A marker in `MemberSeen::errors`: etcd's authentication denies the member's certificate access
+/// to the test key.
+pub const AUTH_ENABLED: &str = "authentication is enabled";
+/// A marker in `MemberSeen::errors`: only `etcdctl` works. That is healthy, but rules out a
+/// drill.
+pub const NO_GATEWAY: &str = "the JSON gateway is not available";
+/// The manual version of this step: the user writes a value, which needs a quorum. It does not
+/// check the other members, so automatic runs never use it.
+#[must_use]
+pub fn manual_task() -> Task {
+    let probe = Script::builder().var("key", KEY).include(include_str!("verify/probe_written.sh"));
+    let change =
+        Script::builder().line(format!(". {PROFILE}")).line(format!("etcdctl put {KEY} by-hand"));
+    let title = "Write a value through this member";
+    Task::new(Step::Verify, "written", title, probe.build(), change.build())
+        .with_command(format!("etcdctl put {KEY} by-hand"))
+}
+
+/// A request to etcd's JSON gateway: path and body.
+pub type ApiRequest = (String, String);
+
+/// Requests the member's IDs, version and leader.
+#[must_use]
+pub fn status(version: EtcdVersion) -> ApiRequest {
+    (format!("{}/maintenance/status", version.gateway()), "{}".to_owned())
+}
+
+#[must_use]
+pub fn member_list(version: EtcdVersion) -> ApiRequest {
+    (format!("{}/cluster/member/list", version.gateway()), "{}".to_owned())
+}
+
+/// Requests a linearizable read of the test key, which needs a quorum.
+#[must_use]
+pub fn read(version: EtcdVersion) -> ApiRequest {
+    let body = format!(r#"{{"key":"{}"}}"#, encode_block(KEY.as_bytes()));
+    (format!("{}/kv/range", version.gateway()), body)
+}
+
+/// Requests a write of `value` to the test key.
+#[must_use]
+pub fn write(version: EtcdVersion, value: &str) -> ApiRequest {
+    let (key, value) = (encode_block(KEY.as_bytes()), encode_block(value.as_bytes()));
+    let body = format!(r#"{{"key":"{key}","value":"{value}"}}"#);
+    (format!("{}/kv/put", version.gateway()), body)
+}
+
+/// Whether [`status`] includes alarms. Its `errors` field was added in 3.4.
+#[must_use]
+pub fn status_has_alarms(version: EtcdVersion) -> bool {
+    version >= EtcdVersion::new(3, 4, 0)
+}
+
+/// Parses etcd's WAL fsync histogram. Returns the upper bound of the 99th percentile's bucket in
+/// microseconds, and the number of samples.
+#[must_use]
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "small and non-negative"
+)]
+pub fn fsync_p99(metrics: &str) -> Option<(u64, u64)> {
+    const BUCKET: &str = "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"";
+    // Counts are floats, printed like 1.234567e+06 from a million up.
+    let buckets: Vec<(f64, f64)> = metrics
+        .lines()
+        .filter_map(|line| {
+            let (upper_bound, count) = line.strip_prefix(BUCKET)?.split_once("\"} ")?;
+            Some((upper_bound.parse().ok()?, count.trim().parse().ok()?))
+        })
+        .collect();
+    let total = buckets.last().map(|(_, count)| *count).filter(|count| *count > 0.0)?;
+    let p99_rank = total - (total / 100.0).floor();
+    let (upper_bound, _) = buckets.iter().find(|(_, count)| *count >= p99_rank)?;
+    Some(((upper_bound.min(3600.0) * 1e6) as u64, total as u64))
+}
+
+/// Parses the backend quota, in bytes, from etcd's metrics.
+#[must_use]
+pub fn quota(metrics: &str) -> Option<u64> {
+    gauge(metrics, "etcd_server_quota_backend_bytes")
+}
+
+/// A negative value is returned as 0.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a whole number")]
+fn gauge(metrics: &str, name: &str) -> Option<u64> {
+    let value = metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '))?;
+    value.trim().parse().ok().map(|value: f64| value as u64)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,105 @@
+//! Compares the members' data, through the hash that each one calculates over its keys.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    cluster::{ClusterName, MemberName, quorum},
+    event::words::list,
+    logic::{
+        findings::{Diagnosis, Fix, found},
+        survey::response::DataHash,
+    },
+};
+
+/// The largest set of hashes that cover the same revisions. Only those can be compared.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Comparison<'a> {
+    hashes: Vec<(&'a MemberName, DataHash)>,
+    /// The size of the cluster.
+    members: usize,
+}
+
+impl<'a> Comparison<'a> {
+    pub fn new(hashes: impl Iterator<Item = (&'a MemberName, DataHash)>, members: usize) -> Self {
+        let mut by_range: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (name, hash) in hashes {
+            by_range.entry((hash.revision, hash.compacted)).or_default().push((name, hash));
+        }
+        let mut hashes = by_range.into_values().max_by_key(Vec::len).unwrap_or_default();
+        hashes.sort_by_key(|(name, _)| *name);
+        Self { hashes, members }
+    }
+
+    #[must_use]
+    pub fn includes(&self, name: &MemberName) -> bool {
+        self.hashes.iter().any(|(own, _)| *own == name)
+    }
+
+    /// The members whose hash differs from one that a quorum shares.
+    #[must_use]
+    pub fn outvoted(&self) -> Vec<&'a MemberName> {
+        let votes = |hash| self.hashes.iter().filter(|(_, other)| *other == hash).count();
+        let mut hashes = self.hashes.iter().map(|(_, hash)| *hash);
+        let Some(majority) = hashes.find(|hash| votes(*hash) >= quorum(self.members)) else {
+            return Vec::new();
+        };
+        self.hashes.iter().filter(|(_, hash)| *hash != majority).map(|(name, _)| *name).collect()
+    }
+
+    /// Returns `None` if all hashes are equal.
+    #[must_use]
+    pub fn finding(&self, cluster: &ClusterName) -> Option<Diagnosis> {
+        let (_, first) = self.hashes.first()?;
+        self.hashes.iter().find(|(_, hash)| hash != first)?;
+        let odd = self.outvoted();
+        let finding = found(
+            if odd.is_empty() { "data-differs/no-majority" } else { "data-differs" },
+            odd.first().copied().filter(|_| odd.len() == 1),
+            &[("nodes", &list(&odd)), ("name", cluster)],
+        );
+        let nodes: Vec<_> = odd.into_iter().cloned().collect();
+        let finding =
+            if nodes.is_empty() { finding } else { finding.with_fix(Fix::MoveAside { nodes }) };
+        let line = |(name, own): &(&MemberName, DataHash)| {
+            format!("{name}: hash {} at revision {}", own.hash, own.revision)
+        };
+        Some(Diagnosis { evidence: self.hashes.iter().map(line).collect(), ..finding })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each entry is a revision, a compacted revision and a hash.
+    fn remedy(hashes: &[(u64, i64, u64)], members: usize) -> Option<String> {
+        let names: Vec<MemberName> = (1..=5).map(|n| format!("n{n}").parse().unwrap()).collect();
+        let hashes = hashes.iter().map(|&(revision, compacted, hash)| DataHash {
+            revision,
+            compacted,
+            hash,
+        });
+        let comparison = Comparison::new(names.iter().zip(hashes), members);
+        comparison.finding(&"prod".parse().unwrap()).map(|finding| finding.finding().remedy)
+    }
+
+    #[test]
+    fn only_hashes_of_the_same_revisions_are_compared() {
+        assert_eq!(remedy(&[(9, -1, 7); 3], 3), None);
+        assert_eq!(remedy(&[(9, -1, 7), (9, -1, 7), (10, -1, 8)], 3), None);
+        assert_eq!(remedy(&[(9, -1, 7), (9, -1, 7), (9, 4, 8)], 3), None);
+        assert_eq!(remedy(&[], 3), None);
+    }
+
+    #[test]
+    fn a_member_is_named_only_if_a_quorum_outvotes_it() {
+        let (good, bad) = ((9, -1, 7), (9, -1, 8));
+        let named = remedy(&[good, bad, good], 3).unwrap();
+        assert!(named.ends_with("quorate up prod --move-aside n2"), "{named}");
+        let both = remedy(&[good, bad, good, bad, good], 5).unwrap();
+        assert!(both.ends_with("--move-aside n2 --move-aside n4"), "{both}");
+        for (hashes, members) in [(&[good, bad][..], 3), (&[good, bad, good], 5)] {
+            assert!(!remedy(hashes, members).unwrap().contains("--move-aside"));
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! Checks that the members' responses describe one healthy cluster that matches the plan.
+//!
+//! Only the run's events are used, so a replay reaches the same verdict.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{AUTH_ENABLED, NO_GATEWAY, membership, paths};
+use crate::{
+    cluster::{MemberId, MemberName},
+    event::{Finding, RunState, Severity, observation::MemberSeen, state::NodeState},
+    logic::{
+        findings::{self, Diagnosis},
+        survey::response::OLD_CA,
+    },
+};
+
+/// The 99th percentile of WAL fsyncs should stay below this (etcd's FAQ).
+const MAX_FSYNC_P99_US: u64 = 10_000;
+/// A 99th percentile is meaningless with fewer samples. A new member has about a dozen.
+const MIN_FSYNC_SAMPLES: u64 = 100;
+
+/// Returns the problems found by verification. It passed if none has [`Severity::Stop`].
+#[must_use]
+pub fn findings(state: &RunState) -> Vec<Diagnosis> {
+    let Some(started) = &state.started else { return Vec::new() };
+    let members = || state.nodes.iter().filter(|node| !node.is_outside());
+    let planned_ids: BTreeSet<_> = members().map(|node| node.plan.id).collect();
+    let broken_paths = paths::check_paths(state);
+    // A member that is cut off has no quorum and no leader, but those are not further problems.
+    let is_cut_off = |name: &MemberName| {
+        paths::is_isolated(state, name)
+            && broken_paths.iter().any(|f| f.node.as_ref() == Some(name))
+    };
+    let mut found = Vec::new();
+    for node in members() {
+        let name = &node.plan.name;
+        if let Some(status) = &node.member {
+            found.extend(membership::check_identity(
+                name,
+                status,
+                node.plan.id,
+                started.cluster_id,
+            ));
+            found.extend(membership::check_member_list(name, status, &planned_ids));
+            found.extend(check_read(name, status).filter(|_| !is_cut_off(name)));
+        } else if !is_explained(state, name) {
+            found.push(findings::found("no-answer/unexplained", Some(name), &[]));
+        }
+    }
+    let no_leader = check_leader(state, is_cut_off);
+    found.extend(broken_paths);
+    found.extend(alarms(state));
+    found.extend(slow_disks(state));
+    found.extend(no_leader);
+    found.extend(check_auth(state, &found));
+    if any_member_reports(state, OLD_CA) {
+        found.push(findings::found("old-ca", None, &[("name", &started.cluster)]));
+    }
+    found
+}
+
+/// Whether an earlier finding explains why the member did not respond.
+fn is_explained(state: &RunState, name: &MemberName) -> bool {
+    let explains = |f: &Finding| f.severity == Severity::Stop && f.node.as_ref() == Some(name);
+    state.findings.iter().any(explains)
+}
+
+/// Whether quorate can use the test key. With authentication enabled, a healthy cluster may deny
+/// that.
+#[must_use]
+pub fn has_key_access(state: &RunState) -> bool {
+    !any_member_reports(state, AUTH_ENABLED)
+}
+
+/// Checks that a drill's clients can read and write.
+///
+/// # Errors
+/// Returns a message for the user if they cannot.
+pub fn may_drill(state: &RunState) -> Result<(), String> {
+    let reason = [AUTH_ENABLED, NO_GATEWAY, OLD_CA]
+        .into_iter()
+        .find(|reason| any_member_reports(state, reason));
+    reason.map_or(Ok(()), |reason| Err(format!("A drill cannot read and write here: {reason}.")))
+}
+
+fn any_member_reports(state: &RunState, marker: &str) -> bool {
+    let mut members = state.nodes.iter().filter_map(|n| n.member.as_ref());
+    members.any(|member| member.errors.iter().any(|error| error == marker))
+}
+
+fn check_auth(state: &RunState, found: &[Diagnosis]) -> Option<Diagnosis> {
+    if has_key_access(state) {
+        return None;
+    }
+    let is_healthy = found.iter().all(|f| f.severity != Severity::Stop);
+    Some(findings::found(if is_healthy { "etcd-users/healthy" } else { "etcd-users" }, None, &[]))
+}
+
+/// Reports a failed linearizable read. Learners are exempt, because they never serve one.
+fn check_read(name: &MemberName, status: &MemberSeen) -> Option<Diagnosis> {
+    (!status.reads && !status.is_learner()).then(|| findings::found("no-read", Some(name), &[]))
+}
+
+/// Returns one finding per kind of alarm, since every member reports the whole cluster's alarms.
+fn alarms(state: &RunState) -> Vec<Diagnosis> {
+    let members = state.nodes.iter().filter_map(|n| Some((&n.plan.name, n.member.as_ref()?)));
+    let errors = members.flat_map(|(name, status)| status.errors.iter().map(move |e| (name, e)));
+    let mut alarms: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    for (node, kind) in errors.filter_map(|(name, e)| parse_alarm(state, name, e)) {
+        alarms.entry(kind).or_default().extend(node);
+    }
+    let cluster = state.started.as_ref().map_or("", |started| started.cluster.as_str());
+    alarms.into_iter().map(|(kind, nodes)| alarm_finding(cluster, &nodes, &kind)).collect()
+}
+
+/// Parses the member and kind from an error such as `memberID:1240489986 alarm:NOSPACE`.
+fn parse_alarm<'a>(
+    state: &'a RunState,
+    reporter: &'a MemberName,
+    error: &str,
+) -> Option<(Option<&'a MemberName>, String)> {
+    let Some((id, kind)) = error.trim().strip_prefix("memberID:").and_then(|e| e.split_once(' '))
+    else {
+        // "etcdserver: no leader" is not an alarm, and has its own finding.
+        let other = ![AUTH_ENABLED, NO_GATEWAY, OLD_CA].contains(&error)
+            && !error.starts_with("etcdserver: ");
+        return other.then(|| (Some(reporter), error.to_owned()));
+    };
+    let id = MemberId(id.parse().ok()?);
+    let ids = state.nodes.iter().filter_map(|n| Some((&n.plan.name, n.member.as_ref()?.id)));
+    let name = ids.into_iter().find(|(_, member_id)| *member_id == id).map(|(name, _)| name);
+    let kind = kind.trim().trim_start_matches("alarm:").to_owned();
+    Some((name.or_else(|| state.name_of(id)), kind))
+}
+
+fn alarm_finding(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Diagnosis {
+    let names: Vec<_> = nodes.iter().map(|name| name.as_str()).collect();
+    let members = if names.is_empty() { "a member".to_owned() } else { names.join(", ") };
+    let key = match kind {
+        "NOSPACE" => "alarm/nospace",
+        "CORRUPT" => "alarm/corrupt",
+        _ => "alarm",
+    };
+    let node = nodes.first().copied().filter(|_| nodes.len() == 1);
+    findings::found(key, node, &[("members", &members), ("alarm", &kind), ("name", &cluster)])
+}
+
+/// Whether the node's fsync latency is provably above etcd's limit.
+#[must_use]
+pub fn has_slow_disk(node: &NodeState) -> bool {
+    // Bucket bounds double, so only half the upper bound is certain.
+    node.fsync
+        .is_some_and(|(us, samples)| us / 2 >= MAX_FSYNC_P99_US && samples >= MIN_FSYNC_SAMPLES)
+}
+
+/// Reports all slow disks in one finding, because practice machines share a disk.
+fn slow_disks(state: &RunState) -> Option<Diagnosis> {
+    let slow: Vec<_> = state
+        .nodes
+        .iter()
+        .filter_map(|n| {
+            let (us, _) = n.fsync?;
+            has_slow_disk(n).then_some((n.plan.name.as_str(), us))
+        })
+        .collect();
+    let worst = slow.iter().map(|(_, us)| us / 1000).max()?;
+    let names: Vec<_> = slow.iter().map(|(name, _)| *name).collect();
+    let ms = worst / 2;
+    Some(findings::found("slow-disk", None, &[("ms", &ms), ("nodes", &names.join(", "))]))
+}
+
+fn check_leader(state: &RunState, is_cut_off: impl Fn(&MemberName) -> bool) -> Option<Diagnosis> {
+    let connected = state.nodes.iter().filter(|n| !is_cut_off(&n.plan.name));
+    let status = connected.filter_map(|n| n.member.as_ref());
+    let leaders: BTreeSet<_> = status.map(|m| m.leader).collect();
+    (leaders.len() > 1 || leaders.contains(&None)).then(|| findings::found("no-leader", None, &[]))
+}

@@ -1,0 +1,53 @@
+//! Notices a history of revisions that only grows.
+
+use super::measurement::Measurement;
+use crate::logic::{
+    findings::{Diagnosis, found},
+    survey::Facts,
+};
+
+/// The flag and value that new cluster files get, unless Kubernetes compacts for them.
+pub const AUTO_COMPACTION: (&str, &str) = ("auto-compaction-retention", "1h");
+
+/// Kubernetes compacts every five minutes, usually long before this revision.
+const LONG_HISTORY: u64 = 10_000;
+
+/// The revisions that a member reports in its metrics.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Revisions {
+    pub current: u64,
+    pub is_compacted: bool,
+}
+
+impl Revisions {
+    /// `None` before etcd 3.4, which lacks these metrics (`mvcc/metrics.go`).
+    #[must_use]
+    pub fn from_metrics(metrics: &str) -> Option<Self> {
+        let gauge = |name| super::gauge(metrics, name);
+        let current = gauge("etcd_debugging_mvcc_current_revision")?;
+        // Without a compaction, the gauge is -1.
+        let is_compacted = gauge("etcd_debugging_mvcc_compact_revision")? > 0;
+        Some(Self { current, is_compacted })
+    }
+}
+
+/// Reports a long history, unless a member has compacted it or is set to.
+#[must_use]
+pub fn never_compacted<'a>(
+    measurements: impl Iterator<Item = &'a Measurement>,
+    mut nodes: impl Iterator<Item = &'a Facts>,
+) -> Option<Diagnosis> {
+    let revisions: Vec<_> = measurements.filter_map(|own| own.revisions).collect();
+    let revision = revisions.iter().map(|revisions| revisions.current).max()?;
+    let will_compact = nodes.any(|facts| {
+        let process = facts.process.as_ref();
+        let retention = process.and_then(|etcd| etcd.setting("ETCD_AUTO_COMPACTION_RETENTION"));
+        retention.is_some_and(|retention| retention.contains(|c| ('1'..='9').contains(&c)))
+    });
+    let is_compacted = revisions.iter().any(|revisions| revisions.is_compacted);
+    let (flag, value) = AUTO_COMPACTION;
+    (revision >= LONG_HISTORY && !is_compacted && !will_compact).then(|| {
+        let line = format!("{flag} = \"{value}\"");
+        found("never-compacted", None, &[("revision", &revision), ("line", &line)])
+    })
+}

@@ -1,0 +1,145 @@
+//! The results of verification that the run log does not store, and the findings they lead to.
+
+use std::collections::BTreeMap;
+
+use super::{data::Comparison, history::Revisions};
+use crate::{
+    base::units::age,
+    cluster::{ClusterName, EtcdVersion, MemberName},
+    event::{
+        Intent, RunState,
+        observation::MemberSeen,
+        words::{all, capitalize, list},
+    },
+    logic::{
+        findings::{Diagnosis, found},
+        survey::response::DataHash,
+    },
+};
+
+/// Members that start within this time were all down at once.
+const SAME_START_MS: i64 = 2000;
+/// An older restart is no longer news.
+const RECENT_MS: i64 = 24 * 3_600_000;
+/// The Raft term after a new cluster's first election.
+const FIRST_TERM: u64 = 2;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Measurement {
+    pub failure: Option<FailedRequest>,
+    pub quota_bytes: Option<u64>,
+    pub revisions: Option<Revisions>,
+    /// When etcd started, in Unix milliseconds on this computer.
+    pub started_ms: Option<i64>,
+    /// The number of automatic restarts, if etcd is in a restart loop.
+    pub recent_restarts: Option<u32>,
+    /// The hash of another member, fetched while testing the path to it.
+    pub peer_hash: Option<(MemberName, DataHash)>,
+}
+
+pub type Measurements = BTreeMap<MemberName, Measurement>;
+
+/// A request that a member did not answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FailedRequest {
+    Expired {
+        local_copy_too: bool,
+    },
+    /// The member's certificate lacks its address.
+    OtherAddress,
+    /// The error, as a lower-case clause.
+    Other(String),
+}
+
+/// The share of the quota in use, in percent, if it is more than 80.
+#[must_use]
+pub fn nearly_full(db_bytes: u64, quota_bytes: Option<u64>) -> Option<u64> {
+    let percent = db_bytes.saturating_mul(100).checked_div(quota_bytes?)?;
+    (percent > 80).then_some(percent)
+}
+
+#[must_use]
+pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) -> Vec<Diagnosis> {
+    let Some(started) = state.started.as_ref().filter(|run| run.intent != Intent::Members) else {
+        return Vec::new();
+    };
+    let members = state.nodes.iter().filter_map(|node| node.member.as_ref());
+    let members: Vec<_> = members.filter(|seen| seen.cluster == started.cluster_id).collect();
+    let is_complete = members.len() == state.nodes.len()
+        && members.iter().all(|seen| seen.reads)
+        && state.nodes.iter().flat_map(|node| &node.paths).all(|path| path.fault.is_none());
+    // Practice machines always boot together.
+    let restart = (is_complete && started.intent == Intent::Check && !started.practice)
+        .then(|| check_restart(&members, measurements, now_unix))
+        .flatten();
+    let data = check_data(&started.cluster, &members, measurements, is_complete);
+    let space = check_space(&started.cluster, &members, measurements);
+    let learners = members
+        .iter()
+        .filter(|seen| started.intent == Intent::Check && seen.is_learner())
+        .map(|seen| found("learner", Some(&seen.node), &[("name", &started.cluster)]));
+    let loops = measurements.iter().filter_map(|(name, own)| {
+        Some(found("restart-loop", Some(name), &[("count", &own.recent_restarts?)]))
+    });
+    [data, space, restart].into_iter().flatten().chain(loops).chain(learners).collect()
+}
+
+/// Unless the cluster `is_complete`, other findings explain why a hash is missing.
+fn check_data(
+    cluster: &ClusterName,
+    members: &[&MemberSeen],
+    measurements: &Measurements,
+    is_complete: bool,
+) -> Option<Diagnosis> {
+    let hashes = measurements.values().filter_map(|own| own.peer_hash.as_ref());
+    let hashes = hashes.filter(|(name, _)| members.iter().any(|seen| seen.node == *name));
+    let size = members.iter().map(|seen| seen.knows.len()).max()?;
+    let comparison = Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size);
+    comparison.finding(cluster).or_else(|| {
+        // Most releases before 3.4 have no hash on their peer port.
+        let missing = members.iter().filter(|seen| {
+            !comparison.includes(&seen.node) && seen.version >= EtcdVersion::new(3, 4, 0)
+        });
+        let missing: Vec<_> = missing.map(|seen| &seen.node).collect();
+        (is_complete && members.len() > 1 && !missing.is_empty())
+            .then(|| found("data-not-compared", None, &[("nodes", &list(&missing))]))
+    })
+}
+
+fn check_space(
+    cluster: &ClusterName,
+    members: &[&MemberSeen],
+    measurements: &Measurements,
+) -> Option<Diagnosis> {
+    let usage = members
+        .iter()
+        .filter(|seen| !seen.has_alarm("NOSPACE"))
+        .filter_map(|seen| nearly_full(seen.db_bytes, measurements.get(&seen.node)?.quota_bytes));
+    Some(nearly_full_finding(cluster, usage.max()?))
+}
+
+#[must_use]
+pub fn nearly_full_finding(cluster: &ClusterName, percent: u64) -> Diagnosis {
+    found("database-nearly-full", None, &[("percent", &percent), ("name", cluster)])
+}
+
+fn check_restart(
+    members: &[&MemberSeen],
+    measurements: &Measurements,
+    now_unix: i64,
+) -> Option<Diagnosis> {
+    let starts = members.iter().map(|seen| measurements.get(&seen.node)?.started_ms);
+    let starts: Vec<_> = starts.collect::<Option<_>>()?;
+    let (first, last) = (starts.iter().min()?, starts.iter().max()?);
+    let ago_ms = now_unix * 1000 - first;
+    let is_restart = members.len() > 1 && members.iter().all(|seen| seen.term > FIRST_TERM);
+    (is_restart && last - first <= SAME_START_MS && ago_ms < RECENT_MS).then(|| {
+        let everyone = capitalize(&all(members.len(), "member"));
+        let seconds = (last - first) / 1000 + 1;
+        found(
+            "started-together",
+            None,
+            &[("members", &everyone), ("seconds", &seconds), ("age", &age(ago_ms / 1000))],
+        )
+    })
+}

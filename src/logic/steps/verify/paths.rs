@@ -1,0 +1,137 @@
+//! Reports failed connections between members, grouping those with a common cause.
+
+use std::{collections::BTreeSet, fmt};
+
+use crate::{
+    cluster::{CLIENT_PORT, MemberName, PEER_PORT},
+    event::{RunState, observation::PathSeen},
+    logic::findings::{self, Diagnosis},
+};
+
+/// Why a member cannot reach another. The run log keeps it as text.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum PathFault {
+    /// The connection was refused: nothing listens there, or a firewall rejects it.
+    Refused(u16),
+    /// The connection timed out.
+    Timeout(u16),
+    /// Small packets get through, large ones do not.
+    LargePackets(u16),
+    /// The connection failed with another error of the operating system, such as "no route to host".
+    Unopened(u16, String),
+    /// Any other error, as a lowercase clause.
+    Other(String),
+}
+
+impl PathFault {
+    /// The inverse of `Display`.
+    fn parse(text: &str) -> Self {
+        let kinds = [Self::Refused, Self::Timeout, Self::LargePackets];
+        let known = [PEER_PORT, CLIENT_PORT].into_iter().flat_map(|port| kinds.map(|k| k(port)));
+        let unopened = || {
+            let (port, error) = text.strip_prefix("port ")?.split_once(" cannot be opened: ")?;
+            Some(Self::Unopened(port.parse().ok()?, error.to_owned()))
+        };
+        known
+            .into_iter()
+            .find(|fault| fault.to_string() == text)
+            .or_else(unopened)
+            .unwrap_or_else(|| Self::Other(text.to_owned()))
+    }
+
+    /// Builds the finding. `key` selects the headline, and the fault selects the cause and remedy.
+    fn finding(
+        &self,
+        key: &str,
+        node: &MemberName,
+        values: &[(&str, &dyn fmt::Display)],
+    ) -> Diagnosis {
+        let mut values = values.to_vec();
+        values.push(("fault", self));
+        let (variant, port) = match self {
+            Self::Refused(port) => ("refused", port),
+            Self::Timeout(port) => ("timeout", port),
+            Self::LargePackets(port) => ("mtu", port),
+            Self::Unopened(port, _) => ("unopened", port),
+            Self::Other(_) => return findings::found(key, Some(node), &values),
+        };
+        values.push(("port", port));
+        findings::found(&format!("{key}/{variant}"), Some(node), &values)
+    }
+}
+
+impl fmt::Display for PathFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Refused(port) => write!(f, "connection refused on port {port}"),
+            Self::Timeout(port) => write!(f, "no answer on port {port}"),
+            Self::LargePackets(port) => {
+                write!(f, "on port {port}, small packets get through, large ones do not")
+            }
+            Self::Unopened(port, error) => write!(f, "port {port} cannot be opened: {error}"),
+            Self::Other(text) => f.write_str(text),
+        }
+    }
+}
+
+/// Reports the failed connections to members that are up.
+pub(super) fn check_paths(state: &RunState) -> Vec<Diagnosis> {
+    let up = |name: &MemberName| state.node(name).is_some_and(|node| node.member.is_some());
+    let paths: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
+    let mut ungrouped: Vec<_> = paths
+        .iter()
+        .filter(|path| up(&path.to))
+        .filter_map(|path| Some((*path, PathFault::parse(path.fault.as_ref()?))))
+        .collect();
+    let mut found = Vec::new();
+    for node in &state.nodes {
+        let name = &node.plan.name;
+        let inbound = common_fault(&ungrouped, name, |path| &path.to, &paths);
+        let outbound = common_fault(&ungrouped, name, |path| &path.from, &paths);
+        let (key, fault) = match (&inbound, &outbound) {
+            (Some(fault), Some(_)) => ("path/isolated", fault),
+            (Some(fault), None) => ("path/inbound", fault),
+            (None, Some(fault)) => ("path/outbound", fault),
+            (None, None) => continue,
+        };
+        let concerns = |path: &PathSeen| path.to == *name || path.from == *name;
+        let is_explained = |other: &PathFault| other == fault || Some(other) == outbound.as_ref();
+        ungrouped.retain(|(path, other)| !(concerns(path) && is_explained(other)));
+        found.push(fault.finding(key, name, &[("target", name)]));
+    }
+    found.extend(ungrouped.into_iter().map(|(path, fault)| single_path_finding(path, &fault)));
+    found
+}
+
+/// Whether the member that answers on `name` neither reaches another member, nor is reached by one.
+pub(super) fn is_isolated(state: &RunState, name: &MemberName) -> bool {
+    let paths = || state.nodes.iter().flat_map(|node| &node.paths);
+    let all_fail = |end: fn(&PathSeen) -> &MemberName| {
+        let mut faults =
+            paths().filter(|path| end(path) == name).map(|path| &path.fault).peekable();
+        faults.peek().is_some() && faults.all(Option::is_some)
+    };
+    all_fail(|path| &path.to) && all_fail(|path| &path.from)
+}
+
+/// Returns the fault shared by all paths whose `end` is `name`, if there are at least two.
+fn common_fault(
+    broken: &[(&PathSeen, PathFault)],
+    name: &MemberName,
+    end: impl Fn(&PathSeen) -> &MemberName,
+    paths: &[&PathSeen],
+) -> Option<PathFault> {
+    let faults: Vec<_> =
+        broken.iter().filter(|(path, _)| end(path) == name).map(|(_, fault)| fault).collect();
+    let attempts = paths.iter().filter(|path| end(path) == name).count();
+    let kinds: BTreeSet<_> = faults.iter().collect();
+    (faults.len() > 1 && faults.len() == attempts && kinds.len() == 1)
+        .then(|| faults.first().map(|fault| (*fault).clone()))?
+}
+
+fn single_path_finding(path: &PathSeen, fault: &PathFault) -> Diagnosis {
+    let PathSeen { from, to, address, .. } = path;
+    let client_port_faults = [PathFault::Refused, PathFault::Timeout].map(|kind| kind(CLIENT_PORT));
+    let key = if client_port_faults.contains(fault) { "path/client-port" } else { "path" };
+    fault.finding(key, from, &[("target", to), ("address", address)])
+}

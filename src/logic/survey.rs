@@ -1,0 +1,87 @@
+//! The read-only script that collects a node's current state.
+
+mod data_dir;
+pub mod endpoint;
+pub mod facts;
+pub mod firewall;
+pub mod inspect;
+pub mod journal;
+pub mod local_etcd;
+pub mod obstacles;
+pub mod process;
+pub mod records;
+pub mod response;
+pub mod route;
+pub mod settings;
+pub mod tools;
+pub mod wal;
+
+pub use self::facts::{Facts, ParseFactsError};
+
+use crate::{
+    cluster::{Cluster, Member, file::DATA_DIR},
+    logic::script::{
+        Script,
+        layout::{self, MIN_FREE_KIB, STATE_DIR},
+        quote,
+    },
+};
+
+/// Defines the shell function `connect HOST PORT`.
+pub(crate) const CONNECT: &str = include_str!("survey/connect.sh");
+
+/// Defines the shell function `await_crash`.
+const AWAIT_CRASH: &str = include_str!("survey/await_crash.sh");
+
+/// Builds the survey script for `member`. Its output parses into [`Facts`].
+#[must_use]
+pub fn script(cluster: &Cluster, member: &Member) -> Script {
+    let peers: Vec<_> = cluster
+        .members
+        .iter()
+        .filter(|other| other.name != member.name)
+        .map(|other| other.address.to_string())
+        .collect();
+    build(&member.address.to_string(), &peers, &cluster.data_dir.to_string_lossy())
+}
+
+/// Builds the survey script for a node without a cluster file.
+#[must_use]
+pub fn script_alone() -> Script {
+    build("", &[], DATA_DIR)
+}
+
+/// Prints the PEM blocks whose label ends in `label`.
+#[must_use]
+pub fn read_pem(path: &str, label: &str) -> Script {
+    let path = quote(path);
+    Script::new(format!(
+        "head -c 200000 {path} | sed -n '/^-----BEGIN .*{label}-/,/^-----END /p'\n"
+    ))
+}
+
+/// `own` is the address from which the node has to reach `peers`.
+fn build(own: &str, peers: &[String], data_dir: &str) -> Script {
+    Script::builder()
+        .var("data", data_dir)
+        .var("own_address", own)
+        .var("peers", peers.join(" "))
+        .var("data_dir_entries", layout::DATA_DIR_ENTRIES)
+        .var("min_free_kib", MIN_FREE_KIB)
+        .var("state_dir", STATE_DIR)
+        .var("backup_script", layout::BACKUP_SCRIPT)
+        .var("backup_ledger", layout::BACKUP_LEDGER)
+        .var("key_list", settings::KEY_LIST_PREFIX)
+        .var("kept_list", settings::KEPT_LIST_PREFIX)
+        .var("unit_header", layout::UNIT_HEADER)
+        .var("tools", [tools::ALWAYS, tools::FOR_RELEASES].concat().join(" "))
+        .include(AWAIT_CRASH)
+        .include(firewall::READ_FIREWALL)
+        .include(route::FUNCTION)
+        .include(settings::READ_SETTINGS)
+        .include(process::FUNCTIONS)
+        .include(wal::HAS_NO_DATA)
+        .include(layout::profile_is_managed())
+        .include(include_str!("survey/survey.sh"))
+        .build()
+}

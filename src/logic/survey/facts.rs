@@ -1,0 +1,610 @@
+//! A node's state, parsed from the output of the survey script.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+    path::PathBuf,
+};
+
+use openssl::base64::decode_block;
+
+use super::{
+    firewall::Firewall,
+    inspect::Inspection,
+    process::{self, Process},
+    wal,
+};
+use crate::{
+    cluster::{Address, ClusterId, EtcdVersion, MemberId, Release},
+    event::{TaskId, observation::KnownMember, words::capitalize},
+    logic::{
+        plan::{Access, CertificateState, Trust},
+        script::layout,
+        survey::{
+            obstacles::{LocalUnit, Obstacles},
+            records::{FileVersion, InstalledSchedule, ReplacedValue, RestoreRecord, TimerState},
+            response::DataHash,
+            route::Route,
+            settings,
+        },
+    },
+};
+
+/// A node's observed state.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
+pub struct Facts {
+    /// `ID` from os-release(5), such as `debian`.
+    pub os: String,
+    /// `VERSION_ID` from os-release(5), such as `12`.
+    pub os_version: String,
+    /// The short host name, as printed by `hostname -s`.
+    pub hostname: String,
+    /// The architecture, as printed by `uname -m`.
+    pub arch: String,
+    /// The machine-id(5), used to detect cloned machines.
+    pub machine_id: String,
+    /// The public SSH host keys, used to detect cloned machines.
+    pub host_keys: BTreeSet<String>,
+    pub addresses: Vec<IpAddr>,
+    /// How far the node's clock is ahead of this computer's.
+    pub ahead_ms: i64,
+    /// Free space on the data disk, in KiB, and its file system type.
+    pub disk: Option<(u64, String)>,
+    /// The data disk's flush count since boot, and the total time spent flushing, in milliseconds.
+    pub flushes: Option<(u64, u64)>,
+    /// The size of apt's package cache on the data disk, in KiB. Measured only if the disk is full.
+    pub apt_cache_kib: u64,
+    /// The largest directories on the data disk, with sizes in KiB. Measured only if the disk is
+    /// full and cleaning apt's cache would not be enough.
+    pub largest_dirs: Vec<(u64, String)>,
+    /// The result of connecting from this node to each other member's peer port.
+    pub peer_ports: BTreeMap<IpAddr, PortState>,
+    /// The error of a connection in [`Self::peer_ports`] that is [`PortState::Unreachable`].
+    pub peer_error: Option<String>,
+    /// The routes to the peers whose port does not answer.
+    pub routes: BTreeMap<IpAddr, Route>,
+    /// `None`: neither firewalld nor ufw is active, or has rules of quorate's.
+    pub firewall: Option<Firewall>,
+    /// Whether the link exists that starts etcd at boot.
+    pub has_boot_link: bool,
+    /// Whether apt has package lists.
+    pub has_apt_lists: bool,
+    /// Whether dpkg was interrupted.
+    pub dpkg_broken: bool,
+    /// The PID and name of the process that holds apt's lock.
+    pub apt_lock: Option<(u32, String)>,
+    /// The installed etcd version, if both server and client are installed.
+    pub installed: Option<EtcdVersion>,
+    /// The upstream release that quorate installed.
+    pub upstream: Option<EtcdVersion>,
+    /// The etcd version that would be installed.
+    pub offered: Option<EtcdVersion>,
+    /// Whether apt has a package called `etcd`.
+    pub offers_etcd: bool,
+    /// Properties of `etcd.service` from `systemctl show`, such as `ActiveState` and `MainPID`.
+    pub unit: BTreeMap<String, String>,
+    /// The PIDs and names of the processes listening on port 2379 or 2380.
+    pub listeners: Vec<(u32, String)>,
+    /// Files that quorate wrote or would replace: path and SHA-256.
+    pub files: BTreeMap<String, String>,
+    /// The permission bits of [`Self::files`].
+    pub file_modes: BTreeMap<String, u32>,
+    /// The paths in [`Self::files`] that some version of quorate wrote.
+    pub managed_files: BTreeSet<String>,
+    /// Configuration that should match across nodes: apt's proxies and sources, and name servers.
+    pub shared_config: BTreeSet<String>,
+    /// The sorted `KEY=value` lines of `/etc/default/etcd`.
+    pub settings_lines: Vec<String>,
+    /// The variables that came from `[etcd.settings]`, such as `ETCD_QUOTA_BACKEND_BYTES`.
+    pub set_by_file: BTreeSet<String>,
+    /// The managed variables whose values a takeover has kept.
+    pub kept_keys: BTreeSet<String>,
+    pub obstacles: Obstacles,
+    /// The owner of the data directory; `None` if there is no data.
+    pub data: Option<Data>,
+    /// The size of the database file.
+    pub db_bytes: Option<u64>,
+    /// A mount point at or above the data directory that is in fstab, but not mounted.
+    pub unmounted: Option<String>,
+    /// A mount point whose file system has no data, and covers a data directory that has.
+    pub hidden_by: Option<String>,
+    /// Whether the node has quorate's state directory, left by an earlier change.
+    pub has_state_dir: bool,
+    /// Whether a configuration switch began, but was neither verified nor rolled back.
+    pub interrupted: bool,
+    /// `enable-tls` has stopped the member, and has neither finished nor rolled back.
+    pub in_tls_switch: bool,
+    /// The cluster file with which this node was last changed.
+    pub applied: Option<FileVersion>,
+    /// The values that runs have replaced, up to the one that wrote [`Self::applied`].
+    pub replaced: Vec<ReplacedValue>,
+    /// Temporary copies of the data that an interrupted restore or move has left.
+    pub leftovers: Vec<String>,
+    /// The last restore or recovery that replaced this node's data.
+    pub restored: Option<RestoreRecord>,
+    /// `None`: the node makes no scheduled backups.
+    pub backup_timer: Option<TimerState>,
+    /// The policy that the node's backup timer follows.
+    pub backup_schedule: Option<InstalledSchedule>,
+    pub process: Option<Process>,
+    pub inspection: Inspection,
+    /// The tasks of a member that are not done, with the output of their probes. `None`: not probed.
+    pub drift: Option<BTreeMap<TaskId, Vec<String>>>,
+    /// Data in another directory, where the node's own settings point.
+    pub elsewhere: Option<OtherDataDir>,
+    /// Set if [`Self::data`] is still in the directory that an earlier cluster file named.
+    pub previous_data_dir: Option<OtherDataDir>,
+    /// The log in the data directory contains only members and elections, so no client has ever written to
+    /// that cluster. Checked only if etcd is not running.
+    pub never_written: bool,
+    /// The status reported by the node's etcd, if it responds.
+    pub running: Option<RunningEtcd>,
+    /// Fetched only if the user has named a serving member whose data may be moved aside.
+    pub data_hash: Option<DataHash>,
+    /// The members that an etcd without a quorum lists on its peer port.
+    pub peer_members: Option<Vec<KnownMember>>,
+    /// The status of members whose nodes are not surveyed, queried from this node.
+    pub remote_members: Vec<RunningEtcd>,
+    /// `None`: the node has no data, or this computer has no certificates to compare.
+    pub tls: Option<Tls>,
+    /// The error from checking that the node can download its upstream release.
+    pub download_error: Option<String>,
+}
+
+/// A node's certificates, compared with those on this computer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Tls {
+    pub trust: Trust,
+    pub certificate: CertificateState,
+    /// Whether the node's CA files are identical to the local ones.
+    pub has_same_cas: bool,
+    /// The CA certificates that only the node has, as PEM.
+    pub other_cas: BTreeSet<String>,
+    /// The names and addresses that only the node's certificate has.
+    pub other_names: BTreeSet<String>,
+    /// The names and addresses that the local certificate adds to the node's.
+    pub new_names: BTreeSet<String>,
+    /// Identifies the node's CA files and the local ones, if they differ.
+    pub ca_change: Option<Replacement>,
+    /// Identifies the node's certificate and the local one, if they differ.
+    pub certificate_change: Option<Replacement>,
+}
+
+/// A value on a node, and the one that replaces it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Replacement {
+    /// `None`: the node has none.
+    pub old: Option<String>,
+    pub new: String,
+}
+
+/// The result of a TCP connection attempt from the node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PortState {
+    Open,
+    /// The machine is up but nothing is listening, as expected before etcd starts.
+    Refused,
+    /// A firewall drops the packets, or the machine is down.
+    Timeout,
+    /// Any other error, such as "no route to host".
+    Unreachable,
+}
+
+/// The owner of an etcd data directory, according to its WAL.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Data {
+    Member(MemberId, ClusterId),
+    /// The first WAL file cannot be parsed.
+    Unknown,
+}
+
+/// A data directory other than the one in the cluster file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OtherDataDir {
+    pub dir: PathBuf,
+    pub data: Data,
+    pub db_bytes: Option<u64>,
+    /// What a move to the file's directory would copy: 0 on the same file system.
+    pub copy_kib: Option<u64>,
+}
+
+/// The status reported by a running etcd.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RunningEtcd {
+    pub cluster: ClusterId,
+    pub id: MemberId,
+    pub version: Option<EtcdVersion>,
+    /// The index of the last Raft log entry.
+    pub index: u64,
+    /// The member list; empty if that request failed.
+    pub members: Vec<KnownMember>,
+    pub leader: Option<MemberId>,
+    /// Whether a linearizable read succeeded, which makes `members` authoritative.
+    pub quorum: bool,
+    /// The store's revision, if reported. It is 1 until the first write.
+    pub revision: Option<u64>,
+    pub db_bytes: u64,
+    /// Whether the NOSPACE alarm is active, which blocks writes.
+    pub is_full: bool,
+    /// Whether the CORRUPT alarm is active.
+    pub is_corrupt: bool,
+    pub access: Access,
+    /// Why the local certificates were rejected. If set, the node's own were used instead.
+    pub tls_error: Option<String>,
+}
+
+impl RunningEtcd {
+    /// A member that has reported no status, so only its IDs and its member list are known.
+    #[must_use]
+    pub fn without_status(cluster: ClusterId, id: MemberId, members: Vec<KnownMember>) -> Self {
+        Self {
+            cluster,
+            id,
+            version: None,
+            index: 0,
+            members,
+            leader: None,
+            quorum: false,
+            revision: None,
+            db_bytes: 0,
+            is_full: false,
+            is_corrupt: false,
+            access: Access::Open,
+            tls_error: None,
+        }
+    }
+
+    /// Whether this is the unused single-member cluster that Debian's package starts.
+    #[must_use]
+    pub fn is_fresh(&self) -> bool {
+        self.members.len() == 1 && self.revision == Some(1)
+    }
+}
+
+/// Invalid survey output. The message continues a sentence such as "the survey of n3 ".
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ParseFactsError {
+    /// The header is missing. Contains the first line.
+    #[error("was answered by something else than a shell: {0:?}")]
+    UnexpectedOutput(String),
+    /// The end marker is missing. Contains the last line.
+    #[error("breaks off after {0:?}")]
+    Truncated(String),
+}
+
+impl Facts {
+    /// The main process of `etcd.service`, if the unit is active.
+    #[must_use]
+    pub fn active_pid(&self) -> Option<u32> {
+        let is_active = self.unit.get("ActiveState").is_some_and(|state| state == "active");
+        self.unit.get("MainPID")?.parse().ok().filter(|pid| is_active && *pid != 0)
+    }
+
+    /// Parses a survey's output. `arrived_ms` is the local Unix time at which its `clock` line
+    /// arrived.
+    ///
+    /// # Errors
+    /// Fails if the header or the end marker is missing.
+    pub fn parse(output: &str, arrived_ms: i64) -> Result<Self, ParseFactsError> {
+        let mut lines = output.lines();
+        if lines.next() != Some("survey 1") {
+            return Err(ParseFactsError::UnexpectedOutput(
+                output.lines().next().unwrap_or_default().to_owned(),
+            ));
+        }
+        if !output.lines().any(|line| line == "survey ends") {
+            return Err(ParseFactsError::Truncated(
+                output.lines().last().unwrap_or_default().to_owned(),
+            ));
+        }
+        let mut facts = Self::default();
+        let mut packages = Vec::new();
+        let mut log = Vec::new();
+        let (mut schedule, mut prunable) = (Vec::new(), None);
+        for line in lines {
+            let (key, rest) = line.split_once(' ').unwrap_or((line, ""));
+            let fields: Vec<_> = rest.split(' ').collect();
+            match (key, fields.as_slice()) {
+                ("package", [name, "installed", version]) => packages.push((*name, *version)),
+                ("clock", [now]) => facts.ahead_ms = millis(now) - arrived_ms,
+                ("log", [part]) => log.extend(decode_block(part).unwrap_or_default()),
+                ("schedule", [count, part]) => {
+                    prunable = count.parse().ok();
+                    schedule.extend(decode_block(part).unwrap_or_default());
+                }
+                _ => facts.parse_line(key, rest, &fields),
+            }
+        }
+        let version =
+            |wanted: &str| packages.iter().find(|(name, _)| *name == wanted).map(|(_, v)| *v);
+        if version("etcd-client").is_some() {
+            facts.installed = version("etcd-server").and_then(|v| v.parse().ok());
+        }
+        facts.installed = facts.upstream.or(facts.installed);
+        facts.backup_schedule = prunable
+            .and_then(|count| InstalledSchedule::parse(&String::from_utf8_lossy(&schedule), count));
+        facts.process = Process::parse(output);
+        facts.firewall = Firewall::parse(output);
+        facts.never_written = !log.is_empty() && wal::has_client_writes(&log) == Some(false);
+        Ok(facts)
+    }
+
+    fn parse_line(&mut self, key: &str, rest: &str, fields: &[&str]) {
+        match (key, fields) {
+            ("os", [id, version, ..]) => {
+                (self.os, self.os_version) = ((*id).to_owned(), (*version).to_owned());
+            }
+            ("hostname", [name, ..]) => {
+                name.split('.').next().unwrap_or(name).clone_into(&mut self.hostname);
+            }
+            ("arch", [arch]) => (*arch).clone_into(&mut self.arch),
+            ("machine", [id]) => (*id).clone_into(&mut self.machine_id),
+            ("hostkey", [_, key]) => drop(self.host_keys.insert((*key).to_owned())),
+            ("address", [address]) => self.addresses.extend(address.parse::<IpAddr>()),
+            ("disk", [free, kind]) => {
+                self.disk = free.parse().ok().map(|free| (free, (*kind).to_owned()));
+            }
+            ("flushes", [count, ms]) => self.flushes = count.parse().ok().zip(ms.parse().ok()),
+            ("cached", [kib]) => self.apt_cache_kib = kib.parse().unwrap_or_default(),
+            ("large", [kib, path @ ..]) => {
+                self.largest_dirs.extend(kib.parse().ok().map(|kib: u64| (kib, path.join(" "))));
+            }
+            ("reach", [to, result, error @ ..]) => {
+                if !error.is_empty() {
+                    self.peer_error = Some(error.join(" ").to_lowercase());
+                }
+                let result = match *result {
+                    "open" => PortState::Open,
+                    "refused" => PortState::Refused,
+                    "timeout" => PortState::Timeout,
+                    _ => PortState::Unreachable,
+                };
+                self.peer_ports.extend(to.parse().ok().map(|to: IpAddr| (to, result)));
+            }
+            ("route", _) => self.routes.extend(Route::parse(rest)),
+            ("bootlink", _) => self.has_boot_link = true,
+            ("lists", _) => self.has_apt_lists = true,
+            ("dpkg", _) => self.dpkg_broken = true,
+            ("lock", [pid, name @ ..]) => {
+                self.apt_lock = pid.parse().ok().map(|pid| (pid, name.join(" ")));
+            }
+            ("offer", [name, version]) => match (*name, version.parse().ok()) {
+                ("etcd", Some(version)) => {
+                    self.offers_etcd = true;
+                    self.offered = self.offered.or(Some(version));
+                }
+                ("etcd-server", version) => self.offered = version.or(self.offered),
+                _ => {}
+            },
+            ("unit", _) => self.unit.extend(
+                rest.split_once('=').map(|(key, value)| (key.to_owned(), value.to_owned())),
+            ),
+            ("port", [pid, name @ ..]) => {
+                self.listeners.extend(pid.parse().ok().map(|pid: u32| (pid, name.join(" "))));
+            }
+            ("file", [sum, name]) => {
+                self.files.insert((*name).to_owned(), (*sum).to_owned());
+            }
+            ("mode", [mode, name]) => {
+                let mode = u32::from_str_radix(mode, 8).ok();
+                self.file_modes.extend(mode.map(|mode| ((*name).to_owned(), mode)));
+            }
+            ("alike", _) => drop(self.shared_config.insert(rest.to_owned())),
+            ("setting", _) => self.settings_lines.push(rest.to_owned()),
+            ("#", _) if format!("# {rest}").starts_with(settings::KEPT_LIST_PREFIX) => {
+                self.kept_keys = settings::parse_key_list(rest);
+            }
+            ("#", _) => self.set_by_file = settings::parse_key_list(rest),
+            ("upstream", [version]) => self.upstream = version.parse().ok(),
+            ("ours", [path]) => drop(self.managed_files.insert((*path).to_owned())),
+            ("data", _) => self.data = Some(Data::from_wal(rest)),
+            ("db", [bytes]) => self.db_bytes = bytes.parse().ok(),
+            ("unmounted", _) => self.unmounted = Some(rest.to_owned()),
+            ("hidden", _) => self.hidden_by = Some(rest.to_owned()),
+            ("tls-switch", _) => self.in_tls_switch = true,
+            ("state", ["there"]) => self.has_state_dir = true,
+            ("state", _) => self.interrupted = true,
+            ("applied", _) => self.applied = FileVersion::parse(rest),
+            ("replaced", _) => {
+                self.replaced = fields.iter().copied().filter_map(ReplacedValue::parse).collect();
+            }
+            ("leftover", _) => self.leftovers.push(rest.to_owned()),
+            ("restored", _) => self.restored = serde_json::from_str(rest).ok(),
+            ("backup", _) => self.backup_timer = TimerState::parse(rest),
+            ("elsewhere", [log, dir @ ..]) => {
+                let dir = PathBuf::from(dir.join(" "));
+                let data = Data::from_wal(log);
+                self.elsewhere = Some(OtherDataDir { dir, data, db_bytes: None, copy_kib: None });
+            }
+            ("elsewhere-size", [kib, bytes]) => {
+                if let Some(other) = &mut self.elsewhere {
+                    (other.copy_kib, other.db_bytes) = (kib.parse().ok(), bytes.parse().ok());
+                }
+            }
+            _ => self.obstacles.parse_line(key, fields),
+        }
+    }
+
+    /// Returns the facts of a fresh machine, for planning without a survey.
+    #[must_use]
+    pub fn assumed(release: Release) -> Self {
+        let (_, number) = release.title().split_once(' ').unwrap_or_default();
+        Self {
+            os: "debian".to_owned(),
+            os_version: number.to_owned(),
+            offered: Some(release.etcd()),
+            offers_etcd: release == Release::Bullseye,
+            has_apt_lists: true,
+            ..Self::default()
+        }
+    }
+
+    /// The peer address that the running etcd advertises. The machine or its settings may have
+    /// changed since it started.
+    #[must_use]
+    pub fn advertised_address(&self) -> Option<Address> {
+        Address::in_url(self.process.as_ref()?.setting("ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
+    }
+
+    /// Whether etcd runs at an address that its machine no longer has.
+    #[must_use]
+    pub fn is_stranded(&self) -> bool {
+        let is_gone = |own: Address| !self.addresses.contains(&own.ip());
+        !self.addresses.is_empty() && self.advertised_address().is_some_and(is_gone)
+    }
+
+    /// Whether etcd is started by someone else's unit, flags or configuration file.
+    #[must_use]
+    pub fn is_foreign(&self) -> bool {
+        // The package's unit is quorate's too. The unused etcd that it starts has no peers.
+        let has_other_tls = |process: &Process| {
+            let is_standard = ["ETCD_CERT_FILE", "ETCD_PEER_CERT_FILE"].iter();
+            let is_standard =
+                is_standard.map(|key| process.setting(key)).all(|p| p == Some(layout::CERT))
+                    && process.is_on("ETCD_CLIENT_CERT_AUTH");
+            !is_standard && process.setting("ETCD_LISTEN_PEER_URLS").is_some()
+        };
+        self.obstacles.unit == Some(LocalUnit::Foreign)
+            || self.process.as_ref().is_some_and(|process| {
+                process.is_foreign() || !self.was_set_up() && has_other_tls(process)
+            })
+    }
+
+    /// Whether the node's certificate is known to be valid, and to match its key.
+    #[must_use]
+    pub fn has_usable_certificate(&self) -> bool {
+        self.tls.as_ref().is_some_and(|tls| tls.certificate != CertificateState::Unusable)
+    }
+
+    /// Whether quorate has configured the node.
+    #[must_use]
+    pub fn was_set_up(&self) -> bool {
+        self.applied.is_some()
+            || !self.kept_keys.is_empty()
+            || self.managed_files.contains(layout::PROFILE)
+    }
+
+    /// Whether someone else's etcd has no TLS for its clients, or none for its peers.
+    #[must_use]
+    pub fn lacks_tls(&self) -> bool {
+        let is_plain = |process: &Process, variable| {
+            !process.urls(variable).any(|url| url.starts_with("https:"))
+        };
+        self.process.as_ref().filter(|_| self.is_foreign() || !self.was_set_up()).is_some_and(
+            |process| {
+                process.unreadable.is_empty()
+                    && (is_plain(process, "ETCD_LISTEN_CLIENT_URLS")
+                        || is_plain(process, "ETCD_LISTEN_PEER_URLS"))
+            },
+        )
+    }
+
+    /// The version of someone else's etcd, if its programs are a complete release. From 3.6 on, only
+    /// `etcdutl` restores a snapshot.
+    #[must_use]
+    pub fn own_release(&self) -> Option<EtcdVersion> {
+        let tools = &self.process.as_ref().filter(|_| self.is_foreign())?.tools;
+        let version = self.running.as_ref()?.version?;
+        (tools.contains("etcdctl") && (version.minor < 6 || tools.contains("etcdutl")))
+            .then_some(version)
+    }
+
+    /// Whether etcd may be ready. Only quorate's unit reports readiness, so any other etcd is
+    /// assumed to be.
+    #[must_use]
+    pub fn may_be_ready(&self) -> bool {
+        let is_other = |process: &Process| process.unit.as_deref() != Some(process::UNIT);
+        self.unit.get("ActiveState").is_some_and(|state| state == "active")
+            || self.process.as_ref().is_some_and(is_other)
+    }
+
+    /// Whether etcd exited with an error. Uses `Result`, because an auto-restarting unit is never
+    /// `failed`.
+    #[must_use]
+    pub fn has_failed(&self) -> bool {
+        self.process.is_none() && self.unit.get("Result").is_some_and(|result| result != "success")
+    }
+
+    /// The IDs of the node's member. Prefers the running etcd, since its directory may have been
+    /// deleted.
+    #[must_use]
+    pub fn owner(&self) -> Option<(MemberId, ClusterId)> {
+        let running = self.running.as_ref().map(|running| (running.id, running.cluster));
+        running.or(match self.data {
+            Some(Data::Member(member, cluster)) => Some((member, cluster)),
+            _ => None,
+        })
+    }
+
+    /// The revision of the node's data, from the running etcd or else from its database.
+    #[must_use]
+    pub fn revision(&self) -> Option<u64> {
+        self.running.as_ref().and_then(|etcd| etcd.revision).or(self.inspection.revision)
+    }
+
+    /// Whether the survey found a file at `path`. An env file without settings does not count.
+    #[must_use]
+    pub fn has_file(&self, path: &str) -> bool {
+        if path == layout::ENV_FILE { self.has_settings() } else { self.files.contains_key(path) }
+    }
+
+    /// Whether `/etc/default/etcd` sets anything.
+    #[must_use]
+    pub fn has_settings(&self) -> bool {
+        !self.settings_lines.is_empty()
+    }
+
+    /// The operating system's display name, such as `Debian 12`.
+    #[must_use]
+    pub fn system(&self) -> String {
+        let name = match self.os.as_str() {
+            "almalinux" => "Alma".to_owned(),
+            "amzn" => "Amazon".to_owned(),
+            "centos" => "CentOS".to_owned(),
+            "ol" => "Oracle".to_owned(),
+            "opensuse-leap" => "Leap".to_owned(),
+            "opensuse-tumbleweed" => "Tumbleweed".to_owned(),
+            "rhel" | "sles" => self.os.to_uppercase(),
+            other => capitalize(other),
+        };
+        // The survey reports a rolling release as version 0.
+        if self.os_version == "0" { name } else { format!("{name} {}", self.os_version) }
+    }
+
+    /// Whether etcd is running or about to.
+    #[must_use]
+    pub fn etcd_runs(&self) -> bool {
+        let state = self.unit.get("ActiveState").map(String::as_str);
+        matches!(state, Some("active" | "activating" | "reloading"))
+    }
+
+    /// Whether etcd is running but not responding: it is starting, hung, or has no quorum.
+    #[must_use]
+    pub fn is_unresponsive(&self) -> bool {
+        self.process.is_some() && self.running.is_none() && !self.is_stranded()
+    }
+
+    /// Whether the data directory was deleted under the running etcd.
+    #[must_use]
+    pub fn runs_on_deleted_data(&self) -> bool {
+        self.running.is_some() && self.data.is_none() && self.elsewhere.is_none()
+    }
+}
+
+impl Data {
+    /// Parses the owner from the hex-encoded start of the WAL.
+    fn from_wal(hex: &str) -> Self {
+        wal::owner(hex).map_or(Self::Unknown, |(member, cluster)| Self::Member(member, cluster))
+    }
+}
+
+/// Unix milliseconds from `seconds.nanoseconds`.
+fn millis(text: &str) -> i64 {
+    let (seconds, nanos) = text.split_once('.').unwrap_or((text, "0"));
+    let millis = nanos.get(..3).unwrap_or("0");
+    seconds.parse::<i64>().unwrap_or(0) * 1000 + millis.parse::<i64>().unwrap_or(0)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,152 @@
+//! A read-only follow-up to the survey, for nodes that already have etcd or its data.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use openssl::base64::decode_block;
+
+use crate::{
+    cluster::{Cluster, Etcd, EtcdVersion},
+    logic::{
+        script::{
+            Script, ScriptBuilder,
+            layout::{self, CA, CERT},
+            quote,
+        },
+        survey::{Facts, process::Process},
+    },
+};
+
+/// Defines the shell functions `start_log`, `fatal` and `why_ended`.
+pub const FATAL: &str = concat!(include_str!("start_log.sh"), include_str!("fatal.sh"));
+
+/// Defines the shell functions `last_key_revision` and `revision_in`.
+pub const REVISION: &str = include_str!("revision.sh");
+
+/// The certificate files that are read: the setting that names each, and where quorate puts it.
+pub const PEER_CA: (&str, &str) = ("ETCD_PEER_TRUSTED_CA_FILE", CA);
+pub const PEER_CERT: (&str, &str) = ("ETCD_PEER_CERT_FILE", CERT);
+pub const CLIENTS_CA: (&str, &str) = ("ETCD_TRUSTED_CA_FILE", CA);
+pub const SERVER_CERT: (&str, &str) = ("ETCD_CERT_FILE", CERT);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Inspection {
+    /// Certificates, by the setting that names their file.
+    pub pem: BTreeMap<String, Vec<u8>>,
+    /// The CA file has changed since etcd started.
+    pub ca_changed: bool,
+    /// The revision of the data, if etcd does not answer clients.
+    pub revision: Option<u64>,
+    /// The cluster version in the data of a stopped member.
+    pub data_version: Option<EtcdVersion>,
+    pub has_v2_keys: Option<bool>,
+    /// What etcd or etcdutl printed when it failed on this data.
+    pub failures: Vec<String>,
+    /// Flags in the cluster file that the installed etcd rejects, with its message.
+    pub rejected: BTreeMap<String, String>,
+}
+
+/// How long reading the whole database may take. An overloaded machine managed 3 MB/s.
+#[must_use]
+pub fn read_timeout(facts: &Facts) -> Duration {
+    Duration::from_secs(10 + facts.db_bytes.map_or(0, |bytes| bytes >> 20))
+}
+
+#[must_use]
+pub fn has_flags_to_check(facts: &Facts, etcd: &Etcd) -> bool {
+    facts.installed.is_some() && !etcd.settings.is_empty()
+}
+
+/// The reason for such a failure may be the only sign that the node once had data.
+#[must_use]
+pub fn has_failed_without_data(facts: &Facts) -> bool {
+    facts.data.is_none() && facts.has_failed()
+}
+
+/// `timeout` is for each pass over the database.
+#[must_use]
+pub fn script(
+    cluster: &Cluster,
+    facts: &Facts,
+    etcd: &Etcd,
+    timeout: Duration,
+    reads_certificates: bool,
+) -> Script {
+    let (dir, seconds) = (layout::quoted_data_dir(cluster), timeout.as_secs());
+    let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
+    let files =
+        [PEER_CA, PEER_CERT, CLIENTS_CA, SERVER_CERT].into_iter().filter(|_| reads_certificates);
+    let pem = |(setting, default_path): (&str, &str)| {
+        let path = foreign.and_then(|process| Some(process.path(process.setting(setting)?)));
+        format!("pem {setting} {}", quote(path.as_deref().unwrap_or(default_path)))
+    };
+    let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 2 }).map(pem).collect();
+    match &facts.process {
+        _ if has_failed_without_data(facts) => calls.push(format!("last_failure {dir}")),
+        _ if facts.data.is_none() => {}
+        Some(_) if foreign.is_some() => {}
+        Some(process) => calls.push(format!("ca_changed {} {CA}", process.pid)),
+        None => {
+            calls.extend([format!("last_failure {dir}"), format!("stopped_data {dir} {seconds}")]);
+        }
+    }
+    let minor = |version: Option<EtcdVersion>| version.map(|version| version.minor);
+    if (minor(facts.upstream), minor(etcd.version)) == (Some(5), Some(6)) {
+        calls.push(format!("v2_keys {dir} {seconds}"));
+    }
+    if has_flags_to_check(facts, etcd) {
+        let program = layout::program_path(facts.upstream, "etcd");
+        calls.push(format!("flags {program} {}", flags(etcd.settings.iter())));
+    }
+    let functions = Script::builder()
+        .include(FATAL)
+        .include(REVISION)
+        .include(super::AWAIT_CRASH)
+        .include(include_str!("inspect.sh"));
+    calls.iter().fold(functions, ScriptBuilder::line).build().with_timeout(4 * timeout)
+}
+
+/// Asks the process's own executable which of `settings` it rejects, for [`Inspection::parse`].
+#[must_use]
+pub fn check_flags(process: &Process, settings: &BTreeMap<String, String>) -> Script {
+    let call = format!("flags /proc/{}/exe {}", process.pid, flags(settings.iter()));
+    let script = Script::builder().include(FATAL).include(include_str!("inspect.sh")).line(call);
+    script.build().with_timeout(Duration::from_mins(1))
+}
+
+/// Settings as quoted command-line flags.
+pub(crate) fn flags<'a>(settings: impl Iterator<Item = (&'a String, &'a String)>) -> String {
+    // etcd ignores an empty variable, but not an empty flag.
+    let set = settings.filter(|(_, value)| !value.is_empty());
+    let flags = set.map(|(flag, value)| quote(&format!("--{flag}={value}")).into_owned());
+    flags.collect::<Vec<_>>().join(" ")
+}
+
+impl Inspection {
+    #[must_use]
+    pub fn parse(output: &str) -> Self {
+        let mut inspection = Self::default();
+        for (key, rest) in output.lines().filter_map(|line| line.split_once(' ')) {
+            match (key, rest.split_once(' ')) {
+                ("pem", Some((setting, part))) => {
+                    let pem = inspection.pem.entry(setting.to_owned()).or_default();
+                    pem.extend(decode_block(part).into_iter().flatten());
+                }
+                ("rejected", Some((flag, message))) => {
+                    inspection
+                        .rejected
+                        .insert(flag.trim_start_matches('-').to_owned(), message.to_owned());
+                }
+                ("ca", _) => inspection.ca_changed = true,
+                ("revision", _) => inspection.revision = rest.parse().ok(),
+                // Free pages may still have earlier versions.
+                ("data-version", _) => {
+                    inspection.data_version = inspection.data_version.max(rest.parse().ok());
+                }
+                ("v2", _) => inspection.has_v2_keys = Some(rest == "found"),
+                ("failure", _) => inspection.failures.push(rest.to_owned()),
+                _ => {}
+            }
+        }
+        inspection
+    }
+}

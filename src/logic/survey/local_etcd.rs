@@ -1,0 +1,146 @@
+//! Queries etcd by running etcdctl on a node. Used when the node's etcd rejects this computer's
+//! certificate, and for members whose nodes are not surveyed.
+
+use std::time::Duration;
+
+use serde::de::DeserializeOwned;
+
+use super::{CONNECT, facts::RunningEtcd};
+use crate::{
+    base::sanitize,
+    cluster::{Address, CLIENT_PORT, Etcd},
+    event::observation::MemberSeen,
+    logic::{
+        plan::Access,
+        script::{
+            LOGGED_IN, Script, ScriptBuilder,
+            layout::{self, CA, client_pair},
+            quote,
+        },
+        survey::{
+            Facts,
+            response::{self, EndpointStatus, MemberListResponse, RangeResponse, StatusResponse},
+        },
+    },
+};
+
+/// The output label for the node's own etcd. Other members are labeled with their address.
+pub const LOCAL_LABEL: &str = "own";
+
+/// The pairs that `etcdctl` may present, the best first. Clients may have a CA of their own.
+const PAIRS: [[&str; 2]; 3] = [
+    ["ETCD_CLIENT_CERT_FILE", "ETCD_CLIENT_KEY_FILE"],
+    ["ETCD_CERT_FILE", "ETCD_KEY_FILE"],
+    ["ETCD_PEER_CERT_FILE", "ETCD_PEER_KEY_FILE"],
+];
+
+/// Sets `$etcdctl`, and defines `process_ctl`, which uses the URL and certificates of the node's
+/// process.
+pub(crate) fn process_ctl(facts: &Facts) -> ScriptBuilder {
+    let process = facts.process.as_ref();
+    let beside = process.map(|process| format!("{}/etcdctl", process.program_dir()));
+    let private = process.filter(|process| process.has_private_network);
+    let url = local_url(facts);
+    let pairs = process.filter(|_| url.starts_with("https:")).into_iter().flat_map(|process| {
+        let path = |variable| Some(quote(&process.path(process.setting(variable)?)).into_owned());
+        PAIRS
+            .iter()
+            .filter_map(move |[cert, key]| Some(format!("use_pair {} {}", path(cert)?, path(key)?)))
+    });
+    let functions = Script::builder()
+        .var("etcdctl", beside.unwrap_or_else(|| layout::program_path(facts.upstream, "etcdctl")))
+        .var("url", &url)
+        .var("network", private.map(|p| format!("/proc/{}/ns/net", p.pid)).unwrap_or_default())
+        .include(LOGGED_IN)
+        .include(include_str!("process_ctl.sh"));
+    pairs.fold(functions, ScriptBuilder::line)
+}
+
+fn script(facts: &Facts, calls: &str) -> Script {
+    let script = process_ctl(facts).include(include_str!("local_etcd.sh")).include(calls);
+    script.build().with_timeout(Duration::from_secs(30))
+}
+
+/// Builds a script that queries the node's etcd, using that process's URLs and certificates.
+#[must_use]
+pub fn query_local(facts: &Facts) -> Script {
+    let ask = format!("ask {LOCAL_LABEL} process_ctl");
+    script(facts, &format!("if [ -n \"$network\" ] || is_local \"$url\"; then {ask}; fi\n"))
+}
+
+fn local_url(facts: &Facts) -> String {
+    let mut urls = facts.process.iter().flat_map(|process| process.urls("ETCD_LISTEN_CLIENT_URLS"));
+    let listens = |url: &&str| !facts.is_stranded() || Address::in_url(url).is_none();
+    let url = urls.find(listens).unwrap_or("http://localhost:2379");
+    url.replace("//0.0.0.0", "//127.0.0.1").replace("[::]", "[::1]")
+}
+
+/// Builds a script that queries `addresses` in parallel, since any of them may be down. An SSH
+/// tunnel to an unresponsive host would block the connection.
+#[must_use]
+pub fn query_remote(facts: &Facts, etcd: &Etcd, addresses: &[Address]) -> Script {
+    let [cert, key] = client_pair(etcd);
+    let ask = |address: &Address| {
+        format!(
+            "connect {address} {CLIENT_PORT} >/dev/null && ask {address} remote_ctl --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",
+            address.client_url(),
+        )
+    };
+    script(facts, &format!("{CONNECT}{}wait\n", addresses.iter().map(ask).collect::<String>()))
+}
+
+/// Parses the output lines with `label`. Returns `None` if that member did not respond.
+#[must_use]
+pub fn parse(output: &str, label: &str) -> Option<RunningEtcd> {
+    let line = |key: &str| {
+        let prefix = format!("{label} {key} ");
+        output.lines().find_map(|line| line.strip_prefix(&prefix))
+    };
+    let statuses: Vec<EndpointStatus> = parse_json(line("status")?)?;
+    let status = &statuses.first()?.status;
+    let list = line("members")
+        .and_then(parse_json)
+        .unwrap_or(MemberListResponse { members: Some(Vec::new()) });
+    let mut seen = status.observation(&LOCAL_LABEL.parse().ok()?, list)?;
+    let is_denied = line("read").is_some_and(response::is_denial);
+    seen.reads = is_denied
+        || line("read")
+            .and_then(parse_json::<RangeResponse>)
+            .is_some_and(|range| range.header.is_some());
+    let access = if is_denied { Access::Denied } else { Access::Open };
+    Some(RunningEtcd::new(&seen, status, access))
+}
+
+/// Why etcdctl got no status or no member list from the node's own etcd.
+#[must_use]
+pub fn error(output: &str) -> &str {
+    let prefix = format!("{LOCAL_LABEL} error ");
+    let reason = output.lines().find_map(|line| line.strip_prefix(&prefix));
+    reason.unwrap_or("it listens on an address that the node does not have")
+}
+
+fn parse_json<T: DeserializeOwned>(text: &str) -> Option<T> {
+    serde_json::from_value(sanitize::json_response(serde_json::from_str(text).ok()?)).ok()
+}
+
+impl RunningEtcd {
+    /// `status` is the response that `seen` was parsed from.
+    #[must_use]
+    pub(crate) fn new(seen: &MemberSeen, status: &StatusResponse, access: Access) -> Self {
+        Self {
+            cluster: seen.cluster,
+            id: seen.id,
+            version: Some(seen.version),
+            index: status.raft_index,
+            members: seen.knows.clone(),
+            leader: seen.leader,
+            quorum: seen.reads && seen.leader.is_some() && !seen.knows.is_empty(),
+            revision: Some(status.header.revision),
+            db_bytes: seen.db_bytes,
+            is_full: seen.has_alarm("NOSPACE"),
+            is_corrupt: seen.has_alarm("CORRUPT"),
+            access,
+            tls_error: seen.errors.iter().find(|error| *error == response::OLD_CA).cloned(),
+        }
+    }
+}

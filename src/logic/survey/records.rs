@@ -1,0 +1,137 @@
+//! What earlier runs and the backup timer have recorded in a node's state directory.
+
+use std::{collections::BTreeSet, fmt};
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::{ClusterId, Digest, MemberId, Token};
+
+/// The cluster file with which a node was last changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileVersion {
+    /// Counts the different files that have changed the cluster since its setup.
+    pub serial: u64,
+    pub digest: Digest,
+}
+
+impl FileVersion {
+    /// Parses the version recorded on a node.
+    #[must_use]
+    pub fn parse(line: &str) -> Option<Self> {
+        let (serial, digest) = line.split_once(' ')?;
+        Some(Self { serial: serial.parse().ok()?, digest: Digest::read(digest)? })
+    }
+}
+
+/// A setting, member or certificate that a run has replaced. Stored as `SERIAL:FINGERPRINT`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ReplacedValue {
+    /// The [`FileVersion::serial`] of that run.
+    pub serial: u64,
+    /// A short hash of what was replaced, which may be a secret.
+    pub fingerprint: u32,
+}
+
+impl ReplacedValue {
+    #[must_use]
+    pub fn parse(word: &str) -> Option<Self> {
+        let (serial, fingerprint) = word.split_once(':')?;
+        let fingerprint = u32::from_str_radix(fingerprint, 16).ok()?;
+        Some(Self { serial: serial.parse().ok()?, fingerprint })
+    }
+}
+
+impl fmt::Display for ReplacedValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{:08x}", self.serial, self.fingerprint)
+    }
+}
+
+/// The last restore or recovery that replaced a node's data.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreRecord {
+    /// The Unix time of the restore, raised above that of earlier records if clocks disagree.
+    pub serial: u64,
+    pub token: Token,
+    pub cluster: ClusterId,
+    /// The IDs that this cluster had before.
+    pub replaces: Vec<ClusterId>,
+    /// The revision from which the cluster continues, if its etcd can bump the revision.
+    pub revision: u64,
+    /// The checksum of the snapshot, until the restore is finished.
+    pub pending: Option<Digest>,
+    /// Members whose data `recover` found to be no newer than the data that it kept.
+    pub superseded: BTreeSet<MemberId>,
+}
+
+/// The state of a node's backup timer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TimerState {
+    pub due_unix: i64,
+    /// Why the last scheduled backup failed.
+    pub failure: Option<String>,
+}
+
+impl TimerState {
+    /// Parses `DUE ok`, `DUE pending` or `DUE failed REASON`.
+    #[must_use]
+    pub fn parse(line: &str) -> Option<Self> {
+        let (due, result) = line.trim_end().split_once(' ')?;
+        let failure = result.strip_prefix("failed").map(|reason| reason.trim().to_owned());
+        Some(Self { due_unix: due.parse().ok()?, failure })
+    }
+}
+
+/// The backup policy in the timer's script on a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InstalledSchedule {
+    pub schedule: String,
+    pub keep: u32,
+    pub dir: String,
+    /// The command as it runs, with any argument that quorate has appended.
+    pub after: Option<String>,
+    /// How many of the existing backups retention may delete. The next backup leaves `keep - 1`.
+    pub prunable: u32,
+}
+
+impl InstalledSchedule {
+    /// Parses the assignments with which every version of the script begins.
+    #[must_use]
+    pub fn parse(header: &str, prunable: u32) -> Option<Self> {
+        let words = shlex::split(header)?;
+        let value = |name| words.iter().find_map(|word| word.strip_prefix(name));
+        Some(Self {
+            schedule: value("schedule=")?.to_owned(),
+            keep: value("keep=")?.parse().ok()?,
+            dir: value("prefix=")?.rsplit_once('/')?.0.to_owned(),
+            after: Some(value("after=")?.to_owned()).filter(|command| command != ":"),
+            prunable,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logic::script::{move_aside::TIMESTAMP, quote};
+
+    #[test]
+    fn the_schedule_is_read_from_the_first_version_of_the_script() {
+        for after in [None, Some("cd /mnt # it's keep=1\ncp -t off \"$1\"")] {
+            let header = format!(
+                "#!/bin/sh\n# Backs up this node's etcd.\numask 077\nexport LC_ALL=C\n\
+                 schedule='Mon 03:30' keep=30 status_file=/var/lib/quorate-node/backup\n\
+                 prefix=/srv/etcd/c_n1_\nfile=/srv/etcd/c_n1_{TIMESTAMP}_scheduled.db\nafter={}\n",
+                quote(after.unwrap_or(":"))
+            );
+            let expected = InstalledSchedule {
+                schedule: "Mon 03:30".to_owned(),
+                keep: 30,
+                dir: "/srv/etcd".to_owned(),
+                after: after.map(str::to_owned),
+                prunable: 12,
+            };
+            assert_eq!(InstalledSchedule::parse(&header, 12), Some(expected));
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! The drill: stops a member as in a power cut, and starts it again.
+//!
+//! A timer is set on the node first, and restarts the member if quorate or the connection fails.
+
+use std::time::Duration;
+
+use openssl::base64::encode_block;
+
+use crate::{
+    cluster::{EtcdVersion, quorum},
+    event::Step,
+    logic::{
+        script::{Script, Task},
+        steps::verify::ApiRequest,
+        survey::response::RangeResponse,
+    },
+};
+
+/// The prefix of all drill keys. Each drill appends its own ID, and deletes only its own keys.
+pub const PREFIX: &str = "quorate/drill/";
+/// The timer restarts the member after this many seconds.
+pub const RESTART_AFTER_SECS: u64 = 60;
+/// How many keys are read at once.
+pub const PAGE_SIZE: u64 = 1_000;
+
+/// Sets the restart timer and kills etcd.
+#[must_use]
+pub fn stop() -> Task {
+    let probe = include_str!("drill/probe_stopped.sh");
+    // The timer comes first. KILL, not TERM: on TERM, a leader would hand over.
+    let change = Script::builder()
+        .var("restart_after", RESTART_AFTER_SECS)
+        .include(include_str!("drill/stop.sh"));
+    let title = "Stop etcd; a timer restarts it";
+    Task::new(Step::Drill, "stop", title, Script::new(probe), change.build())
+}
+
+/// Starts etcd and cancels the restart timer.
+#[must_use]
+pub fn start() -> Task {
+    let probe = include_str!("drill/probe_started.sh");
+    let change = include_str!("drill/start.sh");
+    let change = Script::new(change).with_timeout(Duration::from_secs(100));
+    Task::new(Step::Drill, "start", "Start etcd, and remove the timer", Script::new(probe), change)
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StopPermission {
+    /// A quorum remains.
+    Safe,
+    /// No quorum remains, but these are practice machines: the user has to type the member's name.
+    NeedsConfirmation,
+    Forbidden,
+}
+
+/// Decides whether another of `total` members may be stopped while `stopped` are down.
+#[must_use]
+pub fn may_stop(total: usize, stopped: usize, practice: bool) -> StopPermission {
+    let (quorum, remaining) = (quorum(total), total.saturating_sub(stopped + 1));
+    if remaining >= quorum {
+        StopPermission::Safe
+    } else if practice && remaining + 1 == quorum {
+        StopPermission::NeedsConfirmation
+    } else {
+        StopPermission::Forbidden
+    }
+}
+
+/// The key of the `n`th write under a prefix.
+#[must_use]
+pub fn key(prefix: &str, n: u64) -> String {
+    format!("{prefix}{n:08}")
+}
+
+/// Builds the request that writes the `n`th key.
+#[must_use]
+pub fn write(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
+    let (key, value) = (encode(&key(prefix, n)), encode(&n.to_string()));
+    (format!("{}/kv/put", version.gateway()), format!(r#"{{"key":"{key}","value":"{value}"}}"#))
+}
+
+/// Reads the `n`th key through a quorum or, if `serializable`, from the member's local copy.
+#[must_use]
+pub fn read(version: EtcdVersion, prefix: &str, n: u64, serializable: bool) -> ApiRequest {
+    let key = encode(&key(prefix, n));
+    let body = format!(r#"{{"key":"{key}","serializable":{serializable}}}"#);
+    (format!("{}/kv/range", version.gateway()), body)
+}
+
+/// Reads a page of writes from the `n`th on, through a quorum.
+#[must_use]
+pub fn page(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
+    let (from, end) = (encode(&key(prefix, n)), encode(&key(prefix, n + PAGE_SIZE)));
+    let body = format!(r#"{{"key":"{from}","range_end":"{end}"}}"#);
+    (format!("{}/kv/range", version.gateway()), body)
+}
+
+/// Deletes all writes with the prefix.
+#[must_use]
+pub fn delete_all(version: EtcdVersion, prefix: &str) -> ApiRequest {
+    let (from, end) = (encode(prefix), encode(&format!("{prefix}:")));
+    let body = format!(r#"{{"key":"{from}","range_end":"{end}"}}"#);
+    (format!("{}/kv/deleterange", version.gateway()), body)
+}
+
+/// Returns the numbers of the writes in a [`read`] or [`page`] response whose key and value match.
+#[must_use]
+pub(crate) fn stored_writes(response: &RangeResponse, prefix: &str) -> Vec<u64> {
+    let number = |(stored_key, value): (String, String)| {
+        value.parse().ok().filter(|number| stored_key == key(prefix, *number))
+    };
+    response.entries().filter_map(number).collect()
+}
+
+fn encode(text: &str) -> String {
+    encode_block(text.as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_practice_clusters_may_lose_their_quorum() {
+        use StopPermission::{Forbidden, NeedsConfirmation, Safe};
+        for (total, practice, want) in [
+            (5, false, [Safe, Safe, Forbidden, Forbidden]),
+            (5, true, [Safe, Safe, NeedsConfirmation, Forbidden]),
+            (3, false, [Safe, Forbidden, Forbidden, Forbidden]),
+            (3, true, [Safe, NeedsConfirmation, Forbidden, Forbidden]),
+            (1, false, [Forbidden, Forbidden, Forbidden, Forbidden]),
+        ] {
+            let got = [0, 1, 2, 3].map(|stopped| may_stop(total, stopped, practice));
+            assert_eq!(got, want, "{total} {practice}");
+        }
+    }
+
+    #[test]
+    fn a_write_counts_only_if_key_and_value_match() {
+        let kv = |k: &str, v: &str| serde_json::json!({"key": encode(k), "value": encode(v)});
+        let kvs = [kv("p/00000001", "1"), kv("p/00000002", "3"), kv("q/00000004", "4")];
+        let range = |json| serde_json::from_value(json).unwrap();
+        assert_eq!(stored_writes(&range(serde_json::json!({ "kvs": kvs })), "p/"), [1]);
+        assert_eq!(stored_writes(&range(serde_json::json!({})), "p/"), [0_u64; 0]);
+    }
+
+    #[test]
+    fn the_timer_is_set_before_anything_is_stopped() {
+        let text = stop().change.text;
+        assert!(text.find("systemd-run") < text.find("kill -s KILL"), "{text}");
+        assert!(text.contains("|| exit 1\nsystemctl kill"), "{text}");
+    }
+}

@@ -1,0 +1,66 @@
+//! An exercise's scripts as they are sent: each with its variables, and the shared functions.
+
+use std::time::Duration;
+
+use super::Exercise;
+use crate::{
+    cluster::{Cluster, Member},
+    logic::{
+        script::{Script, ScriptBuilder},
+        steps::configure::data_dir,
+    },
+};
+
+/// Enough to install a package, or to fill a disk.
+const SETUP_TIMEOUT: Duration = Duration::from_mins(2);
+
+fn prelude(cluster: &Cluster, member: &Member) -> ScriptBuilder {
+    let others = cluster.members.iter().filter(|other| other.name != member.name);
+    let others: Vec<_> = others.map(|other| other.address.to_string()).collect();
+    data_dir::prelude(cluster)
+        .var("address", member.address)
+        .var("other_addresses", others.join(" "))
+        .include(include_str!("functions.sh"))
+}
+
+impl Exercise {
+    /// Sets the exercise up on `member`, after cleaning up an earlier attempt. `issue_expired` is
+    /// called only for a script that reads `$expired_certificate`.
+    ///
+    /// # Errors
+    /// If the expired certificate cannot be issued.
+    pub fn setup_script<E>(
+        &self,
+        cluster: &Cluster,
+        member: &Member,
+        issue_expired: impl FnOnce() -> Result<String, E>,
+    ) -> Result<Script, E> {
+        let mut script = prelude(cluster, member).include(self.cleanup);
+        if self.setup.contains("$expired_certificate") {
+            script = script.var("expired_certificate", issue_expired()?);
+        }
+        Ok(script.line("mark_start").include(self.setup).build().with_timeout(SETUP_TIMEOUT))
+    }
+
+    /// Runs when the exercise is done or given up.
+    #[must_use]
+    pub fn cleanup_script(&self, cluster: &Cluster, member: &Member) -> Option<Script> {
+        (!self.cleanup.is_empty()).then(|| prelude(cluster, member).include(self.cleanup).build())
+    }
+
+    /// The read-only check of each step, with its index. Of the first `reached` steps, those that
+    /// count once are left out.
+    #[must_use]
+    pub fn checks(
+        &self,
+        cluster: &Cluster,
+        member: &Member,
+        reached: usize,
+    ) -> Vec<(usize, Script)> {
+        let steps = self.steps.iter().enumerate();
+        steps
+            .filter(|(index, step)| !step.once || *index >= reached)
+            .map(|(index, step)| (index, prelude(cluster, member).line(step.check.trim()).build()))
+            .collect()
+    }
+}

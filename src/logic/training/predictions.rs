@@ -1,0 +1,98 @@
+//! The questions that a student can answer before a step, from `assets/predictions.toml`.
+
+use std::{sync::LazyLock, time::Duration};
+
+use serde::Deserialize;
+
+use crate::{
+    cluster::quorum,
+    event::{
+        Step,
+        words::{capitalize, number},
+    },
+    logic::script::Script,
+};
+
+const FILE: &str = include_str!("../../../assets/predictions.toml");
+
+#[derive(Debug, Default, Deserialize)]
+struct QuestionFile {
+    question: Vec<Question>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Question {
+    before: Step,
+    /// Limits a question of the drill to the stop after which this many members are down.
+    down: Option<usize>,
+    text: String,
+    pub answers: Vec<String>,
+    pub source: Source,
+}
+
+/// Where the cluster's answer comes from.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Source {
+    /// A read-only script for a node that has done the step. It prints one of the answers, and
+    /// then a line of evidence.
+    Script(String),
+    /// Something that the run observes anyway, and that answers `yes` or `no`.
+    Watch(Watch),
+}
+
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Watch {
+    /// Whether Verify's test value was read back through another member.
+    TestValue,
+    /// Whether the drill's client can write while the members are down.
+    Writes,
+}
+
+// The file is embedded, and a test checks that it parses.
+static QUESTIONS: LazyLock<Vec<Question>> =
+    LazyLock::new(|| toml::from_str::<QuestionFile>(FILE).unwrap_or_default().question);
+
+/// The first question for `step`, after which `down` members will have been stopped.
+#[must_use]
+pub fn question(step: Step, down: usize) -> Option<&'static Question> {
+    QUESTIONS.iter().find(|own| own.before == step && own.down.is_none_or(|own| own == down))
+}
+
+impl Question {
+    #[must_use]
+    pub fn text(&self, down: usize, members: usize) -> String {
+        capitalize(
+            &self.text.replace("{down}", &number(down)).replace("{members}", &number(members)),
+        )
+    }
+}
+
+/// A question's script, for a cluster of this size.
+#[must_use]
+pub fn script(text: &str, members: usize) -> Script {
+    let script = Script::builder().var("members", members).var("quorum", quorum(members));
+    script.include(text).build().with_timeout(Duration::from_secs(10))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_step_after_preflight_and_every_stop_has_a_short_question() {
+        toml::from_str::<QuestionFile>(FILE).unwrap();
+        let steps = Step::BOOTSTRAP.into_iter().skip(1).map(|step| (step, 0));
+        for (step, down) in steps.chain((1..=4).map(|down| (Step::Drill, down))) {
+            let question = question(step, down).unwrap();
+            let text = question.text(down, 7);
+            assert!(text.len() <= 68 && !text.contains('{'), "{text}");
+            assert!((2..=3).contains(&question.answers.len()), "{text}");
+            if let Source::Watch(_) = question.source {
+                assert_eq!(question.answers, ["yes", "no"]);
+            }
+        }
+    }
+}

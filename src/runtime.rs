@@ -1,0 +1,10 @@
+//! Carries out what [`crate::logic`] decides: on the nodes, and in this computer's files.
+#![expect(clippy::disallowed_methods, reason = "uses the network, files, threads and the clock")]
+
+pub mod backup;
+pub mod enable_tls;
+pub mod engine;
+pub mod history;
+pub mod import;
+pub mod practice;
+pub mod ssh;

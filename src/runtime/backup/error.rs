@@ -1,0 +1,45 @@
+//! Why a backup could not be taken, read or rehearsed.
+
+use std::{
+    io,
+    path::{Path, PathBuf},
+};
+
+use crate::{
+    cluster::{EtcdVersion, MemberName},
+    runtime::ssh::etcd_login::LoginError,
+};
+
+#[derive(Debug, thiserror::Error)]
+pub enum BackupError {
+    #[error("{}: {error}", path.display())]
+    Io { path: PathBuf, error: io::Error },
+    /// `problem` continues the sentence.
+    #[error("{} {problem}", path.display())]
+    Invalid { path: PathBuf, problem: String },
+    #[error("{} has {} MB free, but the snapshot needs {} MB; free some space, or use --into", dir.display(), free / 1_000_000, needed.div_ceil(1_000_000))]
+    NoSpace { dir: PathBuf, free: u64, needed: u64 },
+    #[error("on {node}: {reason}")]
+    Node { node: MemberName, reason: String },
+    #[error(
+        "etcd's authentication denies the snapshot on {0}; set ETCDCTL_USER and ETCDCTL_PASSWORD \
+         to a user with the role root, or grant that role to the common name of the node's certificate"
+    )]
+    Denied(MemberName),
+    #[error(transparent)]
+    Login(LoginError),
+    #[error("no reachable node has readable data of this cluster; `quorate check` shows why")]
+    NoData,
+    #[error("no reachable node has an etcd that can read a snapshot from etcd {}.{}", .0.major, .0.minor)]
+    NoEtcd(EtcdVersion),
+}
+
+impl BackupError {
+    pub(super) fn io(path: &Path) -> impl Fn(io::Error) -> Self {
+        |error| Self::Io { path: path.to_owned(), error }
+    }
+
+    pub(super) fn node(node: &MemberName, reason: &dyn ToString) -> Self {
+        Self::Node { node: node.clone(), reason: reason.to_string() }
+    }
+}

@@ -1,0 +1,143 @@
+//! Finds and verifies the backups on this computer and on the nodes.
+
+use std::{cmp::Reverse, fs, path::Path};
+
+use super::{
+    error::BackupError,
+    metadata::{Metadata, changed_ns},
+    nodes::Nodes,
+    snapshot_file,
+};
+use crate::{
+    base::sanitize,
+    cluster::{ClusterId, ClusterName},
+    logic::{
+        steps::backup::{
+            save, schedule,
+            snapshot::Alarm,
+            status::{BackupEntry, BackupStatus, NodeSchedule, Scope},
+        },
+        survey::records::TimerState,
+    },
+};
+
+/// Lists the backups in `dir` and on all nodes.
+#[must_use]
+pub fn list(nodes: &Nodes, dir: &Path) -> BackupStatus {
+    with_nodes(local(&nodes.cluster.name, nodes.locked, dir, Scope::All), nodes, Scope::All)
+}
+
+/// Finds the last good backup. Logs in to the nodes only if the cluster file has a schedule.
+#[must_use]
+pub fn status(nodes: &Nodes, dir: &Path) -> BackupStatus {
+    let local = local(&nodes.cluster.name, nodes.locked, dir, Scope::Latest);
+    if nodes.etcd.backup.is_some() { with_nodes(local, nodes, Scope::Latest) } else { local }
+}
+
+fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupStatus {
+    let now = jiff::Timestamp::now().as_second();
+    let results = nodes.each(|mut node| {
+        let files = node.run(&save::list(&nodes.cluster, &nodes.etcd, node.member, scope))?;
+        Ok((&node.member.name, files, node.run(&schedule::read_state())?))
+    });
+    for result in results {
+        match result {
+            Ok((name, files, timer)) => {
+                let backups = BackupEntry::parse_list(name, &files);
+                let timer = TimerState::parse(&timer);
+                if nodes.etcd.backup.is_some() {
+                    status.schedules.push(NodeSchedule::new(name, timer.as_ref(), backups.first()));
+                }
+                let warning = match timer {
+                    Some(timer) => timer.warning(name, now),
+                    None => nodes.etcd.backup.as_ref().map(|_| TimerState::missing(name)),
+                };
+                status.warnings.extend(warning.or_else(|| backups.first()?.damage_warning()));
+                status.backups.extend(backups);
+            }
+            Err(BackupError::Node { node, reason }) => status.unreachable.push((node, reason)),
+            Err(error) => tracing::warn!(%error, "failed to list backups"),
+        }
+    }
+    status.backups.sort_by_key(|backup| Reverse(backup.taken_unix));
+    status
+}
+
+fn local(
+    cluster: &ClusterName,
+    current: Option<ClusterId>,
+    dir: &Path,
+    scope: Scope,
+) -> BackupStatus {
+    let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+    let snapshots = paths.filter(|path| path.extension().is_some_and(|end| end == "db"));
+    let mut files: Vec<_> = snapshots
+        .filter_map(|path| Some((Metadata::read(&path)?, fs::metadata(&path).ok()?, path)))
+        .filter(|(metadata, ..)| metadata.cluster == *cluster)
+        .collect();
+    files.sort_by_key(|(metadata, _, path)| Reverse((metadata.taken_unix, path.clone())));
+    let mut backups = Vec::new();
+    for (metadata, stat, path) in files {
+        let has_checksum =
+            || snapshot_file::open(&path).is_ok_and(|found| found.file.digest == metadata.sha256);
+        let damaged = stat.len() != metadata.bytes
+            || metadata.verified_ctime_ns != Some(changed_ns(&stat)) && !has_checksum();
+        let doubtful = damaged
+            || metadata.quorum == Some(false)
+            || metadata.content.alarms.contains(&Alarm::Corrupt);
+        backups.push(BackupEntry {
+            node: None,
+            path: sanitize::line(path.as_os_str().as_encoded_bytes()),
+            taken_unix: metadata.taken_unix,
+            bytes: stat.len(),
+            doubtful,
+            damaged,
+            earlier_cluster: metadata.cluster_id.zip(current).is_some_and(|(own, now)| own != now),
+        });
+        if scope == Scope::Latest && !doubtful {
+            break;
+        }
+    }
+    let warnings = backups.first().and_then(BackupEntry::damage_warning).into_iter().collect();
+    BackupStatus { backups, warnings, ..BackupStatus::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::FileExt;
+
+    use super::*;
+    use crate::runtime::backup::store::PartialFile;
+
+    const SAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stored-backup/practice.db");
+
+    #[test]
+    fn a_backup_is_good_only_while_its_file_verifies() {
+        let (dir, sample) =
+            (tempfile::tempdir().unwrap(), Metadata::read(SAMPLE.as_ref()).unwrap());
+        let [old, new] = [1, 2].map(|taken_unix| {
+            let mut file = PartialFile::create(dir.path(), 0).unwrap();
+            file.append(&fs::read(SAMPLE).unwrap()).unwrap();
+            file.keep(|_, _| Ok(Metadata { taken_unix, ..sample.clone() })).unwrap().0
+        });
+        let last_good = || {
+            let status = local(&sample.cluster, None, dir.path(), Scope::Latest);
+            (status.last_good().map(|backup| backup.taken_unix), status.warnings.len())
+        };
+        let damage = |path: &Path| {
+            // The change time advances only with each tick of the kernel's clock.
+            let file = fs::OpenOptions::new().write(true).open(path).unwrap();
+            let stamp = Metadata::read(path).unwrap().verified_ctime_ns;
+            while Some(changed_ns(&file.metadata().unwrap())) == stamp {
+                file.write_all_at(b"damage", 10_000).unwrap();
+            }
+        };
+        assert_eq!(last_good(), (Some(2), 0));
+        damage(&new);
+        assert_eq!(last_good(), (Some(1), 1));
+        damage(&old);
+        assert_eq!(last_good(), (None, 1));
+        fs::copy(SAMPLE, &new).unwrap();
+        assert_eq!(last_good(), (Some(2), 0));
+    }
+}

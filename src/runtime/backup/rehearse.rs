@@ -1,0 +1,79 @@
+//! Proves that a backup restores, with a scratch etcd on one of the nodes.
+
+use serde::Serialize;
+
+use super::{Progress, error::BackupError, nodes::Nodes};
+use crate::{
+    cluster::{EtcdVersion, MemberName},
+    event::words::count,
+    logic::{
+        steps::backup::{restore, snapshot::Snapshot, v2::V2Api},
+        survey::Facts,
+    },
+    runtime::ssh::{Cancel, Upload},
+};
+
+/// What the scratch etcd served.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Rehearsal {
+    pub node: MemberName,
+    pub revision: u64,
+    /// `None` if the snapshot has authentication enabled.
+    pub keys: Option<u64>,
+    /// The cluster serves the v2 API, whose keys are in no snapshot.
+    pub lacks_v2_keys: bool,
+}
+
+impl Rehearsal {
+    #[must_use]
+    pub fn summary(&self) -> String {
+        let Self { node, revision, keys, lacks_v2_keys } = self;
+        let result = keys.and_then(|keys| usize::try_from(keys).ok()).map_or_else(
+            || "started. Authentication is on, so the keys were read offline".to_owned(),
+            |keys| format!("served {} at revision {revision}", count(keys, "key")),
+        );
+        let limit = if *lacks_v2_keys { ", without the keys of the v2 API" } else { "" };
+        format!("The backup restores{limit}: a scratch etcd on {node} {result}.")
+    }
+}
+
+/// Restores the snapshot on a node other than the leader, if there is one, and reads it back.
+///
+/// # Errors
+/// If no node has a suitable etcd, or the snapshot does not restore.
+pub fn rehearse(
+    nodes: &Nodes,
+    snapshot: &Snapshot,
+    progress: Progress<'_>,
+) -> Result<Rehearsal, BackupError> {
+    let needed = snapshot.content.version.unwrap_or(EtcdVersion::new(3, 0, 0));
+    let version =
+        |facts: &Facts| facts.running.as_ref().map_or(facts.installed, |etcd| etcd.version);
+    let leads =
+        |facts: &Facts| facts.running.as_ref().is_some_and(|etcd| etcd.leader == Some(etcd.id));
+    let suitable = nodes.survey()?.into_iter().filter(|(_, facts)| version(facts) >= Some(needed));
+    let (mut node, facts) =
+        suitable.min_by_key(|(_, facts)| leads(facts)).ok_or(BackupError::NoEtcd(needed))?;
+    let nonce = jiff::Timestamp::now().subsec_nanosecond().unsigned_abs();
+    let [prepare, script] = restore::rehearsal(&nodes.cluster, &facts, snapshot, nonce);
+    node.run(&prepare)?;
+    if let Some(upload) = &script.upload {
+        let bytes = upload.file.bytes as u64;
+        let upload =
+            Upload { from: &upload.file.path, bytes, to: &upload.to, stop: &Cancel::default() };
+        node.host
+            .upload(&upload, &mut |sent| progress(sent, bytes))
+            .map_err(|error| node.error(&error))?;
+    }
+    let output = node.run(&script)?;
+    let number = |label| output.lines().find_map(|line| line.strip_prefix(label)?.parse().ok());
+    let (keys, expected) = (number("keys "), snapshot.content.revision);
+    match number("revision ") {
+        // Expired leases can raise the revision.
+        Some(revision) if revision >= expected => {
+            let lacks_v2_keys = V2Api::of(&facts, &nodes.etcd).is_on();
+            Ok(Rehearsal { node: node.member.name.clone(), revision, keys, lacks_v2_keys })
+        }
+        _ => Err(node.error(&format!("the scratch etcd does not serve revision {expected}"))),
+    }
+}

@@ -1,0 +1,201 @@
+//! Chooses a member, and streams its snapshot to this computer.
+
+use std::{
+    cmp::Reverse,
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+};
+
+use serde::Serialize;
+
+use super::{
+    Progress,
+    error::BackupError,
+    metadata::{FORMAT, Metadata},
+    nodes::{Node, Nodes},
+    store::PartialFile,
+};
+use crate::{
+    cluster::{ClusterId, Member},
+    logic::{
+        script::Script,
+        steps::{
+            ExistingCluster,
+            backup::{
+                save,
+                snapshot::{Alarm, is_database_copy},
+                status::BackupEntry,
+                v2::{self, V2Api},
+            },
+        },
+        survey::Facts,
+    },
+    runtime::{engine::exec::root_call, ssh::etcd_login::Denial},
+};
+
+/// How much a database can grow between the survey and the snapshot. More is a flood.
+const MAX_GROWTH_BYTES: u64 = 4 << 30;
+
+/// A verified backup on this computer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Backup {
+    pub path: PathBuf,
+    #[serde(flatten)]
+    pub metadata: Metadata,
+}
+
+impl Backup {
+    /// Describes the verified file in one clause.
+    #[must_use]
+    pub fn summary(&self) -> String {
+        let Metadata { node, content, .. } = &self.metadata;
+        format!("revision {} from {node}, SHA-256 verified", content.revision)
+    }
+
+    /// Reasons not to rely on this backup, as sentences.
+    pub fn warnings(&self) -> impl Iterator<Item = &'static str> {
+        let no_quorum = (self.metadata.quorum == Some(false))
+            .then_some("The cluster has no quorum, so this backup may lack the latest writes.");
+        let alarms = self.metadata.content.alarms.iter().map(|alarm| match alarm {
+            Alarm::NoSpace => "The database is full (NOSPACE). The backup is complete.",
+            Alarm::Corrupt => "The alarm CORRUPT is set, so this backup may have wrong values.",
+        });
+        no_quorum
+            .into_iter()
+            .chain(alarms)
+            .chain(self.metadata.lacks_v2_keys.then_some(v2::WARNING))
+    }
+}
+
+/// Saves a snapshot of an up-to-date follower in `dir`. Without a quorum, takes the newest data.
+///
+/// # Errors
+/// If no member delivers a valid snapshot, or it cannot be stored.
+pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup, BackupError> {
+    let mut first_error = None;
+    for (mut node, facts) in sources(nodes)? {
+        let running = facts.running.as_ref();
+        let Some(expected) = running.map(|etcd| etcd.db_bytes).or(facts.db_bytes) else { continue };
+        let taken_unix = jiff::Timestamp::now().as_second();
+        let script = save::stream(&nodes.cluster, &nodes.etcd, &facts);
+        let mut result = download(&mut node, &script, dir, expected, progress);
+        // The survey tries a new login, and asks again if etcd rejects the password.
+        while matches!(result, Err(BackupError::Denied(_)))
+            && node.host.next_etcd_login(Denial::Blocking).is_ok()
+        {
+            node.survey(nodes)?;
+            result = download(&mut node, &script, dir, expected, progress);
+        }
+        match result {
+            Ok(file) => return keep(file, nodes, node.member, taken_unix, Some(&facts)),
+            // Another member may have the disk space or the rights.
+            Err(error) => drop(first_error.get_or_insert(error)),
+        }
+    }
+    Err(first_error.unwrap_or(BackupError::NoData))
+}
+
+/// Copies a backup from a node into `dir`.
+///
+/// # Errors
+/// If the file cannot be copied, or is not a valid snapshot.
+pub fn fetch(
+    nodes: &Nodes,
+    member: &Member,
+    path: &str,
+    dir: &Path,
+    progress: Progress<'_>,
+) -> Result<Backup, BackupError> {
+    let mut node = nodes.connect(member)?;
+    let entry = BackupEntry::parse(&member.name, &node.run(&save::describe_file(path))?);
+    let entry = entry.ok_or_else(|| node.error(&format!("{path} cannot be read")))?;
+    let file = download(&mut node, &save::read_file(path), dir, entry.bytes, progress)?;
+    keep(file, nodes, member, entry.taken_unix, None)
+}
+
+/// The members with the newest data, followers first.
+fn sources(nodes: &Nodes) -> Result<Vec<(Node<'_>, Facts)>, BackupError> {
+    let mut sources = nodes.survey()?;
+    let id = cluster_id(nodes, &sources).ok_or(BackupError::NoData)?;
+    sources.retain(|(_, facts)| facts.owner().is_some_and(|(_, cluster)| cluster == id));
+    if sources.iter().any(|(_, facts)| has_quorum(facts)) {
+        sources.retain(|(_, facts)| has_quorum(facts));
+        sources.sort_by_key(|(_, facts)| {
+            facts.running.as_ref().map(|etcd| etcd.leader == Some(etcd.id))
+        });
+        return Ok(sources);
+    }
+    for (node, facts) in sources.iter_mut().filter(|(_, facts)| facts.running.is_none()) {
+        let output = node.run(&save::read_revision(&nodes.cluster, &nodes.etcd, facts));
+        facts.inspection.revision = output.ok().and_then(|output| output.trim().parse().ok());
+    }
+    sources.sort_by_key(|(_, facts)| Reverse(facts.revision()));
+    Ok(sources)
+}
+
+fn has_quorum(facts: &Facts) -> bool {
+    facts.running.as_ref().is_some_and(|etcd| etcd.quorum)
+}
+
+/// A backup harms nothing, so without a lock, the only cluster on the nodes is good enough.
+fn cluster_id(nodes: &Nodes, surveyed: &[(Node<'_>, Facts)]) -> Option<ClusterId> {
+    let surveys =
+        surveyed.iter().map(|(node, facts)| (node.member.name.clone(), facts.clone().into()));
+    let existing = ExistingCluster::detect(&nodes.cluster, &surveys.collect(), nodes.locked);
+    let ids: BTreeSet<_> =
+        surveyed.iter().filter_map(|(_, facts)| Some(facts.owner()?.1)).collect();
+    let only = ids.first().filter(|_| ids.len() == 1 && nodes.locked.is_none());
+    existing.map(|existing| existing.id).or(only.copied())
+}
+
+fn download(
+    node: &mut Node<'_>,
+    script: &Script,
+    dir: &Path,
+    expected: u64,
+    progress: Progress<'_>,
+) -> Result<PartialFile, BackupError> {
+    let (mut file, mut written) = (PartialFile::create(dir, expected)?, Ok(()));
+    let name = &node.member.name;
+    let output = node.host.download(root_call(script), &mut |bytes| {
+        written = if file.bytes > expected.saturating_add(MAX_GROWTH_BYTES) {
+            Err(BackupError::node(name, &"the snapshot is far larger than the database"))
+        } else {
+            file.append(bytes)
+        };
+        progress(file.bytes, expected.max(file.bytes));
+        written.is_ok()
+    });
+    written.and(node.check(output)).map(|_| file)
+}
+
+fn keep(
+    file: PartialFile,
+    nodes: &Nodes,
+    member: &Member,
+    taken_unix: i64,
+    facts: Option<&Facts>,
+) -> Result<Backup, BackupError> {
+    let (bytes, is_copy) = (file.bytes, is_database_copy(file.bytes));
+    let (path, metadata) = file.keep(|sha256, content| {
+        if is_copy && facts.is_some() {
+            return Err(BackupError::node(&member.name, &"the snapshot has no checksum"));
+        }
+        Ok(Metadata {
+            format: FORMAT,
+            cluster: nodes.cluster.name.clone(),
+            cluster_id: facts.and_then(Facts::owner).map(|(_, id)| id),
+            node: member.name.clone(),
+            etcd_version: facts
+                .and_then(|f| f.running.as_ref().map_or(f.installed, |etcd| etcd.version)),
+            taken_unix,
+            quorum: facts.map(has_quorum).or(is_copy.then_some(false)),
+            bytes,
+            sha256,
+            lacks_v2_keys: facts.is_some_and(|facts| V2Api::of(facts, &nodes.etcd).is_on()),
+            verified_ctime_ns: None,
+            content,
+        })
+    })?;
+    Ok(Backup { path, metadata })
+}

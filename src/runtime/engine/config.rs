@@ -1,0 +1,113 @@
+//! The configuration of a run.
+
+use std::{path::PathBuf, sync::Arc};
+
+use super::vault::Vault;
+use crate::{
+    cluster::{Cluster, Identity},
+    event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
+    logic::{
+        reconcile::KnownCluster,
+        steps::{Operation, Request},
+    },
+};
+
+#[derive(Clone)]
+pub struct RunConfig {
+    /// The desired cluster.
+    pub cluster: Arc<Cluster>,
+    pub vault: Arc<Vault>,
+    pub intent: Intent,
+    /// The nodes are practice machines.
+    pub practice: bool,
+    /// The name that the practice machines were built for.
+    pub student: Option<String>,
+    /// The user has approved changes in advance.
+    pub approved: bool,
+    /// After its verdict, the run keeps accepting commands until the user leaves.
+    pub keep_open: bool,
+    /// Operations that the user requested explicitly, such as a restart.
+    pub request: Arc<Request>,
+    /// `None` for practice clusters, which are often recreated.
+    pub lock: Option<Arc<dyn LockFile>>,
+    /// If set, the run refuses to apply any other plan.
+    pub reviewed: Option<Arc<ReviewedPlan>>,
+    /// A unique value for the verify step's test write.
+    pub nonce: String,
+    /// Warn about certificates that expire within this many days.
+    pub expiry_warning_days: i32,
+    /// The start time, as RFC 3339 in UTC.
+    pub started_at: String,
+    /// The start time, in Unix seconds.
+    pub started_unix: i64,
+}
+
+/// `cluster.lock`, which the front end stores.
+pub trait LockFile: Send + Sync {
+    fn path(&self) -> PathBuf;
+    fn read(&self) -> Option<KnownCluster>;
+    /// `None` removes the file.
+    fn write(&self, known: Option<KnownCluster>);
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReviewedPlan {
+    pub number: String,
+    /// The saved plan, if it was found.
+    pub text: Option<String>,
+    /// The saved plan's expected path.
+    pub file: PathBuf,
+}
+
+impl RunConfig {
+    /// Whether the run makes the cluster match its file, unlike a check or a restart.
+    #[must_use]
+    pub fn applies_file(&self) -> bool {
+        self.intent == Intent::Up && self.request.operation == Operation::Apply
+    }
+
+    /// Reads the current contents of `cluster.lock`.
+    #[must_use]
+    pub fn known_cluster(&self) -> Option<KnownCluster> {
+        self.lock.as_ref()?.read()
+    }
+
+    /// The steps of this run, in execution order.
+    #[must_use]
+    pub fn steps(&self) -> &'static [Step] {
+        match self.intent {
+            Intent::Up | Intent::Check => &Step::BOOTSTRAP,
+            Intent::Members => &[Step::Preflight, Step::Verify],
+            Intent::Reset => &[Step::Preflight, Step::Reset],
+        }
+    }
+
+    /// Whether the run may change nodes once the user approves.
+    #[must_use]
+    pub fn is_mutating(&self) -> bool {
+        matches!(self.intent, Intent::Up | Intent::Reset)
+    }
+
+    /// Builds the run's first event.
+    #[must_use]
+    pub fn start_event(&self, frame: &str) -> RunStarted {
+        let identity = Identity::predict(&self.cluster);
+        let members = self.cluster.members.iter().filter_map(|m| {
+            let id = *identity.members.get(&m.name)?;
+            Some(MemberPlan { name: m.name.clone(), address: m.address, id })
+        });
+        RunStarted {
+            format: FORMAT,
+            quorate: env!("CARGO_PKG_VERSION").to_owned(),
+            at: self.started_at.clone(),
+            intent: self.intent,
+            practice: self.practice,
+            cluster: self.cluster.name.clone(),
+            cluster_id: identity.cluster,
+            token: Some(self.cluster.token.clone()),
+            members: members.collect(),
+            steps: self.steps().to_vec(),
+            frame: frame.to_owned(),
+        }
+    }
+}

@@ -1,0 +1,329 @@
+//! Connects to the nodes over SSH. All connections share keys and passwords.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError},
+    thread::{self, ThreadId},
+    time::Duration,
+};
+
+use super::{ConnectFailure, Connection, Connector};
+use crate::{
+    cluster::{Login, Member, MemberName, Secret},
+    runtime::{
+        engine::diagnose::failures,
+        ssh::{
+            Cancel,
+            connect::{HostSpec, RootAccess},
+            etcd_login::{EtcdLogin, LoginHost},
+            keys::KeyCache,
+            network::Network,
+            prompt::{NoPrompter, PresentedHostKey, Prompt, Prompter, Reply},
+            shell::{Shell, Size},
+            ssh_host::SshHost,
+        },
+    },
+};
+
+const PROMPT_TIMEOUT: Duration = Duration::from_hours(24);
+/// How often a login that waits for another login's password checks for cancellation.
+const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+pub struct SshConnector {
+    login: Login,
+    keys: KeyCache,
+    etcd_login: Arc<EtcdLogin>,
+    prompter: Arc<PasswordCache>,
+    accept_new_host_keys: bool,
+    /// A member whose machine was replaced, so its host key may have changed.
+    replaced: Option<MemberName>,
+    /// Machines that are known to be switched off, and the command that starts them.
+    powered_off: (Vec<MemberName>, String),
+    network: Network,
+}
+
+impl SshConnector {
+    /// Uses `login` unless the member overrides it, and asks `prompter` for what is missing.
+    #[must_use]
+    pub fn new(login: Login, prompter: Arc<dyn Prompter>, accept_new: bool) -> Self {
+        let prompter = Arc::new(PasswordCache::new(prompter));
+        let off = (Vec::new(), String::new());
+        let (keys, replaced) = (KeyCache::default(), None);
+        Self {
+            login,
+            keys,
+            etcd_login: Arc::default(),
+            prompter,
+            accept_new_host_keys: accept_new,
+            replaced,
+            powered_off: off,
+            network: Network::Host,
+        }
+    }
+
+    /// Accepts a changed host key from a member whose machine was replaced.
+    #[must_use]
+    pub fn with_replaced(self, replaced: Option<MemberName>) -> Self {
+        Self { replaced, ..self }
+    }
+
+    /// Fails immediately for `nodes`, which are switched off. `start` is the command that starts
+    /// them.
+    #[must_use]
+    pub fn with_powered_off(self, nodes: Vec<MemberName>, start: String) -> Self {
+        Self { powered_off: (nodes, start), ..self }
+    }
+
+    /// Connects in `network` instead of this computer's own.
+    #[must_use]
+    pub fn with_network(self, network: Network) -> Self {
+        Self { network, ..self }
+    }
+
+    #[must_use]
+    pub fn network(&self) -> &Network {
+        &self.network
+    }
+
+    /// Returns a connector for another login that shares the cached credentials.
+    #[must_use]
+    pub fn with_login(&self, login: Login) -> Self {
+        Self {
+            login,
+            keys: self.keys.clone(),
+            etcd_login: Arc::clone(&self.etcd_login),
+            prompter: Arc::clone(&self.prompter),
+            accept_new_host_keys: self.accept_new_host_keys,
+            replaced: None,
+            powered_off: (Vec::new(), String::new()),
+            network: self.network.clone(),
+        }
+    }
+
+    /// Returns a connector that shares the SSH credentials, but not the login for etcd.
+    #[must_use]
+    pub fn for_another_cluster(&self) -> Self {
+        Self { etcd_login: Arc::default(), ..self.with_login(self.login.clone()) }
+    }
+
+    /// Returns a connector that uses the cached credentials and never prompts.
+    #[must_use]
+    pub fn non_interactive(&self) -> Self {
+        let silent = PasswordCache::new(Arc::new(NoPrompter));
+        for (account, password) in self.prompter.passwords().iter() {
+            if let Password::Verified(secret) = password {
+                silent.passwords().insert(account.clone(), Password::Verified(secret.clone()));
+            }
+        }
+        Self {
+            prompter: Arc::new(silent),
+            accept_new_host_keys: false,
+            powered_off: self.powered_off.clone(),
+            ..self.with_login(self.login.clone())
+        }
+    }
+
+    /// Opens an interactive shell on the member's node, in a new SSH session.
+    ///
+    /// # Errors
+    /// If the login fails or the shell cannot be opened. The message is a lower-case clause.
+    pub fn shell(&self, member: &Member, size: Size, cancel: &Cancel) -> Result<Shell, String> {
+        let ssh = self.log_in(member, cancel).map_err(|failure| failure.reason)?;
+        ssh.open_shell(size).map_err(|error| error.to_string())
+    }
+
+    fn log_in(&self, member: &Member, cancel: &Cancel) -> Result<SshHost, Box<ConnectFailure>> {
+        let (off, start) = &self.powered_off;
+        if off.contains(&member.name) {
+            return Err(Box::new(failures::switched_off(&member.name, start)));
+        }
+        let mut spec = HostSpec::for_member(&self.login, member);
+        spec.accept_new_host_keys = self.accept_new_host_keys;
+        spec.replaced = self.replaced.as_ref() == Some(&member.name);
+        spec.network = self.network.clone();
+        let prompter = LoginPrompter { cache: &self.prompter, cancel };
+        let ssh = SshHost::connect(&spec, &self.keys, &prompter, cancel);
+        self.prompter.finish_login(ssh.is_ok());
+        ssh.map_err(|error| Box::new(failures::connect_failed(&member.name, &error)))
+    }
+}
+
+impl Connector for SshConnector {
+    fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
+        let ssh = self.log_in(member, cancel)?;
+        let (user, with) =
+            (ssh.connection_info.user.clone(), ssh.connection_info.auth_method.clone());
+        let root = match ssh.connection_info.root {
+            RootAccess::Login => "root",
+            RootAccess::Sudo => "sudo",
+            RootAccess::SudoPassword => "sudo with a password",
+        };
+        let (prompter, cancel) = (Arc::clone(&self.prompter), cancel.clone());
+        let ask = Box::new(move |prompt: &Prompt| prompter.prompt_user(prompt, &cancel));
+        Ok(Connection {
+            host: Box::new(LoginHost::new(ssh, Arc::clone(&self.etcd_login), ask)),
+            user,
+            auth_method: with,
+            root_method: root.to_owned(),
+        })
+    }
+}
+
+/// Prompts for each password once, and tries it on one machine before sharing it. Five simultaneous
+/// failures would lock the account (`pam_faillock`).
+struct PasswordCache {
+    prompter: Arc<dyn Prompter>,
+    passwords: Mutex<BTreeMap<Account, Password>>,
+    settled: Condvar,
+}
+
+/// The cache key of a password. Nodes share passwords, but each jump host has its own.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Account {
+    Login(String),
+    Sudo(String),
+    JumpHost { host: String, user: String },
+}
+
+enum Password {
+    Unverified(ThreadId, Option<Secret>),
+    Verified(Secret),
+}
+
+impl PasswordCache {
+    fn new(prompter: Arc<dyn Prompter>) -> Self {
+        Self { prompter, passwords: Mutex::default(), settled: Condvar::new() }
+    }
+
+    fn passwords(&self) -> MutexGuard<'_, BTreeMap<Account, Password>> {
+        self.passwords.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Ends this thread's login attempt. Its passwords are kept on success, and discarded
+    /// otherwise.
+    fn finish_login(&self, succeeded: bool) {
+        let this_thread = thread::current().id();
+        let mut passwords = self.passwords();
+        for (account, password) in std::mem::take(&mut *passwords) {
+            let password = match password {
+                Password::Unverified(owner, secret) if owner == this_thread => {
+                    match secret.filter(|_| succeeded) {
+                        Some(secret) => Password::Verified(secret),
+                        None => continue,
+                    }
+                }
+                other => other,
+            };
+            passwords.insert(account, password);
+        }
+        self.settled.notify_all();
+    }
+}
+
+/// The prompter for a single login, which can be cancelled while a prompt is open.
+struct LoginPrompter<'a> {
+    cache: &'a PasswordCache,
+    cancel: &'a Cancel,
+}
+
+impl Prompter for LoginPrompter<'_> {
+    fn ask(&self, prompt: &Prompt) -> Option<Reply> {
+        self.cache.ask(prompt, self.cancel)
+    }
+
+    fn report_host_key(&self, host_key: &PresentedHostKey) {
+        self.cache.prompter.report_host_key(host_key);
+    }
+}
+
+impl PasswordCache {
+    /// Prompts on a separate thread, because a prompt cannot be interrupted.
+    fn prompt_user(&self, prompt: &Prompt, cancel: &Cancel) -> Option<Reply> {
+        let (prompter, prompt) = (Arc::clone(&self.prompter), prompt.clone());
+        cancel.run_detached("question", PROMPT_TIMEOUT, move || prompter.ask(&prompt)).flatten()
+    }
+
+    fn ask(&self, prompt: &Prompt, cancel: &Cancel) -> Option<Reply> {
+        let (account, is_retry) = match prompt {
+            Prompt::Password { user, host, is_jump_host: true, is_retry } => {
+                (Account::JumpHost { host: host.clone(), user: user.clone() }, *is_retry)
+            }
+            Prompt::Password { user, is_retry, .. } => (Account::Login(user.clone()), *is_retry),
+            Prompt::SudoPassword { user, is_retry, .. } => (Account::Sudo(user.clone()), *is_retry),
+            // Replies to these prompts are not cached here.
+            Prompt::HostKey { .. }
+            | Prompt::Passphrase { .. }
+            | Prompt::Interactive { .. }
+            | Prompt::EtcdLogin { .. } => {
+                return self.prompt_user(prompt, cancel);
+            }
+        };
+        let this_thread = thread::current().id();
+        let mut passwords = self.passwords();
+        loop {
+            match passwords.get(&account) {
+                Some(Password::Verified(secret)) if !is_retry => {
+                    return Some(Reply::Secret(secret.clone()));
+                }
+                Some(Password::Unverified(owner, _)) if *owner != this_thread => {
+                    if cancel.is_cancelled() {
+                        return None;
+                    }
+                    let waited = self.settled.wait_timeout(passwords, CANCEL_POLL_INTERVAL);
+                    passwords = waited.unwrap_or_else(PoisonError::into_inner).0;
+                }
+                // This machine rejected the shared password, so it must have a different one.
+                Some(Password::Verified(_)) => {
+                    drop(passwords);
+                    return self.prompt_user(prompt, cancel);
+                }
+                _ => break,
+            }
+        }
+        passwords.insert(account.clone(), Password::Unverified(this_thread, None));
+        drop(passwords);
+        let reply = self.prompt_user(prompt, cancel);
+        if let Some(Reply::Secret(secret)) = &reply {
+            self.passwords()
+                .insert(account, Password::Unverified(this_thread, Some(secret.clone())));
+        }
+        reply
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Replies with the host name as the password, and records each prompt.
+    #[derive(Default)]
+    struct HostNamePrompter(Mutex<Vec<String>>);
+
+    impl Prompter for HostNamePrompter {
+        fn ask(&self, prompt: &Prompt) -> Option<Reply> {
+            let Prompt::Password { host, .. } = prompt else { return None };
+            self.0.lock().unwrap().push(host.clone());
+            Some(Reply::Secret(Secret::new(host.clone().into_bytes())))
+        }
+    }
+
+    #[test]
+    fn a_jump_host_has_its_own_password() {
+        let prompter = Arc::new(HostNamePrompter::default());
+        let cache = PasswordCache::new(Arc::clone(&prompter) as Arc<_>);
+        let password_for = |host: &str, hop| {
+            let (user, host) = ("ops".to_owned(), host.to_owned());
+            let prompt = Prompt::Password { user, host, is_jump_host: hop, is_retry: false };
+            match cache.ask(&prompt, &Cancel::default()) {
+                Some(Reply::Secret(secret)) => secret.reveal().to_vec(),
+                _ => Vec::new(),
+            }
+        };
+        assert_eq!(password_for("bastion", true), b"bastion");
+        assert_eq!(password_for("n1", false), b"n1", "not what was typed for the bastion");
+        cache.finish_login(true);
+        assert_eq!(password_for("bastion", true), b"bastion");
+        assert_eq!(password_for("n2", false), b"n1", "the nodes share theirs");
+        assert_eq!(*prompter.0.lock().unwrap(), ["bastion", "n1"]);
+    }
+}

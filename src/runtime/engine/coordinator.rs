@@ -1,0 +1,476 @@
+//! The engine's main loop: handles worker reports and user commands, and dispatches jobs.
+
+mod change_report;
+mod commands;
+mod diagnosis;
+mod drill;
+mod output;
+mod reconcile;
+mod remedy;
+mod stop;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+    sync::{
+        Arc,
+        mpsc::{self, Receiver, RecvTimeoutError, Sender, SyncSender},
+    },
+    thread::JoinHandle,
+    time::{Duration, Instant},
+};
+
+use self::{output::OutputBatcher, stop::StopRequest};
+use super::{
+    config::RunConfig,
+    connector::Connector,
+    etcd::quorum_monitor,
+    job::{Job, JobResult},
+    message::Message,
+    scheduler::{
+        NextAction, manual_step,
+        progress::{self, RunProgress},
+        schedule,
+    },
+    worker::Worker,
+};
+use crate::{
+    cluster::MemberName,
+    event::{Ended, Intent, RunEvent, Severity, Step},
+    logic::{
+        findings::{Diagnosis, Tag},
+        plan::{Change, ChangeKind, Reconciler},
+        record::{Detail, Entry, Record, change::PlannedChange, guidance::Pause},
+        run_view::RunView,
+        survey::Facts,
+    },
+    runtime::{
+        engine::scheduler::progress::Phase,
+        ssh::{Cancel, frame},
+    },
+};
+
+/// The receive timeout when no timer is pending.
+const IDLE_TIMEOUT: Duration = Duration::from_hours(1);
+
+/// How long to wait for members that are just starting, or electing a leader, before anything is planned.
+const STARTUP_GRACE_PERIOD: Duration = Duration::from_secs(10);
+
+/// Owns the state of a run, and emits all its events.
+pub(super) struct Coordinator {
+    config: RunConfig,
+    run: RunProgress,
+    /// The last survey of each node, even if it is out of date.
+    surveyed: BTreeMap<MemberName, Facts>,
+    state: RunView,
+    started_at: Instant,
+    events: Sender<Record>,
+    workers: BTreeMap<MemberName, (Sender<Job>, JoinHandle<()>)>,
+    outputs: OutputBatcher,
+    /// Stops the quorum monitor, once it has been started.
+    monitor: Option<Cancel>,
+    /// When to check the user's work again.
+    next_check: Option<Instant>,
+    /// The result, once everything is done.
+    verdict: Option<Ended>,
+    /// The user has left the run.
+    leaving: bool,
+    stop: StopRequest,
+    /// Nodes that are being changed. A run that stops waits only for these.
+    changing: BTreeSet<MemberName>,
+    /// Cancels uploads.
+    stopping: Cancel,
+    /// Only while `up` changes an existing cluster.
+    reconciler: Option<Reconciler>,
+    /// The changes in the review, and any that came on top, with their descriptions.
+    reviewed: Vec<(Change, PlannedChange)>,
+    /// The pause that was last reported.
+    pause: Option<Pause>,
+    /// The last survey of all nodes. `None` while a round is changing them.
+    overview: Option<super::evaluate::Overview>,
+    /// When the first survey of all nodes was complete, or the first one after the last change.
+    surveyed_at: Option<Instant>,
+    /// Findings that `check` reports with its verdict, because they may explain a failure.
+    deferred: Vec<Diagnosis>,
+    drill: Option<drill::Drill>,
+    /// Kept for starting the drill's clients.
+    connector: Option<Arc<dyn Connector>>,
+    inbox: Option<SyncSender<Message>>,
+}
+
+impl Coordinator {
+    pub(super) fn new(config: RunConfig, events: Sender<Record>) -> Self {
+        Self {
+            run: RunProgress::new(&config),
+            config,
+            surveyed: BTreeMap::new(),
+            state: RunView::default(),
+            started_at: Instant::now(),
+            events,
+            workers: BTreeMap::new(),
+            outputs: OutputBatcher::default(),
+            monitor: None,
+            next_check: None,
+            verdict: None,
+            leaving: false,
+            stop: StopRequest::None,
+            changing: BTreeSet::new(),
+            stopping: Cancel::default(),
+            reconciler: None,
+            reviewed: Vec::new(),
+            pause: None,
+            overview: None,
+            surveyed_at: None,
+            deferred: Vec::new(),
+            drill: None,
+            connector: None,
+            inbox: None,
+        }
+    }
+
+    /// Runs until everything is done, or the user leaves.
+    pub(super) fn run_to_end(
+        mut self,
+        connector: &Arc<dyn Connector>,
+        cancel: &Cancel,
+        inbox: &SyncSender<Message>,
+        messages: &Receiver<Message>,
+    ) {
+        let started =
+            self.config.start_event(&format!("{}TEXT{}", frame::PROLOGUE, frame::EPILOGUE));
+        let kind = self.config.request.operation.kind();
+        let installs_release = self.config.vault.spec().etcd.version.is_some();
+        let student = self.config.student.clone();
+        let operation = Detail::Operation { kind, installs_release, student };
+        self.emit(Entry::new(RunEvent::RunStarted(started), operation));
+        if self.start_workers(connector, cancel, inbox).is_err() {
+            self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });
+            return;
+        }
+        (self.connector, self.inbox) = (Some(Arc::clone(connector)), Some(inbox.clone()));
+        let first = self.config.steps().first().copied().unwrap_or(Step::Preflight);
+        for member in self.config.cluster.members.clone() {
+            self.emit(RunEvent::StepStarted { node: member.name, step: first });
+        }
+        while !(self.dispatch_jobs() && self.is_over()) {
+            self.update_quorum_monitor(connector, inbox);
+            let due = self.outputs.next_deadline().into_iter().chain(self.next_check).min();
+            let wait =
+                due.map_or(IDLE_TIMEOUT, |due| due.saturating_duration_since(Instant::now()));
+            match messages.recv_timeout(wait) {
+                Ok(message) => self.handle(message),
+                Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => break,
+            }
+            let due = self.outputs.take_due(Instant::now());
+            self.emit_all(due);
+            self.check_again(Instant::now());
+            self.honor_pending_stop();
+            let should_stop = self.stop == StopRequest::Honored;
+            if should_stop {
+                self.stopping.cancel();
+            }
+            if should_stop && self.changing.is_empty() {
+                // Read-only jobs and connections need not finish.
+                cancel.cancel();
+            }
+        }
+        if let Some(monitor) = &self.monitor {
+            monitor.cancel();
+        }
+        let ended = self.verdict.unwrap_or(Ended::Incomplete);
+        self.emit(self.with_continuation(RunEvent::RunEnded { ended }, ended));
+        for (jobs, thread) in std::mem::take(&mut self.workers).into_values() {
+            drop(jobs);
+            let _ = thread.join();
+        }
+    }
+
+    /// Called when all workers are idle. Reports the verdict once, and returns whether the run is
+    /// over.
+    fn is_over(&mut self) -> bool {
+        if self.verdict.is_none() {
+            let ended = self.evaluate();
+            self.verdict = Some(ended);
+            if self.config.keep_open && !self.leaving {
+                self.emit(self.with_continuation(RunEvent::Judged { ended }, ended));
+            }
+        }
+        !self.config.keep_open || (self.leaving && self.drill.is_none())
+    }
+
+    fn start_workers(
+        &mut self,
+        connector: &Arc<dyn Connector>,
+        cancel: &Cancel,
+        inbox: &SyncSender<Message>,
+    ) -> io::Result<()> {
+        for member in &self.config.cluster.members {
+            let (jobs, job_receiver) = mpsc::channel();
+            let thread = Worker::spawn(
+                self.config.clone(),
+                member.clone(),
+                Arc::clone(connector),
+                cancel.clone(),
+                self.stopping.clone(),
+                job_receiver,
+                inbox.clone(),
+            )?;
+            self.workers.insert(member.name.clone(), (jobs, thread));
+        }
+        Ok(())
+    }
+
+    /// Schedules another check of the manual steps, if the timer has expired.
+    fn check_again(&mut self, now: Instant) {
+        if self.next_check.is_some_and(|due| due <= now) {
+            self.next_check = self.run.check_again().then(|| now + manual_step::POLL_INTERVAL);
+        }
+    }
+
+    /// Runs the quorum monitor while members start. During a change, the surveys count them.
+    fn update_quorum_monitor(
+        &mut self,
+        connector: &Arc<dyn Connector>,
+        inbox: &SyncSender<Message>,
+    ) {
+        let starting = |progress: &progress::NodeProgress| {
+            progress.is_starting_etcd() || progress.is_in_manual_step(Step::Start)
+        };
+        let starting = !self.run.is_changing() && self.run.nodes.values().any(starting);
+        match &self.monitor {
+            None if starting => {
+                let stop = Cancel::default();
+                self.monitor = Some(stop.clone());
+                // The monitor only feeds the display, so the run can continue without it.
+                let _ = quorum_monitor::start(
+                    self.config.clone(),
+                    Arc::clone(connector),
+                    stop,
+                    inbox.clone(),
+                );
+            }
+            Some(monitor) if self.run.all_past(Step::Start) => monitor.cancel(),
+            _ => {}
+        }
+    }
+
+    /// Dispatches all runnable jobs. Returns `true` if no work remains.
+    fn dispatch_jobs(&mut self) -> bool {
+        loop {
+            self.honor_pending_stop();
+            self.evaluate_surveys();
+            let next = schedule(&self.config, &self.run);
+            if next.is_empty() {
+                if self.next_round() {
+                    continue;
+                }
+                break;
+            }
+            let mut jobs = Vec::new();
+            for (node, next) in next {
+                let events = match next {
+                    NextAction::PlanStep => self.run.plan_step(&self.config, &node),
+                    NextAction::EndStep(outcome) => self.run.end_step(&node, outcome),
+                    NextAction::GoTo(step) => {
+                        if let Some(progress) = self.run.nodes.get_mut(&node) {
+                            progress.go_to(step);
+                        }
+                        Vec::new()
+                    }
+                    NextAction::BeginManualStep(step) => {
+                        self.run.begin_manual_step(&self.config, &node, step)
+                    }
+                    NextAction::PlanManualStep => self.run.plan_manual_step(&self.config, &node),
+                    NextAction::Job(job) => {
+                        jobs.push((node, job));
+                        Vec::new()
+                    }
+                };
+                self.emit_all(events);
+            }
+            self.run.mark_busy(&jobs);
+            for (node, job) in jobs {
+                if job.is_mutating() {
+                    // Choosing to work by hand approves the tasks with which quorate assists.
+                    if self.run.nodes.get(&node).is_some_and(|progress| progress.is_manual) {
+                        self.emit_approval();
+                    }
+                    self.changing.insert(node.clone());
+                }
+                if let Some((worker, _)) = self.workers.get(&node) {
+                    // A worker ends early only because of a bug; its node then never reports.
+                    let _ = worker.send(job);
+                }
+            }
+        }
+        self.report_pause();
+        let busy = self.run.nodes.values().any(|progress| progress.busy);
+        !busy && !self.waits_for_user() && !self.collect_evidence()
+    }
+
+    /// Whether the run waits for the user to confirm the plan or allow more steps.
+    fn waits_for_user(&self) -> bool {
+        if self.run.stopping || !self.run.preflight_passed() || !self.config.is_mutating() {
+            return false;
+        }
+        if self.run.nodes.values().any(progress::NodeProgress::has_open_manual_step) {
+            return true;
+        }
+        let last = self.config.steps().last();
+        let needs_approval =
+            self.run.nodes.keys().any(|n| self.run.run_until.get(n) != last.as_ref().copied());
+        let mut present =
+            self.run.nodes.iter().filter(|(name, _)| !self.run.absent.contains(*name));
+        needs_approval && !present.any(|(_, node)| node.failed())
+    }
+
+    /// Whether the grace period for starting members is still running.
+    fn in_grace_period(&mut self) -> bool {
+        // Before etcd 3.5, members at outdated addresses keep forcing elections. Wait longer, to
+        // catch a moment with a leader.
+        let moved = self.run.nodes.keys().any(|node| self.run.has_moved(&self.config, node));
+        let limit = if moved { 4 * STARTUP_GRACE_PERIOD } else { STARTUP_GRACE_PERIOD };
+        self.surveyed_at.get_or_insert_with(Instant::now).elapsed() < limit
+    }
+
+    /// Once all nodes were surveyed: reports problems, and decides whether the run can continue.
+    fn evaluate_surveys(&mut self) {
+        let busy = self.run.nodes.values().any(|progress| progress.busy);
+        if self.run.preflight_passed()
+            || self.overview.is_some()
+            || busy
+            || !self.run.all_past(Step::Preflight)
+        {
+            return;
+        }
+        let Some(overview) = self.assess_or_survey_again() else { return };
+        let (expiry, mut findings) = super::evaluate::before_run(&self.config, &overview);
+        findings.extend(super::evaluate::differs_from_review(&self.config, &overview));
+        if self.run.has_lock_conflict() {
+            // Another run is changing the nodes, so the findings may be stale.
+            findings.clear();
+        }
+        if let Some(observation) = expiry {
+            self.emit(RunEvent::Seen { what: observation });
+        }
+        let mut stop = findings.iter().any(|f| f.severity == Severity::Stop);
+        for finding in findings {
+            let node = finding.node.clone().filter(|_| finding.severity == Severity::Stop);
+            if self.config.intent == Intent::Check && finding.has_tag(Tag::PossibleCause) {
+                self.deferred.push(finding);
+                continue;
+            }
+            self.emit(finding);
+            if let Some(node) = node {
+                self.report_differences(node, Vec::new());
+            }
+        }
+        let is_up = self.config.intent == Intent::Up;
+        stop |= is_up && overview.plan.refusal().is_some();
+        let reconciles = is_up && !overview.plan.has(ChangeKind::SetUp);
+        if reconciles {
+            // The planner has already accounted for unreachable nodes.
+            self.run.absent = self.run.unreachable().into_iter().filter(|_| !stop).collect();
+        }
+        if !self.config.is_mutating() {
+            self.run.phase = Phase::Steps;
+        } else if self.run.all_ended(Step::Preflight) && !stop {
+            if reconciles {
+                self.review_changes(&overview);
+            } else {
+                self.run.phase = Phase::Steps;
+            }
+            if is_up {
+                self.emit(super::evaluate::numbered_plan(&self.config, &overview));
+            }
+            self.emit(RunEvent::Ready);
+            if self.config.approved {
+                self.emit(RunEvent::Went);
+            }
+        } else {
+            // The run is refused before the first change.
+            self.run.stopping = true;
+        }
+        self.overview = Some(overview);
+    }
+
+    fn handle(&mut self, message: Message) {
+        if let Message::JobFinished(node, ..) = &message {
+            self.changing.remove(node);
+        }
+        match message {
+            Message::Event(entry) => {
+                let event = entry.event.clone();
+                if let RunEvent::Output { node, .. }
+                | RunEvent::TaskEnded { node, .. }
+                | RunEvent::TaskUndone { node, .. } = &event
+                {
+                    let output = self.outputs.flush(node);
+                    self.emit_all(output);
+                }
+                self.emit(entry);
+                if let RunEvent::Drill { what: drill_event } = &event {
+                    self.handle_drill_event(drill_event);
+                }
+            }
+            Message::Line(node, task, line) => {
+                self.outputs.push_line(node, task, line, Instant::now());
+            }
+            Message::JobFinished(node, result, _) if self.handle_drill_result(&node, &result) => {}
+            Message::Resurveyed(node, facts, resolves) => {
+                self.surveyed.insert(node.clone(), *facts);
+                self.compare(node, resolves);
+            }
+            Message::Measured(node, measurement) => {
+                self.run.measurements.insert(node, measurement);
+            }
+            Message::JobFinished(node, result, took_ms) => {
+                if let JobResult::Surveyed(surveyed) = &result {
+                    self.surveyed.insert(node.clone(), surveyed.facts.clone());
+                }
+                let events = self.run.apply_report(&self.config, &node, result, took_ms);
+                self.emit_all(events);
+            }
+            Message::Command(command) => self.handle_command(command),
+        }
+    }
+
+    fn evaluate(&mut self) -> Ended {
+        let is_stopped = self.state.stopping && self.stop == StopRequest::Honored;
+        let (findings, ended) =
+            super::evaluate::after_run(&self.config, &self.run, &self.state, is_stopped);
+        let summary = self.summary().filter(|_| ended == Ended::Incomplete);
+        for finding in self.explain(findings).into_iter().chain(summary) {
+            self.emit(finding);
+        }
+        ended
+    }
+
+    /// Adds the command that continues the run to the event with its verdict.
+    fn with_continuation(&self, event: RunEvent, ended: Ended) -> Entry {
+        if !self.config.is_mutating() || ended == Ended::Well {
+            return event.into();
+        }
+        Entry::new(event, Detail::Unfinished { command: self.advice().command() })
+    }
+
+    fn emit_all(&mut self, entries: impl IntoIterator<Item = impl Into<Entry>>) {
+        for entry in entries {
+            self.emit(entry);
+        }
+    }
+
+    fn emit(&mut self, entry: impl Into<Entry>) {
+        let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let mut entry = entry.into();
+        if let Some(Detail::Diagnosis(diagnosis)) = entry.detail.as_deref() {
+            entry = self.advice().adapt(diagnosis.clone()).into();
+        }
+        let record = Record::new(ms, entry);
+        self.update_lock(&record.event);
+        self.state.apply(&record);
+        // Without a listener, the run still comes to a safe end.
+        let _ = self.events.send(record);
+    }
+}

@@ -1,0 +1,122 @@
+//! Reports the voting members and the remaining changes.
+
+use crate::{
+    cluster::{Cluster, MemberName},
+    event::{Observation, RunEvent},
+    logic::{
+        plan::{Change, MemberEntry, formatter::PlanFormatter},
+        reconcile::Assessment,
+        record::{
+            Detail, Entry,
+            change::{PlannedChange, Voter, VoterStatus},
+        },
+    },
+};
+
+/// The report, with the public events that programs for version 0.2 read: one for each voter, and
+/// then the changes as sentences.
+pub(super) fn entries(remaining: Vec<PlannedChange>, voters: Vec<Voter>) -> Vec<Entry> {
+    let observe = |Voter { name, status }: &Voter| {
+        let (answers, decided) = (*status != VoterStatus::Down, *status == VoterStatus::Serving);
+        RunEvent::Seen { what: Observation::Quorum { node: name.clone(), answers, decided } }.into()
+    };
+    let mut entries: Vec<_> = voters.iter().map(observe).collect();
+    let what =
+        Observation::Changes { changes: remaining.iter().map(ToString::to_string).collect() };
+    entries.push(Entry::new(RunEvent::Seen { what }, Detail::Changes { remaining, voters }));
+    entries
+}
+
+/// The voting members, in the order of the cluster file.
+pub(super) fn voters(cluster: &Cluster, assessment: &Assessment) -> Vec<Voter> {
+    let observed = &assessment.observed;
+    let reports =
+        || observed.reports.iter().filter(|report| Some(report.cluster) == observed.cluster);
+    let current = reports().filter(|report| report.consistent).find_map(|r| r.members.clone());
+    let members = current.unwrap_or_else(|| assessment.situation().last_known_members());
+    let voters = members.iter().filter(|member| !member.learner);
+    let mut voters: Vec<_> =
+        voters.filter_map(|voter| Some((name(cluster, assessment, voter)?, voter.id))).collect();
+    let position = |name: &MemberName| cluster.members.iter().position(|m| m.name == *name);
+    voters.sort_by_key(|(name, _)| position(name).unwrap_or(usize::MAX));
+    let observe = |(name, id)| {
+        let status = match reports().find(|report| report.id == id) {
+            Some(report) if report.consistent => VoterStatus::Serving,
+            Some(_) => VoterStatus::Waiting,
+            None => VoterStatus::Down,
+        };
+        Voter { name, status }
+    };
+    voters.into_iter().map(observe).collect()
+}
+
+/// The name of the member's node. A member that is not in the file goes by its ID, which is unique.
+fn name(cluster: &Cluster, assessment: &Assessment, member: &MemberEntry) -> Option<MemberName> {
+    let has_data = assessment.observed.nodes.iter().position(|node| {
+        node.as_ref().and_then(|node| node.data).is_some_and(|data| data.member == member.id)
+    });
+    let node = has_data.or(member.node).and_then(|index| cluster.members.get(index));
+    node.map(|node| node.name.clone()).or_else(|| member.id.to_string().parse().ok())
+}
+
+/// The unfinished changes, the current one first. The order can differ from the review, because the
+/// leader can change. A cleanup can come on top, and is added to `reviewed`.
+pub(super) fn remaining(
+    cluster: &Cluster,
+    reviewed: &mut Vec<(Change, PlannedChange)>,
+    finished: &[Change],
+    current: Option<&Change>,
+) -> Vec<PlannedChange> {
+    let mut open = reviewed.clone();
+    let mut take = |change: &Change| {
+        // A joining member's ID is only a placeholder in the plan.
+        let is_same = |planned: &Change| {
+            (planned.kind, &planned.nodes) == (change.kind, &change.nodes)
+                && (!change.nodes.is_empty() || planned.about == change.about)
+        };
+        let index = open.iter().position(|(planned, _)| is_same(planned))?;
+        Some(open.remove(index).1)
+    };
+    for change in finished {
+        take(change);
+    }
+    let current = current.map(|change| {
+        take(change).unwrap_or_else(|| {
+            let title = PlanFormatter::new(cluster).describe_change(change);
+            let extra = PlannedChange {
+                serial: reviewed.len(),
+                title,
+                differences: Vec::new(),
+                removes: None,
+            };
+            reviewed.push((change.clone(), extra.clone()));
+            extra
+        })
+    });
+    current.into_iter().chain(open.into_iter().map(|(_, change)| change)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{cluster::file::tests::lab, logic::plan::ChangeKind};
+
+    #[test]
+    fn the_current_change_comes_first_even_if_it_was_not_reviewed() {
+        let restart = |node| Change::for_nodes(ChangeKind::Restart, vec![node]);
+        let planned = |(serial, node)| {
+            let title = format!("restart {node}");
+            (restart(node), PlannedChange { serial, title, differences: Vec::new(), removes: None })
+        };
+        let reviewed: Vec<_> = [0, 1, 2, 0].into_iter().enumerate().map(planned).collect();
+        let after_one = |current: &Change| -> Vec<_> {
+            let changes = remaining(&lab(), &mut reviewed.clone(), &[restart(0)], Some(current));
+            changes.into_iter().map(|change| change.title).collect()
+        };
+        assert_eq!(after_one(&restart(2)), ["restart 2", "restart 1", "restart 0"]);
+        assert_eq!(
+            after_one(&Change::for_nodes(ChangeKind::Repair, vec![0])),
+            ["Update icc-etcd-1 without a restart", "restart 1", "restart 2", "restart 0"]
+        );
+    }
+}

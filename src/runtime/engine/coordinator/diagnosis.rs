@@ -1,0 +1,72 @@
+//! Collects evidence from all nodes after a failure, before the verdict is reported.
+
+use super::{Coordinator, StopRequest};
+use crate::{
+    event::Intent,
+    logic::{
+        diagnose::case::{Case, failed_task, needs_evidence},
+        findings::{Diagnosis, Fix},
+        plan::Reason,
+    },
+    runtime::engine::{evaluate::Overview, job::Job},
+};
+
+impl Coordinator {
+    /// Called when all workers are idle. Returns `false` if there is nothing to collect.
+    pub(super) fn collect_evidence(&mut self) -> bool {
+        let is_due = self.verdict.is_none() && self.stop != StopRequest::Honored && !self.leaving;
+        if !is_due
+            || self.run.evidence.is_some()
+            || !needs_evidence(&self.state, &self.run.measurements)
+        {
+            return false;
+        }
+        self.run.evidence = Some([].into());
+        let mut is_collecting = false;
+        for (name, progress) in self.run.nodes.iter_mut().filter(|(_, node)| !node.given_up) {
+            let task = self.state.node(name).and_then(failed_task);
+            let job = Job::CollectEvidence {
+                errors: task.map(|(.., tail)| tail.to_vec()).unwrap_or_default(),
+            };
+            progress.busy = self.workers.get(name).is_some_and(|(jobs, _)| jobs.send(job).is_ok());
+            is_collecting |= progress.busy;
+        }
+        is_collecting
+    }
+
+    /// Adds the causes of the run's failures to the verdict's findings.
+    pub(super) fn explain(&mut self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
+        let evidence = self.run.evidence.take().unwrap_or_default();
+        let deferred = std::mem::take(&mut self.deferred);
+        let untried = self.overview.as_ref().filter(|_| self.config.intent != Intent::Up);
+        let case = Case {
+            cluster: &self.config.cluster,
+            state: &self.state,
+            measurements: &self.run.measurements,
+            evidence: &evidence,
+            facts: &self.surveyed,
+            plan: untried.map(|overview| &overview.plan),
+            deferred: &deferred,
+        };
+        self.without_refused_advice(case.explain(verdict))
+    }
+
+    /// Members can join again only a cluster that has a quorum of data. Without one, a single
+    /// finding names them all.
+    fn without_refused_advice(&self, mut causes: Vec<Diagnosis>) -> Vec<Diagnosis> {
+        let reason = Reason::QuorumDataLost;
+        let is_lost = |overview: &&Overview| {
+            overview.plan.blocker == Some(reason) || overview.plan.survivor().is_some()
+        };
+        let Some(overview) = self.overview.as_ref().filter(is_lost) else { return causes };
+        let count = causes.len();
+        causes
+            .retain(|cause| !cause.fixes().iter().any(|fix| matches!(fix, Fix::MoveAside { .. })));
+        let lost = overview.explain(&self.config, reason);
+        if causes.len() < count && self.state.findings.iter().all(|earlier| earlier.id != lost.id())
+        {
+            causes.insert(0, lost);
+        }
+        causes
+    }
+}

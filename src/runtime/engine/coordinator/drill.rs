@@ -1,0 +1,417 @@
+//! Coordinates a failure drill: stops and restarts members while test clients read and write.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::{Duration, Instant},
+};
+
+use super::Coordinator;
+use crate::{
+    cluster::{EtcdVersion, MemberName},
+    event::{Ended, Intent, RunEvent, Step, TaskOutcome, drill::Drilled},
+    logic::{
+        steps::verify,
+        training::drill::{self, StopPermission, may_stop},
+    },
+    runtime::engine::{
+        command::DrillStep,
+        drill::Clients,
+        job::{Job, JobResult},
+    },
+};
+
+/// The clients run for this many pulses (100 ms each) before the first member is stopped.
+const WARMUP_PULSES: u64 = 10;
+/// How long a restarted member may take to catch up.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_mins(1);
+/// How often to retry starting a member after a failure or a lost connection.
+const MAX_RETRIES: u32 = 10;
+
+/// The state of a running drill.
+pub(super) struct Drill {
+    clients: Clients,
+    /// The member to stop once the clients have warmed up.
+    pending_stop: Option<MemberName>,
+    pulses: u64,
+    /// For each node with a job in progress: whether the job is a start, and its retry count.
+    in_flight: BTreeMap<MemberName, (bool, u32)>,
+    stopped: BTreeSet<MemberName>,
+    /// Members to restart as soon as their stop completes.
+    pending_restart: BTreeSet<MemberName>,
+    /// Restarted members that have not caught up yet.
+    lagging: BTreeSet<MemberName>,
+    /// The member restarted last. The writes are read back through it.
+    last_restarted: MemberName,
+    /// The deadline for members to catch up, set once the drill is asked to end.
+    end_deadline: Option<Instant>,
+    verifying: bool,
+}
+
+impl Coordinator {
+    /// Handles a drill command from the user.
+    pub(super) fn drill(&mut self, step: DrillStep) {
+        match step {
+            DrillStep::Stop { node, typed } => {
+                if let Err(says) = self.stop_member(&node, typed.as_deref()) {
+                    self.emit_drill_event(Drilled::Refused { says });
+                }
+            }
+            DrillStep::RestartAll => self.restart_stopped(),
+            DrillStep::End => self.end_drill(),
+        }
+    }
+
+    fn emit_drill_event(&mut self, event: Drilled) {
+        self.emit(RunEvent::Drill { what: event });
+    }
+
+    fn stop_member(&mut self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
+        // A check of live machines promises to change nothing.
+        let is_practice_check = self.config.practice && self.config.intent == Intent::Check;
+        if self.config.intent != Intent::Up && !is_practice_check
+            || !matches!(self.verdict, Some(Ended::Well | Ended::WithFindings))
+        {
+            return Err("A drill needs a healthy cluster.".to_owned());
+        }
+        let total = self.config.cluster.members.len();
+        let down = self.drill.as_ref().map_or(0, |d| {
+            let stopping = d.in_flight.keys().filter(|n| !d.stopped.contains(n)).count();
+            d.stopped.len() + stopping + usize::from(d.pending_stop.is_some())
+        });
+        let busy = self.drill.as_ref().is_some_and(|d| {
+            d.end_deadline.is_some() || d.stopped.contains(node) || d.in_flight.contains_key(node)
+        });
+        if busy || self.config.cluster.member(node).is_none() {
+            return Err(format!("{node} is not running."));
+        }
+        match may_stop(total, down, self.config.practice) {
+            StopPermission::Safe => {}
+            StopPermission::NeedsConfirmation if typed == Some(node.as_str()) => {}
+            StopPermission::NeedsConfirmation => {
+                return Err(format!(
+                    "This would leave no quorum. Type {node} to stop it \
+                                              anyway."
+                ));
+            }
+            StopPermission::Forbidden => {
+                return Err("Not on live machines: stopping one more would leave no \
+                                      quorum."
+                    .to_owned());
+            }
+        }
+        if self.drill.is_none() {
+            self.begin_drill(node)?;
+        }
+        let warm = self.drill.as_ref().is_some_and(|d| d.pulses >= WARMUP_PULSES);
+        if warm {
+            self.send_stop(node);
+        } else if let Some(drill) = &mut self.drill {
+            drill.pending_stop = Some(node.clone());
+        }
+        Ok(())
+    }
+
+    fn begin_drill(&mut self, node: &MemberName) -> Result<(), String> {
+        verify::may_drill(&self.state)?;
+        let version = self.state.nodes.iter().find_map(|n| n.member.as_ref()).map(|m| m.version);
+        let version = version.unwrap_or(EtcdVersion::new(3, 5, 0));
+        let (Some(connect), Some(inbox)) = (self.connector.clone(), self.inbox.clone()) else {
+            return Err("The run has ended.".to_owned());
+        };
+        for member in self.config.cluster.members.clone() {
+            let tasks = vec![drill::stop().plan(), drill::start().plan()];
+            self.emit(RunEvent::Planned { node: member.name, step: Step::Drill, tasks });
+        }
+        let clients = Clients::start(&self.config, version, node, connect, inbox)
+            .map_err(|error| format!("Cannot start the clients: {error}."))?;
+        self.drill = Some(Drill {
+            clients,
+            pending_stop: None,
+            pulses: 0,
+            in_flight: BTreeMap::new(),
+            stopped: BTreeSet::new(),
+            pending_restart: BTreeSet::new(),
+            lagging: BTreeSet::new(),
+            last_restarted: node.clone(),
+            end_deadline: None,
+            verifying: false,
+        });
+        Ok(())
+    }
+
+    fn send_stop(&mut self, node: &MemberName) {
+        let leadership = self.state.drill.as_ref().and_then(|d| d.leads.as_ref());
+        let led = leadership.is_some_and(|(leader, ..)| leader == node);
+        self.emit_drill_event(Drilled::Stopping { node: node.clone(), led });
+        if let Some(drill) = &mut self.drill {
+            drill.in_flight.insert(node.clone(), (false, 0));
+        }
+        self.send_drill(node, Job::Apply(Box::new(drill::stop())));
+    }
+
+    /// Restarts all stopped members at once, since a quorum may need them all. Members that are
+    /// still stopping are restarted afterward.
+    fn restart_stopped(&mut self) {
+        let Some(drill) = &mut self.drill else { return };
+        let stopping = drill.in_flight.iter().filter(|(_, (is_start, _))| !is_start);
+        drill.pending_restart.extend(stopping.map(|(node, _)| node.clone()));
+        let idle = |n: &&MemberName| !drill.in_flight.contains_key(*n);
+        let nodes: Vec<_> = drill.stopped.iter().filter(idle).cloned().collect();
+        for node in nodes {
+            self.start_member(&node, 0);
+        }
+    }
+
+    fn start_member(&mut self, node: &MemberName, retries: u32) {
+        let Some(drill) = &mut self.drill else { return };
+        drill.in_flight.insert(node.clone(), (true, retries));
+        drill.lagging.insert(node.clone());
+        drill.pending_restart.remove(node);
+        let first = retries == 0;
+        if first {
+            self.emit_drill_event(Drilled::Starting { node: node.clone() });
+            self.send_drill(node, Job::Apply(Box::new(drill::start())));
+        } else {
+            self.send_drill(
+                node,
+                Job::Survey {
+                    delay: Duration::from_secs(2),
+                    unreachable: Vec::new(),
+                    hash_revision: None,
+                },
+            );
+        }
+    }
+
+    fn send_drill(&self, node: &MemberName, job: Job) {
+        if let Some((worker, _)) = self.workers.get(node) {
+            // Sending fails only if the worker died. The node's timer still restarts etcd.
+            let _ = worker.send(job);
+        }
+    }
+
+    /// Handles a job's result. Returns `false` if the job was not part of the drill.
+    pub(super) fn handle_drill_result(&mut self, node: &MemberName, result: &JobResult) -> bool {
+        let Some((is_start, retries)) =
+            self.drill.as_ref().and_then(|d| d.in_flight.get(node).copied())
+        else {
+            return false;
+        };
+        match result {
+            JobResult::Surveyed(_) => {
+                self.send_drill(node, Job::Apply(Box::new(drill::start())));
+                return true;
+            }
+            JobResult::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) if is_start => {
+                self.mark_restarted(node, false);
+            }
+            JobResult::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) => {
+                let mut should_restart = false;
+                if let Some(drill) = &mut self.drill {
+                    drill.in_flight.remove(node);
+                    drill.stopped.insert(node.clone());
+                    drill.last_restarted = node.clone();
+                    should_restart = drill.pending_restart.contains(node);
+                }
+                self.emit_drill_event(Drilled::Stopped { node: node.clone() });
+                if should_restart {
+                    self.start_member(node, 0);
+                }
+            }
+            JobResult::Applied(TaskOutcome::Failed { error, .. }) => {
+                let action = if is_start { "started" } else { "stopped" };
+                let says = format!("{node} could not be {action}: {error}.");
+                self.emit_drill_event(Drilled::Failed { says });
+                self.after_failure(node, is_start, retries);
+            }
+            _ => {
+                let says = format!("{node} cannot be reached; its timer restarts it.");
+                self.emit_drill_event(Drilled::Failed { says });
+                self.after_failure(node, is_start, retries);
+            }
+        }
+        self.advance_drill();
+        true
+    }
+
+    /// Restarts the member after a failed stop or start. Once the retries run out, the node's timer
+    /// has to restart it.
+    fn after_failure(&mut self, node: &MemberName, is_start: bool, retries: u32) {
+        if is_start && retries >= MAX_RETRIES {
+            if let Some(drill) = &mut self.drill {
+                drill.in_flight.remove(node);
+                drill.stopped.remove(node);
+            }
+            return;
+        }
+        if let Some(drill) = &mut self.drill {
+            drill.stopped.insert(node.clone());
+        }
+        self.start_member(node, retries + 1);
+    }
+
+    fn mark_restarted(&mut self, node: &MemberName, by_timer: bool) {
+        if let Some(drill) = &mut self.drill {
+            drill.in_flight.remove(node);
+            drill.stopped.remove(node);
+            drill.last_restarted = node.clone();
+        }
+        self.emit_drill_event(Drilled::Back { node: node.clone(), by_timer });
+    }
+
+    /// Handles an event from the drill's clients.
+    pub(super) fn handle_drill_event(&mut self, event: &Drilled) {
+        let Some(drill) = &mut self.drill else { return };
+        match event {
+            Drilled::Pulse(pulse) => {
+                drill.pulses += u64::from(pulse.written > 0 || drill.pulses > 0);
+                if drill.pulses >= WARMUP_PULSES
+                    && drill.end_deadline.is_none()
+                    && let Some(node) = drill.pending_stop.take()
+                {
+                    self.send_stop(&node);
+                }
+            }
+            Drilled::Member { node, up: true, .. } => {
+                let restarted_by_timer =
+                    drill.stopped.contains(node) && !drill.in_flight.contains_key(node);
+                if restarted_by_timer {
+                    drill.lagging.insert(node.clone());
+                    let node = node.clone();
+                    self.mark_restarted(&node, true);
+                }
+            }
+            Drilled::CaughtUp { node, .. } => drop(drill.lagging.remove(node)),
+            Drilled::Checked { .. } => return self.finish_drill(),
+            Drilled::Failed { .. } if drill.verifying => return self.finish_drill(),
+            _ => {}
+        }
+        self.advance_drill();
+    }
+
+    /// Begins ending the drill by restarting all stopped members.
+    pub(super) fn end_drill(&mut self) {
+        let Some(drill) = &mut self.drill else { return };
+        drill.pending_stop = None;
+        drill.end_deadline.get_or_insert(Instant::now() + CATCH_UP_TIMEOUT);
+        self.restart_stopped();
+        self.advance_drill();
+    }
+
+    fn advance_drill(&mut self) {
+        let Some(drill) = &mut self.drill else { return };
+        let Some(deadline) = drill.end_deadline else { return };
+        let all_back = drill.in_flight.is_empty() && drill.stopped.is_empty();
+        let caught_up = drill.lagging.is_empty() || Instant::now() > deadline;
+        if drill.verifying && Instant::now() > deadline + CATCH_UP_TIMEOUT {
+            let says = "The writes could not be checked: no member can be reached.".to_owned();
+            self.emit_drill_event(Drilled::Failed { says });
+            return self.finish_drill();
+        }
+        if all_back && drill.pulses == 0 {
+            // No write succeeded, so there is nothing to read back.
+            self.finish_drill();
+        } else if all_back && caught_up && !drill.verifying {
+            drill.verifying = true;
+            drill.clients.finish(drill.last_restarted.clone());
+        }
+    }
+
+    fn finish_drill(&mut self) {
+        if let Some(drill) = self.drill.take() {
+            drill.clients.shut_down();
+            self.emit_drill_event(Drilled::Ended);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::{Arc, mpsc};
+
+    use super::*;
+    use crate::{
+        cluster::Member,
+        event::drill::Pulse,
+        logic::record::{Entry, Record},
+        runtime::{
+            engine::{
+                connector::{ConnectFailure, Connection, Connector},
+                message::Message,
+                tests::fake_host,
+            },
+            ssh::Cancel,
+        },
+    };
+
+    /// Fails every connection attempt.
+    struct FailingConnector;
+
+    impl Connector for FailingConnector {
+        fn connect(&self, _: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
+            let finding = crate::logic::findings::found("no-way-in", None, &[]);
+            Err(Box::new(ConnectFailure {
+                reason: "nobody answers".to_owned(),
+                retryable: true,
+                finding,
+            }))
+        }
+    }
+
+    /// Returns a coordinator with a healthy cluster, and the receivers for its events and messages.
+    fn with_running_cluster() -> (Coordinator, mpsc::Receiver<Record>, mpsc::Receiver<Message>) {
+        let dir = tempfile::tempdir().unwrap();
+        let (events, emitted) = mpsc::channel();
+        let mut coordinator = Coordinator::new(fake_host::config(dir.path()), events);
+        let (reports, reported) = mpsc::sync_channel(64);
+        coordinator.verdict = Some(Ended::Well);
+        coordinator.connector = Some(Arc::new(FailingConnector));
+        coordinator.inbox = Some(reports);
+        (coordinator, emitted, reported)
+    }
+
+    #[test]
+    fn members_that_are_still_stopping_are_restarted_too() {
+        let (mut coordinator, emitted, _reported) = with_running_cluster();
+        let nodes = ["icc-etcd-1", "icc-etcd-2"].map(|name| name.parse::<MemberName>().unwrap());
+        let result = JobResult::Applied(TaskOutcome::Changed);
+        for node in &nodes {
+            coordinator.drill(DrillStep::Stop { node: node.clone(), typed: None });
+            coordinator.drill.as_mut().unwrap().pulses = WARMUP_PULSES;
+        }
+        coordinator.handle_drill_event(&Drilled::Pulse(Pulse { written: 1, ..Pulse::default() }));
+        coordinator.handle_drill_result(&nodes[0], &result);
+        let starting = || -> Vec<_> {
+            let started = |record: Record| match record.event {
+                RunEvent::Drill { what: Drilled::Starting { node } } => Some(node),
+                _ => None,
+            };
+            emitted.try_iter().filter_map(started).collect()
+        };
+        assert_eq!(starting(), [] as [MemberName; 0]);
+        coordinator.drill(DrillStep::RestartAll);
+        assert_eq!(starting(), nodes[..1]);
+        coordinator.handle_drill_result(&nodes[1], &result);
+        assert_eq!(starting(), nodes[1..]);
+        coordinator.finish_drill();
+    }
+
+    #[test]
+    fn a_drill_reports_connection_failures_and_can_still_end() {
+        let (mut coordinator, emitted, reported) = with_running_cluster();
+        let node = "icc-etcd-1".parse().unwrap();
+        coordinator.drill(DrillStep::Stop { node, typed: None });
+        let message = reported.iter().find_map(|report| match report {
+            Message::Event(Entry {
+                event: RunEvent::Drill { what: Drilled::Failed { says } },
+                ..
+            }) => Some(says),
+            _ => None,
+        });
+        assert!(message.unwrap().contains("cannot connect to icc-etcd-"));
+        coordinator.drill(DrillStep::End);
+        let over = |event| matches!(event, RunEvent::Drill { what: Drilled::Ended });
+        assert!(emitted.try_iter().any(|record| over(record.event)));
+        assert!(coordinator.drill.is_none());
+    }
+}

@@ -1,0 +1,262 @@
+//! The loop that changes an existing cluster: survey all nodes, ask the planner, run one round.
+
+use std::time::Duration;
+
+use super::{Coordinator, change_report};
+use crate::{
+    event::{Ended, Intent, Observation, RunEvent},
+    logic::{
+        findings::{Diagnosis, found},
+        plan::{Change, Decision, Reason, Reconciler, Scope},
+        reconcile::{self, Advice, Approval, KnownCluster},
+        record::{Detail, Entry, guidance::PausedChange},
+        survey::records::FileVersion,
+        training::manual,
+    },
+    runtime::engine::{
+        evaluate::{self, Overview},
+        scheduler::progress::{Phase, Round},
+    },
+};
+
+/// The pause between two surveys while members start or elect a leader.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+impl Coordinator {
+    /// Evaluates the latest survey. `None`: the nodes are surveyed again first.
+    pub(super) fn assess_or_survey_again(&mut self) -> Option<Overview> {
+        (self.run.observing, self.run.survey_delay) = (false, Duration::ZERO);
+        let overview = Overview::new(&self.config, self.run.surveys());
+        self.run.share_assessment(&overview.assessment);
+        if self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping {
+            if self.run.unreachable_at_survey != self.run.unreachable() {
+                self.run.observe();
+                return None;
+            }
+            let patient = self.in_grace_period();
+            let (run, config) = (&mut self.run, &self.config);
+            if patient
+                && (run.survey_electing_members(config)
+                    || !run.preflight_passed() && run.survey_starting_members(config))
+            {
+                run.survey_delay = POLL_INTERVAL;
+                return None;
+            }
+            if !run.preflight_passed() && run.hash_revision.is_none() && run.questions_data(config)
+            {
+                run.hash_revision = run.common_revision();
+                if run.hash_revision.is_some() {
+                    run.observe();
+                    return None;
+                }
+            }
+            // Hashing is slow, and needed only until the odd members have left.
+            run.hash_revision.take_if(|_| reconcile::outvoted(&overview.surveys).is_empty());
+        }
+        if let Some(what) = evaluate::existing_cluster(&self.config, &overview) {
+            self.emit(RunEvent::Seen { what });
+        }
+        Some(overview)
+    }
+
+    /// Shows the changes and what they cost.
+    pub(super) fn review_changes(&mut self, overview: &Overview) {
+        let Overview { surveys, assessment, plan, .. } = overview;
+        self.reconciler = Some(Reconciler::new(plan));
+        let descriptions = reconcile::describe(&self.config.cluster, surveys, plan);
+        let deferred = reconcile::deferred(assessment, &descriptions);
+        self.reviewed = plan.changes.iter().cloned().zip(descriptions).collect();
+        self.run.approval = Approval::new(&self.config.cluster, surveys, plan);
+        self.report_progress(overview);
+        if assessment.request.scope != Scope::WholeFile && !deferred.is_empty() {
+            self.run.defers_changes = true;
+            let finding = found("pending-changes", None, &[("name", &self.config.cluster.name)]);
+            self.emit(Diagnosis {
+                evidence: deferred.iter().map(ToString::to_string).collect(),
+                ..finding
+            });
+        }
+        self.run.defers_changes |= assessment.request.scope == Scope::Database;
+        if plan.changes.is_empty() {
+            self.run.phase = Phase::Verifying;
+            return;
+        }
+        // All nodes wait for go. They are surveyed again only if the user is asked.
+        self.run.phase = Phase::Deciding;
+        self.run.observing = self.config.approved;
+        if let Some(first) = plan.changes.first().filter(|_| !self.config.approved) {
+            self.pause_before(first, 0);
+        }
+        for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
+            self.emit(finding);
+        }
+    }
+
+    /// Begins the next survey or round if all nodes are idle. False if there is none.
+    pub(super) fn next_round(&mut self) -> bool {
+        let busy = self.run.nodes.values().any(|progress| progress.busy);
+        if !self.run.is_changing() || busy || self.run.stopping || !self.state.went {
+            return false;
+        }
+        if self.run.is_before_change || self.run.is_in_manual_round() {
+            return false;
+        }
+        if !self.run.observing {
+            // After a failure, the summary needs one more survey. Then the user can try the node again.
+            if self.run.has_ended_round() {
+                self.run.phase = Phase::Deciding;
+            } else if self.overview.is_some() {
+                return false;
+            }
+            self.surveyed_at = None;
+            self.run.observe();
+            return true;
+        }
+        let Some(overview) = self.assess_or_survey_again() else { return true };
+        if let Some(known) = overview.assessment.new_lock() {
+            self.write_lock(Some(known.clone()));
+        }
+        if !self.run.has_ended_round() {
+            self.report_progress(&overview);
+            self.overview = Some(overview);
+            return false;
+        }
+        self.run.absent = self.run.unreachable().into_iter().collect();
+        self.decide(overview);
+        true
+    }
+
+    fn decide(&mut self, overview: Overview) {
+        let patient = self.in_grace_period();
+        let Some(reconciler) = &mut self.reconciler else { return };
+        let mut serial = 0;
+        let decision = reconciler.decide_if(overview.assessment.situation(), |finished, next| {
+            let (cluster, reviewed) = (&self.config.cluster, &mut self.reviewed);
+            let remaining = change_report::remaining(cluster, reviewed, finished, Some(next));
+            serial = remaining.first().map_or(serial, |change| change.serial);
+            self.run.change_limit.includes(serial)
+        });
+        let decision = match decision {
+            Ok(decision) => decision,
+            Err(next) => {
+                self.pause_before(&next, serial);
+                self.report_changes(&overview, Some(&next));
+                self.overview = Some(overview);
+                return;
+            }
+        };
+        let is_expected =
+            matches!(decision, Decision::Stop(reason) if reconciler.is_expected(reason));
+        if decision == Decision::Done {
+            self.reviewed.clear();
+        }
+        self.report_progress(&overview);
+        match decision {
+            Decision::Run(round) => {
+                let Overview { surveys, assessment, .. } = &overview;
+                if let Some(assignments) =
+                    reconcile::assignments(&self.config.cluster, assessment, surveys, &round)
+                {
+                    self.overview = None;
+                    return self.run.begin_round(Round::new(assignments));
+                }
+                self.stop_changes(&overview, Reason::NoQuorum);
+            }
+            // Members need a moment to notice a change, and systemd to restart one that has crashed.
+            Decision::Stop(_) if patient && !is_expected => {
+                self.run.survey_delay = POLL_INTERVAL;
+                self.run.observe();
+            }
+            Decision::Stop(reason) if !reason.is_symptom() => self.stop_changes(&overview, reason),
+            Decision::Stop(_) | Decision::Done => self.run.begin_verification(),
+        }
+        self.overview = Some(overview);
+    }
+
+    /// Waits for the user. The nodes are surveyed again afterwards, so the change is still checked.
+    fn pause_before(&mut self, change: &Change, serial: usize) {
+        let can_be_manual = self.config.practice && manual::supports(change);
+        self.run.paused_change =
+            Some(PausedChange { serial, kind: change.kind, can_be_manual, part: None });
+        self.run.is_before_change = true;
+    }
+
+    /// Tells the screen where the changes wait, if that is news.
+    pub(super) fn report_pause(&mut self) {
+        let pause = self.run.pause().filter(|_| self.config.keep_open);
+        if pause != self.pause {
+            self.pause.clone_from(&pause);
+            self.emit(Entry::new(RunEvent::Unknown, Detail::Paused { pause }));
+        }
+    }
+
+    fn report_progress(&mut self, overview: &Overview) {
+        self.report_changes(overview, None);
+    }
+
+    /// Reports who is up, and which changes remain. `next` is a change that waits for the user.
+    fn report_changes(&mut self, overview: &Overview, next: Option<&Change>) {
+        let (Some(reconciler), cluster) = (&self.reconciler, &self.config.cluster) else { return };
+        let (finished, current) = (reconciler.finished(), reconciler.current().or(next));
+        let remaining = change_report::remaining(cluster, &mut self.reviewed, finished, current);
+        let voters = change_report::voters(cluster, &overview.assessment);
+        self.emit_all(change_report::entries(remaining, voters));
+    }
+
+    fn stop_changes(&mut self, overview: &Overview, reason: Reason) {
+        self.emit(overview.explain(&self.config, reason));
+        self.run.stopping = true;
+    }
+
+    pub(super) fn advice(&self) -> Advice<'_> {
+        let is_over =
+            |change: &&Change| change.kind.rounds().len() == 1 && self.run.has_ended_round();
+        let changes = self.reconciler.iter().flat_map(|reconciler| {
+            reconciler.finished().iter().chain(reconciler.current().filter(is_over))
+        });
+        let finished = changes.map(|change| change.kind).collect();
+        Advice { cluster: &self.config.cluster.name, request: &self.config.request, finished }
+    }
+
+    /// Who serves and what was done, for a run that did not finish.
+    pub(super) fn summary(&self) -> Option<Diagnosis> {
+        let (overview, reconciler) = self.overview.as_ref().zip(self.reconciler.as_ref())?;
+        let (finished, current) = (reconciler.finished(), reconciler.current());
+        Some(reconcile::summary(&self.config.cluster, &overview.assessment, finished, current))
+    }
+
+    /// Writes `cluster.lock` once a member has been verified, and removes it after a reset.
+    pub(super) fn update_lock(&self, event: &RunEvent) {
+        match (event, self.config.intent, &self.overview) {
+            (RunEvent::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview))
+                if seen.reads
+                    && !seen.knows.is_empty()
+                    && overview.assessment.observed.restore.is_none() =>
+            {
+                let assessment = &overview.assessment;
+                self.write_lock(Some(KnownCluster {
+                    cluster: seen.cluster,
+                    members: seen.knows.clone(),
+                    index: assessment.known.as_ref().and_then(|known| known.index),
+                    file: Some(FileVersion::with_newest_serial(
+                        &assessment.file.digest,
+                        &overview.surveys,
+                    )),
+                }));
+            }
+            (
+                RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well },
+                Intent::Reset,
+                _,
+            ) => self.write_lock(None),
+            _ => {}
+        }
+    }
+
+    /// `None` removes the file.
+    fn write_lock(&self, known: Option<KnownCluster>) {
+        if let Some(lock) = &self.config.lock {
+            lock.write(known);
+        }
+    }
+}

@@ -1,0 +1,132 @@
+//! Downloads a release on this computer, for the nodes that cannot.
+//!
+//! curl or wget does the transfer, because they know this computer's proxy and its trusted CAs.
+
+use std::{
+    fs,
+    io::{self, Read},
+    path::{Path, PathBuf},
+    process::{Child, Command, Stdio},
+    sync::{Mutex, PoisonError},
+    time::Duration,
+};
+
+use directories::ProjectDirs;
+
+use crate::{
+    base::{atomic_file, sanitize},
+    cluster::Digest,
+    logic::{script::LocalFile, steps::install::tarball},
+    runtime::ssh::Cancel,
+};
+
+/// Each program with its options. The next two arguments are the file and the URL.
+const DOWNLOADERS: [(&str, &[&str]); 2] = [
+    (
+        "curl",
+        &["-fsSLg", "--connect-timeout", "10", "-y", "30", "--max-filesize", "1000000000", "-o"],
+    ),
+    ("wget", &["-nv", "-t", "1", "-T", "30", "-O"]),
+];
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The nodes' threads take turns, so all but the first find the archive in the cache.
+static TURN: Mutex<()> = Mutex::new(());
+
+/// Returns the verified archive at `url`, from the user's cache folder if possible.
+///
+/// # Errors
+/// The reason, as a clause.
+pub(super) fn archive(url: &str, cancel: &Cancel) -> Result<LocalFile, String> {
+    let dirs = ProjectDirs::from("", "", "quorate").ok_or("no home directory found")?;
+    archive_in(&dirs.cache_dir().join("releases"), url, cancel)
+}
+
+fn archive_in(cache: &Path, url: &str, cancel: &Cancel) -> Result<LocalFile, String> {
+    let (folder, name) = url.rsplit_once('/').ok_or("the address names no file")?;
+    // A source that is down costs all nodes one timeout, side by side.
+    let sums = sanitize::decode(&fetch(&format!("{folder}/SHA256SUMS"), cancel)?);
+    let expected = tarball::checksum(&sums, name).and_then(Digest::read);
+    let expected = expected.ok_or_else(|| format!("SHA256SUMS does not have {name}"))?;
+    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = cache.join(expected.short());
+    let path = dir.join(name);
+    let cached = fs::read(&path).ok().filter(|content| Digest::of(content) == expected);
+    let bytes = if let Some(content) = cached {
+        content.len()
+    } else {
+        let content = fetch(url, cancel)?;
+        if Digest::of(&content) != expected {
+            return Err(format!("{name} does not match its checksum in SHA256SUMS"));
+        }
+        let saved = fs::create_dir_all(&dir).and_then(|()| atomic_file::write(&path, &content));
+        saved.map_err(|error| format!("{}: {error}", path.display()))?;
+        content.len()
+    };
+    Ok(LocalFile { path, name: name.to_owned(), bytes, digest: expected })
+}
+
+fn fetch(url: &str, cancel: &Cancel) -> Result<Vec<u8>, String> {
+    let describe = |error: io::Error| error.to_string();
+    let folder = tempfile::tempdir().map_err(describe)?;
+    let file: PathBuf = folder.path().join("download");
+    let mut child = start_downloader(url, &file).ok_or("neither curl nor wget is installed")?;
+    let status = loop {
+        if let Some(status) = child.try_wait().map_err(describe)? {
+            break status;
+        }
+        if cancel.sleep(POLL_INTERVAL) {
+            child.kill().map_err(describe)?;
+        }
+    };
+    if status.success() {
+        return fs::read(file).map_err(describe);
+    }
+    let mut errors = Vec::new();
+    child
+        .stderr
+        .take()
+        .map(|mut pipe| pipe.read_to_end(&mut errors))
+        .transpose()
+        .map_err(describe)?;
+    let lines = errors.split(|byte| *byte == b'\n').map(sanitize::line);
+    // wget first prints the URL, with a colon.
+    let mut reasons = lines.filter(|line| !line.is_empty() && !line.ends_with(':'));
+    Err(reasons.next().unwrap_or_else(|| format!("the download ended with {status}")))
+}
+
+fn start_downloader(url: &str, file: &Path) -> Option<Child> {
+    DOWNLOADERS.iter().find_map(|(program, options)| {
+        let mut command = Command::new(program);
+        command.args(*options).arg(file).arg(url);
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().ok()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_archive_that_matches_its_checksum_is_kept_and_it_is_downloaded_once() {
+        let (source, cache) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let archive = source.path().join("etcd.tar.gz");
+        let url = format!("file://{}", archive.display());
+        let get = || archive_in(cache.path(), &url, &Cancel::default());
+        assert!(get().unwrap_err().contains("SHA256SUMS"));
+        let sums = source.path().join("SHA256SUMS");
+        fs::write(&sums, "../../x  etcd.tar.gz\n").unwrap();
+        assert_eq!(get().unwrap_err(), "SHA256SUMS does not have etcd.tar.gz");
+        fs::write(&sums, format!("{}  etcd.tar.gz\n", Digest::of(b"good"))).unwrap();
+        fs::write(&archive, "bad").unwrap();
+        assert!(get().unwrap_err().contains("does not match its checksum"));
+        assert_eq!(fs::read_dir(cache.path()).unwrap().count(), 0);
+
+        fs::write(&archive, "good").unwrap();
+        let file = get().unwrap();
+        fs::write(&file.path, "damaged in the cache").unwrap();
+        assert_eq!(fs::read(get().unwrap().path).unwrap(), b"good");
+        fs::remove_file(&archive).unwrap();
+        assert_eq!(get(), Ok(file));
+    }
+}

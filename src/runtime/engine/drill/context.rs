@@ -1,0 +1,131 @@
+//! The state and connection handling that the drill's clients share.
+
+use std::{
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicU64, Ordering::SeqCst},
+        mpsc::SyncSender,
+    },
+    time::Duration,
+};
+
+use crate::{
+    cluster::{EtcdVersion, Member, MemberName},
+    event::{
+        RunEvent,
+        drill::{Drilled, Pulse},
+    },
+    logic::survey::endpoint::Port,
+    runtime::{
+        engine::{
+            config::RunConfig,
+            connector::Connector,
+            etcd::{RequestError, connection::EtcdConnection, identity::TlsIdentity},
+            message::Message,
+        },
+        ssh::{Cancel, Host, HostError},
+    },
+};
+
+pub(super) const REQUEST_INTERVAL: Duration = Duration::from_millis(100);
+/// Short, because a request forwarded to a stopped leader never gets a response.
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(400);
+
+/// State shared by the client threads.
+pub(super) struct ClientContext {
+    pub(super) config: RunConfig,
+    pub(super) version: EtcdVersion,
+    pub(super) prefix: String,
+    pub(super) connector: Arc<dyn Connector>,
+    pub(super) reports: SyncSender<Message>,
+    pub(super) cancel: Cancel,
+    /// Once set, writing stops and all writes are read back through this member.
+    pub(super) verify_through: Mutex<Option<MemberName>>,
+    /// The number of acknowledged writes, which is also the next sequence number.
+    pub(super) acked: AtomicU64,
+    pub(super) writes_due: AtomicU64,
+    pub(super) written: AtomicU64,
+    pub(super) linearizable_reads: AtomicU64,
+    pub(super) serializable_reads: AtomicU64,
+    pub(super) mismatched_reads: AtomicU64,
+}
+
+impl ClientContext {
+    pub(super) fn emit(&self, event: Drilled) {
+        // The channel closes only during shutdown.
+        let _ = self.reports.send(Message::Event(RunEvent::Drill { what: event }.into()));
+    }
+
+    pub(super) fn finishing(&self) -> Option<MemberName> {
+        self.verify_through.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Runs a client on its own SSH connection, and reconnects whenever that is lost.
+    pub(super) fn run_client(
+        &self,
+        name: &str,
+        member: &Member,
+        client_loop: impl Fn(&Self, &Member, &mut dyn Host, &TlsIdentity) -> Result<(), HostError>,
+    ) {
+        let Ok(tls) = &TlsIdentity::for_member(&self.config.vault, &member.name) else { return };
+        while !self.cancel.is_cancelled() {
+            match self.connector.connect(member, &self.cancel) {
+                Ok(mut connection) => {
+                    if client_loop(self, member, connection.host.as_mut(), tls).is_ok() {
+                        return;
+                    }
+                }
+                // Once writing has begun, the pulse events reveal a disconnected client.
+                Err(failure)
+                    if self.writes_due.load(SeqCst) == 0 && !self.cancel.is_cancelled() =>
+                {
+                    let (node, reason) = (&member.name, &failure.reason);
+                    let message = format!("The {name} cannot connect to {node} yet: {reason}.");
+                    self.emit(Drilled::Failed { says: message });
+                }
+                Err(_) => {}
+            }
+            if self.cancel.sleep(Duration::from_secs(1)) {
+                return;
+            }
+        }
+    }
+
+    pub(super) fn emit_pulses(&self) {
+        while !self.cancel.sleep(REQUEST_INTERVAL) {
+            if self.writes_due.load(SeqCst) == 0 {
+                continue;
+            }
+            let waiting = self.writes_due.load(SeqCst).saturating_sub(self.acked.load(SeqCst));
+            self.emit(Drilled::Pulse(Pulse {
+                written: self.written.swap(0, SeqCst),
+                waiting,
+                read: self.linearizable_reads.swap(0, SeqCst),
+                plain: self.serializable_reads.swap(0, SeqCst),
+                wrong: self.mismatched_reads.swap(0, SeqCst),
+            }));
+        }
+    }
+
+    /// All members in failover order, starting with `member`.
+    pub(super) fn endpoints<'a>(&'a self, member: &'a Member) -> Vec<&'a Member> {
+        let others = self.config.cluster.members.iter().filter(|m| m.name != member.name);
+        std::iter::once(member).chain(others).collect()
+    }
+}
+
+/// Connects to a member's client port. Returns `None` if the member is unavailable, and an error if
+/// the SSH connection is.
+pub(super) fn connect<'a>(
+    host: &'a mut dyn Host,
+    tls: &TlsIdentity,
+    member: &Member,
+) -> Result<Option<EtcdConnection<'a>>, HostError> {
+    match tls.open(host, member, Port::Client, REQUEST_TIMEOUT) {
+        Ok(connection) => Ok(Some(connection)),
+        Err(RequestError::Node(error @ (HostError::Lost { .. } | HostError::Cancelled))) => {
+            Err(error)
+        }
+        Err(_) => Ok(None),
+    }
+}

@@ -1,0 +1,458 @@
+//! Queries a member through its JSON gateway, falling back to `etcdctl` on its node.
+
+use std::time::{Duration, Instant};
+
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::Value;
+
+use super::{
+    connection::{EtcdConnection, decode, get, post},
+    error::RequestError,
+    identity::TlsIdentity,
+};
+use crate::{
+    base::sanitize,
+    cluster::{EtcdVersion, Member, MemberName},
+    event::observation::{KnownMember, MemberSeen},
+    logic::{
+        plan::Access,
+        status::Readings,
+        steps::verify::{self, Query},
+        survey::{
+            Facts,
+            endpoint::{Endpoint, Port},
+            facts::RunningEtcd,
+            process::{self, Process},
+            response::{
+                self, AlarmResponse, DataHash, HashKvResponse, ListedMember, MemberListResponse,
+                StatusResponse, VersionResponse,
+            },
+        },
+    },
+    runtime::{
+        engine::{
+            exec::{elapsed_micros, run_all, run_one},
+            vault::Vault,
+        },
+        ssh::{Host, HostError, ScriptOutput, etcd_login::Denial, https::Request},
+    },
+};
+
+/// The timeout for connecting, and for each response.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Queries a member's status and member list through its node's SSH connection, and tries a
+/// linearizable read. Authenticates with a certificate from `vault`.
+///
+/// # Errors
+/// [`RequestError`] distinguishes a member that is down from one that rejects the certificate.
+pub(crate) fn query_member(
+    host: &mut dyn Host,
+    member: &Member,
+    version: EtcdVersion,
+    vault: &Vault,
+) -> Result<RunningEtcd, RequestError> {
+    let identity = identity_for(vault, &member.name)?;
+    with_certificate_fallback(identity, |identity| {
+        EtcdClient { host, member, version, identity }.query(false)
+    })
+    .map(|details| {
+        let access = if details.is_read_denied() {
+            Access::Denied
+        } else if host.has_etcd_login() {
+            Access::Password
+        } else if details.auth_enabled {
+            Access::Granted
+        } else {
+            Access::Open
+        };
+        RunningEtcd::new(&details.observation, &details.status, access)
+    })
+}
+
+pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdentity, RequestError> {
+    TlsIdentity::for_member(vault, name)
+        .map_err(|reason| RequestError::Unusable(format!("the certificate here: {reason}")))
+}
+
+/// Queries a member. Without the `version` from an earlier answer, asks for it on a connection of
+/// its own, and also returns the database quota in bytes.
+///
+/// # Errors
+/// See [`query_member`].
+pub(crate) fn query_as_client(
+    host: &mut dyn Host,
+    member: &Member,
+    identity: TlsIdentity,
+    version: Option<EtcdVersion>,
+) -> Result<(MemberSeen, Readings, Option<u64>), RequestError> {
+    with_certificate_fallback(identity, |identity| {
+        let assumed = version.unwrap_or(EtcdVersion::new(3, 5, 0));
+        let mut client = EtcdClient { host, member, version: assumed, identity };
+        if version.is_none() {
+            match client.open(Port::Client).and_then(|mut open| open.call(&get("/version"))) {
+                Ok(VersionResponse { server, .. }) => {
+                    client.version = server.parse().unwrap_or(assumed);
+                }
+                Err(RequestError::NoCa) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        match client.query(version.is_none()) {
+            Ok(MemberDetails { observation, status, read_us, metrics, .. }) => {
+                let revision = Some(status.header.revision).filter(|revision| *revision != 0);
+                let readings = Readings { revision, read_us };
+                Ok((observation, readings, metrics.quota_bytes))
+            }
+            // The member has gone since its last answer, so asking again would only take time.
+            Err(error @ (RequestError::TimedOut | RequestError::NotListening(_)))
+                if version.is_some() =>
+            {
+                Err(error)
+            }
+            Err(error) => {
+                client.query_learner().map(|seen| (seen, Readings::default(), None)).ok_or(error)
+            }
+        }
+    })
+}
+
+/// Tries the client certificate, then the member certificate, because the member may not trust a
+/// newly configured client CA yet.
+fn with_certificate_fallback<T>(
+    identity: TlsIdentity,
+    mut ask: impl FnMut(&TlsIdentity) -> Result<T, RequestError>,
+) -> Result<T, RequestError> {
+    match ask(&identity) {
+        Err(RequestError::Certificate { by_member: true, .. }) if identity.has_client() => {
+            ask(&identity.without_client())
+        }
+        answer => answer,
+    }
+}
+
+/// Gets the member list from the peer port, which responds even without a quorum.
+pub(crate) fn members_without_quorum(
+    host: &mut dyn Host,
+    member: &Member,
+    vault: &Vault,
+) -> Option<Vec<KnownMember>> {
+    let members: Vec<ListedMember> =
+        query_peer_port(host, member, vault, &get("/members"), TIMEOUT)?;
+    (!members.is_empty()).then(|| members.into_iter().map(KnownMember::from).collect())
+}
+
+/// Gets the revision from the peer port. This is slow, because etcd hashes its whole keyspace.
+pub(crate) fn revision_without_quorum(
+    host: &mut dyn Host,
+    member: &Member,
+    vault: &Vault,
+    timeout: Duration,
+) -> Option<u64> {
+    query_peer_port::<HashKvResponse>(host, member, vault, &hash_request(None), timeout)?.revision()
+}
+
+/// Unlike the gateway, the peer port has the same path in all versions, and needs no role.
+pub(crate) fn hash_request(revision: Option<u64>) -> Request {
+    // etcd reads 0 as "the current revision".
+    let body = format!(r#"{{"revision":{}}}"#, revision.unwrap_or(0));
+    Request { body: Some(body), ..get("/members/hashkv") }
+}
+
+/// Gets a member's hash at `revision`. etcd refuses the revision of its last compaction, even if that
+/// is the current one, so the current one is the fallback.
+pub(crate) fn data_hash(
+    host: &mut dyn Host,
+    member: &Member,
+    identity: &TlsIdentity,
+    revision: Option<u64>,
+    timeout: Duration,
+) -> Option<DataHash> {
+    let mut connection = identity.open(host, member, Port::Peer, timeout).ok()?;
+    match connection.call::<HashKvResponse>(&hash_request(revision)) {
+        Err(RequestError::Unusable(_)) if revision.is_some() => {
+            connection.call::<HashKvResponse>(&hash_request(None)).ok()?.data_hash(None)
+        }
+        response => response.ok()?.data_hash(revision),
+    }
+}
+
+fn query_peer_port<T: DeserializeOwned>(
+    host: &mut dyn Host,
+    member: &Member,
+    vault: &Vault,
+    request: &Request,
+    timeout: Duration,
+) -> Option<T> {
+    let identity = TlsIdentity::for_member(vault, &member.name).ok()?;
+    identity.open(host, member, Port::Peer, timeout).ok()?.call(request).ok()
+}
+
+/// Values from `/metrics`. Empty if they were not requested.
+#[derive(Default)]
+pub(crate) struct Metrics {
+    /// The 99th percentile of WAL fsync latency in microseconds, and the sample count.
+    pub(crate) fsync: Option<(u64, u64)>,
+    /// The maximum database size.
+    pub(crate) quota_bytes: Option<u64>,
+    pub(crate) revisions: Option<verify::history::Revisions>,
+}
+
+/// A member's self-reported state.
+pub(crate) struct MemberDetails {
+    pub(crate) observation: MemberSeen,
+    status: StatusResponse,
+    /// How long the linearizable read took, if it went through the gateway.
+    read_us: Option<u64>,
+    /// Authentication is on, as inferred from the gateway's error message.
+    auth_enabled: bool,
+    pub(crate) metrics: Metrics,
+}
+
+impl MemberDetails {
+    fn is_read_denied(&self) -> bool {
+        self.observation.errors.iter().any(|error| error == verify::AUTH_ENABLED)
+    }
+}
+
+/// A client for one member.
+pub(crate) struct EtcdClient<'a> {
+    pub(crate) host: &'a mut dyn Host,
+    pub(crate) member: &'a Member,
+    pub(crate) version: EtcdVersion,
+    pub(crate) identity: &'a TlsIdentity,
+}
+
+impl EtcdClient<'_> {
+    fn open(&mut self, port: Port) -> Result<EtcdConnection<'_>, RequestError> {
+        self.identity.open(self.host, self.member, port, TIMEOUT)
+    }
+
+    /// Queries the member's status, member list and alarms, and optionally its metrics.
+    pub(crate) fn query(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+        loop {
+            let result = self.query_once(with_metrics);
+            let denial = match &result {
+                Ok(details) => details.is_read_denied().then_some(Denial::Minor),
+                Err(error) => error.denial(),
+            };
+            match denial.map(|denial| self.host.next_etcd_login(denial)) {
+                Some(Ok(())) => {}
+                Some(Err(error)) if result.is_err() => return Err(HostError::from(error).into()),
+                _ => return result,
+            }
+        }
+    }
+
+    /// Only `etcdctl` gets the user and password.
+    fn query_once(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+        match self.query_gateway(with_metrics) {
+            Ok(details) if details.is_read_denied() && self.host.has_etcd_login() => {
+                self.query_without_gateway(with_metrics)
+            }
+            Err(error) if error.is_gateway_unavailable() || error.is_permission_denied() => {
+                let auth_enabled = error.is_permission_denied() || error.refuses_common_name();
+                Ok(MemberDetails { auth_enabled, ..self.query_without_gateway(with_metrics)? })
+            }
+            Err(error) if self.needs_old_certificate(&error) => {
+                let mut details = self.query_etcdctl()?;
+                details.observation.errors.push(response::OLD_CA.to_owned());
+                Ok(details)
+            }
+            other => other,
+        }
+    }
+
+    fn query_without_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+        let mut details = self.query_etcdctl()?;
+        details.observation.errors.push(verify::NO_GATEWAY.to_owned());
+        if with_metrics
+            && let Ok(mut connection) = self.open(Port::Client)
+            && connection.pipeline([&get("/metrics")]).is_ok()
+        {
+            details.metrics = read_metrics(&mut connection);
+        }
+        Ok(details)
+    }
+
+    /// Whether the member accepts only the certificate on its node, because the local one is from a new CA.
+    fn needs_old_certificate(&self, error: &RequestError) -> bool {
+        matches!(error, RequestError::Certificate { by_member: true, .. })
+            && self.identity.has_old_ca()
+    }
+
+    /// A learner has the member list only on its peer port, which refuses a client's address.
+    fn query_learner(&mut self) -> Option<MemberSeen> {
+        let (started_at, request) = (Instant::now(), post(Query::Status.request(self.version)));
+        let status: StatusResponse = self.open(Port::Client).ok()?.call(&request).ok()?;
+        let seen = status.observation(&self.member.name, status.list_of_learner()?)?;
+        Some(MemberSeen { took_us: elapsed_micros(started_at), ..seen })
+    }
+
+    /// Sends one request, through `etcdctl` if the gateway is unavailable.
+    pub(crate) fn call<T: DeserializeOwned>(
+        &mut self,
+        question: &Query<'_>,
+    ) -> Result<T, RequestError> {
+        let request = question.request(self.version);
+        match self.open(Port::Client).and_then(|mut connection| connection.call(&post(request))) {
+            Err(error)
+                if error.is_gateway_unavailable()
+                    || self.needs_old_certificate(&error)
+                    || error.is_permission_denied() && self.host.has_etcd_login() =>
+            {
+                let mut responses = self.etcdctl(&[question])?;
+                responses.pop().unwrap_or_else(|| Err(no_json_error())).and_then(decode)
+            }
+            other => other,
+        }
+    }
+
+    /// Pipelines the requests on one connection, and reconnects only if the read times out.
+    fn query_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+        let (started_at, member, version) = (Instant::now(), self.member, self.version);
+        let mut connection = self.open(Port::Client)?;
+        let status: StatusResponse = connection.call(&post(Query::Status.request(version)))?;
+        let took_us = elapsed_micros(started_at);
+        // The list comes after the read, so that it is at least as new.
+        let mut requests = vec![post(Query::Members.request(version))];
+        if !verify::status_has_alarms(version) {
+            requests.push(post(Query::Alarms.request(version)));
+        }
+        if with_metrics {
+            requests.push(get("/metrics"));
+        }
+        let read_started_at = Instant::now();
+        // Without a leader, a linearizable read would only time out.
+        let read = if status.leader().is_some() {
+            let read = post(Query::Read.request(version));
+            connection.pipeline(std::iter::once(&read).chain(&requests))?;
+            Some(connection.receive())
+        } else {
+            connection.pipeline(&requests)?;
+            None
+        };
+        let read_us = matches!(read, Some(Ok(_))).then(|| elapsed_micros(read_started_at));
+        if matches!(read, Some(Err(RequestError::TimedOut))) {
+            drop(connection);
+            connection = self.open(Port::Client)?;
+            connection.pipeline(&requests)?;
+        }
+        let list = connection.receive();
+        let alarms = if verify::status_has_alarms(version) {
+            AlarmResponse::default()
+        } else {
+            connection.receive()?
+        };
+        let metrics = if with_metrics { read_metrics(&mut connection) } else { Metrics::default() };
+        drop(connection);
+        let list = match list {
+            // A learner serves the member list only on its peer port.
+            Err(RequestError::Unusable(message)) if message.contains("learner") => {
+                let members = self.open(Port::Peer)?.call(&get("/members"))?;
+                MemberListResponse { members: Some(members) }
+            }
+            list => list?,
+        };
+        let seen = observe_member(member, &status, list, read.as_ref())?;
+        let errors = seen.errors.iter().cloned().chain(alarms.status_errors()).collect();
+        Ok(MemberDetails {
+            observation: MemberSeen { took_us, errors, ..seen },
+            status,
+            read_us,
+            auth_enabled: false,
+            metrics,
+        })
+    }
+
+    fn query_etcdctl(&mut self) -> Result<MemberDetails, RequestError> {
+        let (started_at, member) = (Instant::now(), self.member);
+        let questions = [&Query::Status, &Query::Read, &Query::Members];
+        let mut responses = self.etcdctl(&questions)?.into_iter();
+        let mut next = || responses.next().unwrap_or_else(|| Err(no_json_error()));
+        let (status, read, list) = (decode(next()?)?, next().and_then(decode), decode(next()?)?);
+        let seen = observe_member(member, &status, list, Some(&read))?;
+        let seen = MemberSeen { took_us: elapsed_micros(started_at), ..seen };
+        Ok(MemberDetails {
+            observation: seen,
+            status,
+            read_us: None,
+            auth_enabled: false,
+            metrics: Metrics::default(),
+        })
+    }
+
+    /// Runs `etcdctl` on the node, with the certificates installed there.
+    fn etcdctl(
+        &mut self,
+        questions: &[&Query<'_>],
+    ) -> Result<Vec<Result<Value, RequestError>>, RequestError> {
+        let (member, pair) = (self.member, self.identity.node_paths());
+        let run = |host: &mut dyn Host, script: &dyn Fn(&Query<'_>) -> String| {
+            let scripts: Vec<_> = questions.iter().map(|question| script(question)).collect();
+            run_all(host, &scripts.iter().map(String::as_str).collect::<Vec<_>>())
+        };
+        let mut outputs = Vec::new();
+        if self.identity.endpoint(member, Port::Client) == Endpoint::standard(member, Port::Client)
+        {
+            outputs = run(self.host, &|question| question.etcdctl(member.address, pair))?;
+        }
+        // A member that was not taken over has its files elsewhere, and its etcdctl may be off the path.
+        let lacks_files = |output: &ScriptOutput| {
+            output.status == 127 || output.stderr.to_lowercase().contains("no such file")
+        };
+        if outputs.iter().all(lacks_files) {
+            let process = Process::parse(&run_one(self.host, &process::script())?);
+            let facts = Facts { process, ..Facts::default() };
+            if facts.process.is_some() {
+                outputs = run(self.host, &|question| question.foreign_etcdctl(&facts))?;
+            }
+        }
+        Ok(outputs.iter().map(parse_etcdctl_output).collect())
+    }
+}
+
+fn observe_member(
+    member: &Member,
+    status: &StatusResponse,
+    list: MemberListResponse,
+    read: Option<&Result<IgnoredAny, RequestError>>,
+) -> Result<MemberSeen, RequestError> {
+    let seen = status
+        .observation(&member.name, list)
+        .ok_or_else(|| RequestError::Unusable("its answer is not one of etcd's".to_owned()))?;
+    let refused = matches!(read, Some(Err(error)) if error.is_permission_denied());
+    let reads = refused || matches!(read, Some(Ok(_)));
+    let auth_error = refused.then(|| verify::AUTH_ENABLED.to_owned());
+    let errors = seen.errors.iter().cloned().chain(auth_error).collect();
+    Ok(MemberSeen { reads, errors, ..seen })
+}
+
+fn parse_etcdctl_output(output: &ScriptOutput) -> Result<Value, RequestError> {
+    if output.status != 0 {
+        // `endpoint status` reports a denial before its last line.
+        let denial = output.stderr.lines().rfind(|line| super::error::denial(line).is_some());
+        let last_error = denial.or(output.stderr.lines().last()).unwrap_or("etcdctl said nothing");
+        return Err(RequestError::Unusable(last_error.trim_start_matches("Error: ").to_owned()));
+    }
+    let value = serde_json::from_str(&output.stdout)
+        .map(sanitize::json_response)
+        .map_err(|_| no_json_error())?;
+    // `etcdctl endpoint status` prints one entry per endpoint.
+    Ok(value.pointer("/0/Status").cloned().unwrap_or(value))
+}
+
+fn no_json_error() -> RequestError {
+    RequestError::Unusable("etcdctl gave no JSON".to_owned())
+}
+
+/// Reads the response to `/metrics`. Errors are ignored, because a healthy member may serve metrics
+/// on another port (`listen-client-http-urls`).
+fn read_metrics(connection: &mut EtcdConnection<'_>) -> Metrics {
+    let Ok(text) = connection.receive_text() else { return Metrics::default() };
+    Metrics {
+        fsync: verify::fsync_p99(&text),
+        quota_bytes: verify::quota(&text),
+        revisions: verify::history::Revisions::from_metrics(&text),
+    }
+}

@@ -1,0 +1,100 @@
+//! A connection to an etcd member, and the decoding of its responses.
+
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use super::error::RequestError;
+use crate::{
+    base::sanitize,
+    logic::{steps::verify::ApiRequest, survey::response::VersionResponse},
+    runtime::ssh::{
+        ByteStream,
+        https::{Connection, PendingHandshake, Request, Response},
+    },
+};
+
+/// A reusable connection to a member's client port or peer port. Requests are never retried.
+pub(crate) struct EtcdConnection<'h>(Connection<Box<dyn ByteStream + 'h>>);
+
+impl<'h> EtcdConnection<'h> {
+    pub(crate) fn from_handshake(
+        handshake: PendingHandshake<Box<dyn ByteStream + 'h>>,
+    ) -> Result<Self, RequestError> {
+        Ok(Self(handshake.finish()?))
+    }
+
+    /// Sends a request and waits for its response.
+    pub(crate) fn call<T: DeserializeOwned>(
+        &mut self,
+        request: &Request,
+    ) -> Result<T, RequestError> {
+        parse(&self.0.send(request)?)
+    }
+
+    /// Sends requests without waiting, so that they share one round trip.
+    pub(crate) fn pipeline<'r>(
+        &mut self,
+        requests: impl IntoIterator<Item = &'r Request>,
+    ) -> Result<(), RequestError> {
+        Ok(requests.into_iter().try_for_each(|request| self.0.write_request(request))?)
+    }
+
+    /// Reads the response to the oldest pipelined request.
+    pub(crate) fn receive<T: DeserializeOwned>(&mut self) -> Result<T, RequestError> {
+        parse(&self.0.read_response()?)
+    }
+
+    /// Reads the next response as plain text, whatever its HTTP status.
+    pub(crate) fn receive_text(&mut self) -> Result<String, RequestError> {
+        Ok(String::from_utf8_lossy(&self.0.read_response()?.body).into_owned())
+    }
+
+    /// Whether the member has ever had a leader. Fails only if no HTTP response arrives.
+    pub(super) fn has_seen_leader(&mut self) -> Result<bool, RequestError> {
+        let response = self.0.send(&get("/version"))?;
+        Ok(parse::<VersionResponse>(&response).is_ok_and(|version| version.is_decided()))
+    }
+}
+
+pub(crate) fn get(path: &str) -> Request {
+    Request { method: "GET", path: path.to_owned(), body: None }
+}
+
+pub(crate) fn post((path, body): ApiRequest) -> Request {
+    Request { method: "POST", path, body: Some(body) }
+}
+
+/// Converts sanitized JSON to a response type.
+pub(super) fn decode<T: DeserializeOwned>(json: Value) -> Result<T, RequestError> {
+    serde_json::from_value(json)
+        .map_err(|error| RequestError::Unusable(format!("unexpected JSON: {error}")))
+}
+
+fn parse<T: DeserializeOwned>(response: &Response) -> Result<T, RequestError> {
+    let excerpt = || {
+        sanitize::truncated_line(&String::from_utf8_lossy(&response.body), 200).trim().to_owned()
+    };
+    if response.status != 200 {
+        return Err(RequestError::Unusable(format!("HTTP {}: {}", response.status, excerpt())));
+    }
+    serde_json::from_slice(&response.body)
+        .map(sanitize::json_response)
+        .map_err(|_| RequestError::Unusable(format!("no JSON: {}", excerpt())))
+        .and_then(decode)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logic::survey::response::AlarmResponse;
+
+    #[test]
+    fn a_malformed_alarm_list_is_an_error_not_an_empty_list() {
+        let alarms =
+            |body: &str| parse::<AlarmResponse>(&Response { status: 200, body: body.into() });
+        assert_eq!(alarms("{}").unwrap().status_errors().count(), 0);
+        for body in ["<html>", r#"{"alarms":7}"#, r#"{"alarms":[{"memberID":"x"}]}"#] {
+            assert!(matches!(alarms(body), Err(RequestError::Unusable(_))), "{body}");
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! Identifies the etcd that runs on a node. Tries the cluster's certificates first, then `etcdctl`
+//! with the node's own.
+
+use super::{
+    client::query_member,
+    error::{RequestError, denial},
+};
+use crate::{
+    cluster::{EtcdVersion, Member},
+    logic::{
+        plan::Access,
+        survey::{
+            Facts,
+            facts::RunningEtcd,
+            inspect::PEER_CA,
+            local_etcd::{self, LOCAL_LABEL},
+            process::Process,
+        },
+    },
+    runtime::{
+        engine::{exec::run_one, vault::Vault},
+        ssh::{Host, HostError, etcd_login::Denial, https::TlsFault},
+    },
+};
+
+/// Returns the running etcd's state, or `None` if it is down or does not respond.
+///
+/// # Errors
+/// If the connection to the node is gone, or etcd needs a login that quorate does not have.
+pub(crate) fn running_etcd(
+    host: &mut dyn Host,
+    member: &Member,
+    facts: &Facts,
+    vault: Option<&Vault>,
+) -> Result<Option<RunningEtcd>, HostError> {
+    // etcd serves no clients until it first reaches a quorum.
+    let Some(process) = facts.process.as_ref().filter(|_| facts.may_be_ready()) else {
+        return Ok(None);
+    };
+    let version = facts.installed.unwrap_or(EtcdVersion::new(3, 5, 0));
+    let mut result = vault.map(|vault| query_member(host, member, version, vault));
+    if let (Some(vault), Some(Err(error))) = (vault, &result)
+        && is_ca_mismatch(error)
+        && let Some((old_ca, files)) =
+            facts.inspection.pem.get(PEER_CA.0).zip(vault.files_for(&member.name))
+    {
+        vault.old_ca.record(old_ca, &files.ca);
+        result = Some(query_member(host, member, version, vault));
+    }
+    let tls_error = match result {
+        Some(Ok(running)) if !needs_password(&running, process) => return Ok(Some(running)),
+        Some(Err(RequestError::Node(error @ (HostError::Lost { .. } | HostError::Cancelled)))) => {
+            return Err(error);
+        }
+        Some(Err(error)) if is_ca_mismatch(&error) => Some(error.to_string()),
+        _ => None,
+    };
+    Ok(query_on_node(host, facts, process)?
+        .ok()
+        .map(|running| RunningEtcd { tls_error, ..running }))
+}
+
+/// Runs `etcdctl` with the process's own URL and certificates. The inner error is etcdctl's.
+pub(crate) fn query_on_node(
+    host: &mut dyn Host,
+    facts: &Facts,
+    process: &Process,
+) -> Result<Result<RunningEtcd, String>, HostError> {
+    loop {
+        let output = run_one(host, &local_etcd::query_local(facts))?;
+        let (mut running, error) =
+            (local_etcd::parse(&output, LOCAL_LABEL), local_etcd::error(&output));
+        let denial = match &running {
+            Some(running) if needs_password(running, process) => Some(Denial::Blocking),
+            Some(running) if running.access == Access::Denied && !running.members.is_empty() => {
+                Some(Denial::Minor)
+            }
+            _ => denial(error),
+        };
+        match denial.map(|denial| (denial, host.next_etcd_login(denial))) {
+            Some((_, Ok(()))) => continue,
+            Some((Denial::Blocking | Denial::WrongPassword, Err(error))) => {
+                return Err(error.into());
+            }
+            _ => {}
+        }
+        if let Some(running) = running.as_mut().filter(|running| running.access == Access::Open)
+            && host.has_etcd_login()
+        {
+            running.access = Access::Password;
+        }
+        return Ok(running.ok_or_else(|| error.to_owned()));
+    }
+}
+
+/// Without `client-cert-auth`, etcd takes no user from a certificate, and denies even a health check.
+fn needs_password(running: &RunningEtcd, process: &Process) -> bool {
+    running.access == Access::Denied && !process.is_on("ETCD_CLIENT_CERT_AUTH")
+}
+
+/// Whether the two sides trust different CAs. Renewing a certificate fixes the other TLS faults.
+fn is_ca_mismatch(error: &RequestError) -> bool {
+    use TlsFault::{Expired, NotYetValid, OtherAddress};
+    let RequestError::Certificate { fault, .. } = error else { return false };
+    !matches!(fault, Expired | NotYetValid | OtherAddress)
+}

@@ -1,0 +1,118 @@
+//! The certificates that quorate presents to etcd, and the endpoints at which it does.
+
+use std::time::Duration;
+
+use super::{connection::EtcdConnection, error::RequestError};
+use crate::{
+    cluster::{Member, MemberName},
+    event::observation::KnownMember,
+    logic::{
+        script::layout::{CERT, CLIENT_CERT, CLIENT_KEY, KEY},
+        survey::endpoint::{Endpoint, Port},
+    },
+    runtime::{
+        engine::vault::Vault,
+        ssh::{
+            ByteStream, Host,
+            https::{PendingHandshake, TlsClient},
+        },
+    },
+};
+
+/// TLS clients for the members' peer ports and client ports.
+pub struct TlsIdentity {
+    /// `None` if the cluster has no certificates from a CA.
+    member: Option<TlsClient>,
+    /// Set if clients have a separate CA.
+    client: Option<TlsClient>,
+    /// A CA rotation is in progress.
+    old_ca: bool,
+    listed: Vec<KnownMember>,
+}
+
+impl TlsIdentity {
+    /// Builds the identity for `member`. One that is not in the cluster file gets another member's
+    /// certificates: all of them accept the same clients.
+    ///
+    /// # Errors
+    /// A clause, if the certificate is missing, or OpenSSL rejects it or its key.
+    pub fn for_member(vault: &Vault, member: &MemberName) -> Result<Self, String> {
+        let (old_ca, listed) = (vault.old_ca.is_known(), vault.listed_members().to_vec());
+        if vault.lacks_certificates() {
+            return Ok(Self { member: None, client: None, old_ca, listed });
+        }
+        let owner = [member].into_iter().chain(vault.node_files().keys());
+        let (owner, (files, key)) = owner
+            .into_iter()
+            .find_map(|name| Some((name, vault.tls(name)?)))
+            .ok_or("it is missing")?;
+        let ca = vault.old_ca.bundle_with(&files.ca);
+        let client_for =
+            |cert, key| vault.tls_client(&ca, cert, key).map_err(|error| error.to_string());
+        let client = vault.client(owner).map(|(client, key)| client_for(&client.cert, key));
+        let member = Some(client_for(&files.cert, key)?);
+        Ok(Self { member, client: client.transpose()?, old_ca, listed })
+    }
+
+    /// Whether there is a separate client certificate.
+    #[must_use]
+    pub fn has_client(&self) -> bool {
+        self.client.is_some()
+    }
+
+    /// Whether members may reject this identity because they still trust the old CA.
+    #[must_use]
+    pub fn has_old_ca(&self) -> bool {
+        self.old_ca
+    }
+
+    /// Paths of the certificate and key that `etcdctl` uses on the node.
+    #[must_use]
+    pub fn node_paths(&self) -> [&'static str; 2] {
+        if self.has_client() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] }
+    }
+
+    /// Drops the client certificate, so that the member certificate is used on both ports.
+    #[must_use]
+    pub fn without_client(self) -> Self {
+        Self { client: None, ..self }
+    }
+
+    #[must_use]
+    pub fn endpoint(&self, member: &Member, port: Port) -> Endpoint {
+        Endpoint::listed(member, port, &self.listed)
+    }
+
+    /// Whether another node than the member's own can connect with this identity.
+    #[must_use]
+    pub fn can_reach(&self, member: &Member, port: Port) -> bool {
+        let Endpoint { has_tls, address, .. } = self.endpoint(member, port);
+        address.ip() == member.address.ip() && (!has_tls || self.member.is_some())
+    }
+
+    /// Connects from `host`. The timeout applies to connecting, and to each response.
+    pub(crate) fn open<'h>(
+        &self,
+        host: &'h mut dyn Host,
+        member: &Member,
+        port: Port,
+        timeout: Duration,
+    ) -> Result<EtcdConnection<'h>, RequestError> {
+        let wire = host.dial(self.endpoint(member, port).address, timeout)?;
+        EtcdConnection::from_handshake(self.start_handshake(wire, member, port)?)
+    }
+
+    pub(crate) fn start_handshake<W: ByteStream>(
+        &self,
+        wire: W,
+        member: &Member,
+        port: Port,
+    ) -> Result<PendingHandshake<W>, RequestError> {
+        let Endpoint { has_tls, address, name } = self.endpoint(member, port);
+        if !has_tls {
+            return Ok(PendingHandshake::plain(wire, address.ip()));
+        }
+        let tls = self.client.as_ref().filter(|_| port == Port::Client).or(self.member.as_ref());
+        Ok(tls.ok_or(RequestError::NoCa)?.start_handshake(wire, address.ip(), name.as_deref())?)
+    }
+}

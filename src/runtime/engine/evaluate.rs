@@ -1,0 +1,386 @@
+//! Evaluates the whole cluster: before the first change, and at the end of the run.
+
+mod certificates;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+    sync::Arc,
+};
+
+use crate::{
+    cluster::{Digest, Identity, MemberName},
+    event::{Ended, Intent, MemberPlan, Observation, RunEvent, Severity, StepOutcome},
+    logic::{
+        findings::{self, Diagnosis, Fix, Tag},
+        plan::{ChangeKind, Plan, Reason, Rules, Scope},
+        reconcile::{self, Assessment, Inputs, KnownCluster},
+        render::plan_text::{Basis, PlanText, review::differences},
+        run_view::RunView,
+        steps::{self, NodeContext, OperationKind, SurveyedNode, preflight, verify},
+        survey::records::FileVersion,
+    },
+    runtime::engine::{
+        config::RunConfig,
+        observe::tls,
+        scheduler::progress::{RunProgress, WriteCheck},
+    },
+};
+
+/// The surveys of all nodes, with the assessment and plan derived from them.
+pub struct Overview {
+    pub surveys: BTreeMap<MemberName, SurveyedNode>,
+    pub assessment: Assessment,
+    pub plan: Plan,
+    known: Option<KnownCluster>,
+}
+
+impl Overview {
+    #[must_use]
+    pub fn new(config: &RunConfig, mut surveys: BTreeMap<MemberName, SurveyedNode>) -> Self {
+        preflight::cross_node::forget_unreached_peers(&config.cluster, &mut surveys);
+        let known = config.known_cluster();
+        let digest = FileVersion::digest(
+            &config.cluster,
+            config.vault.spec().firewall.as_ref(),
+            config.vault.node_files(),
+        );
+        let assessment = Assessment::new(inputs(config, known.as_ref(), &digest), &mut surveys);
+        Self { plan: assessment.plan(), surveys, assessment, known }
+    }
+
+    fn inputs<'a>(&'a self, config: &'a RunConfig) -> Inputs<'a> {
+        inputs(config, self.known.as_ref(), &self.assessment.file.digest)
+    }
+
+    /// Converts the planner's reason for stopping into a finding.
+    #[must_use]
+    pub fn explain(&self, config: &RunConfig, reason: Reason) -> Diagnosis {
+        let users = config.vault.node_files().values().filter_map(tls::client_name);
+        let users: Vec<_> = users.collect();
+        let lock = config.lock.as_ref().map(|lock| lock.path());
+        let local = reconcile::LocalNames { users: &users, lock: lock.as_deref() };
+        let mut finding =
+            reconcile::reason(self.inputs(config), &self.assessment, &self.surveys, reason, local);
+        if reason == Reason::NotReviewed {
+            let changes = reconcile::describe(&config.cluster, &self.surveys, &self.plan);
+            finding.evidence.extend(changes.first().map(|next| format!("needed now: {next}")));
+            let failures = self.surveys.iter().flat_map(|(node, surveyed)| {
+                surveyed
+                    .facts
+                    .inspection
+                    .failures
+                    .iter()
+                    .map(move |line| format!("{node}: {}", findings::journal::message(line)))
+            });
+            finding.evidence.extend(failures);
+        }
+        finding
+    }
+
+    /// Explains why the plan ends early, unless another finding already does. The result is only a
+    /// warning if the plan can still make progress.
+    fn explain_blocker(&self, config: &RunConfig, found: &[Diagnosis]) -> Option<Diagnosis> {
+        let reason = self.plan.blocker?;
+        let is_reported = match reason {
+            Reason::NotAnswering { .. } | Reason::NotReached(_) => true,
+            Reason::ForeignData { .. } => found.iter().any(|f| f.severity == Severity::Stop),
+            Reason::DataUnknown(Some(_)) => {
+                self.assessment.existing.is_none() || !config.is_mutating()
+            }
+            Reason::ConfirmCluster(_) | Reason::Disconnected => !config.is_mutating(),
+            _ => false,
+        };
+        let finding = (!is_reported).then(|| self.explain(config, reason))?;
+        let stops = self.plan.refusal().is_some()
+            && (config.is_mutating() || !finding.has_tag(Tag::Refusal));
+        Some(if stops { finding } else { finding.look() })
+    }
+}
+
+fn inputs<'a>(
+    config: &'a RunConfig,
+    known: Option<&'a KnownCluster>,
+    digest: &'a Digest,
+) -> Inputs<'a> {
+    Inputs {
+        cluster: &config.cluster,
+        firewall: config.vault.spec().firewall.as_ref(),
+        request: &config.request,
+        known,
+        keeps_lock: config.lock.is_some(),
+        digest,
+        rules: Rules::ALL,
+        now_unix: config.started_unix,
+    }
+}
+
+/// Runs all preflight checks. Returns the earliest certificate expiry and the findings.
+#[must_use]
+pub fn before_run(
+    config: &RunConfig,
+    overview: &Overview,
+) -> (Option<Observation>, Vec<Diagnosis>) {
+    let Overview { surveys, assessment, plan, .. } = overview;
+    let bundles = certificates::bundles(config);
+    let expiry = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
+    let expiry = expiry.map(|at_unix| Observation::CertificatesEnd { at_unix });
+    let mut found = reconcile::findings(
+        overview.inputs(config),
+        assessment,
+        surveys,
+        plan,
+        config.is_mutating(),
+    );
+    match config.intent {
+        Intent::Members => return (expiry, Vec::new()),
+        // A reset must not stop an etcd that belongs to another cluster.
+        Intent::Reset => {
+            found.extend(overview.explain_blocker(config, &found));
+            found.retain(|f| matches!(f.id(), "foreign-etcd" | "unknown-cluster"));
+            found.extend(
+                sole_findings(config, overview)
+                    .into_iter()
+                    .flatten()
+                    .filter(|_| config.vault.lacks_certificates()),
+            );
+            return (expiry, found);
+        }
+        // The other findings would advise moving one half's data aside.
+        _ if plan.blocker == Some(Reason::RestoreInterrupted) => {
+            return (expiry, vec![overview.explain(config, Reason::RestoreInterrupted)]);
+        }
+        Intent::Up | Intent::Check => {}
+    }
+    let nodes = || NodeContext::all(&config.cluster, config.vault.node_files(), surveys);
+    if let Some(only) = sole_findings(config, overview) {
+        return (expiry, only);
+    }
+    // What keeps the file from being applied does not matter to a defragmentation.
+    if assessment.request.scope != Scope::Database {
+        let (cluster, files) = (&config.cluster, config.vault.node_files());
+        found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
+        found.extend(reconcile::preflight(nodes()));
+        found.extend(certificates::check(config, &bundles, surveys));
+        found.extend(steps::install::tarball::findings(cluster, files, surveys));
+        found.extend(steps::check_across_nodes(cluster, surveys));
+    }
+    // A missed restore explains why the node's data looks foreign.
+    let missed = found.iter().filter(|f| f.id() == "missed-restore");
+    let missed: Vec<_> = missed.map(|f| f.node.clone()).collect();
+    let symptoms = ["foreign-data", "foreign-etcd", "not-a-member"];
+    found.retain(|f| !(missed.contains(&f.node) && symptoms.contains(&f.id())));
+    // Whatever else is unusual on such a node belongs to the other cluster.
+    let taken = found.iter().filter(|f| f.id() == "foreign-etcd");
+    let taken: Vec<_> = taken.map(|f| f.node.clone()).collect();
+    found.retain(|f| f.id() == "foreign-etcd" || !taken.contains(&f.node));
+    complete_consents(&mut found);
+    (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
+}
+
+/// What keeps a cluster from moving to TLS. Certificates that do not exist yet are not checked.
+#[must_use]
+pub fn before_tls_switch(config: &RunConfig, overview: &Overview) -> Vec<Diagnosis> {
+    if let Some(reason @ Reason::ConfirmCluster(_)) = overview.plan.blocker {
+        return vec![overview.explain(config, reason)];
+    }
+    let (cluster, files, surveys) = (&config.cluster, config.vault.node_files(), &overview.surveys);
+    let nodes = || NodeContext::all(cluster, files, surveys);
+    let mut found = Vec::from_iter(nodes().find_map(|node| reconcile::tls_switch::obstacle(&node)));
+    if found.is_empty() {
+        found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
+        found.extend(nodes().find_map(|node| reconcile::backup_login(&node)));
+        found.extend(certificates::check(config, &certificates::bundles(config), surveys));
+        found.extend(steps::install::tarball::findings(cluster, files, surveys));
+    }
+    found.retain(|finding| finding.severity == Severity::Stop);
+    found
+}
+
+/// The findings that make all others pointless, if there are any.
+fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
+    let name: [(&str, &dyn Display); 1] = [("name", &config.cluster.name)];
+    if overview.surveys.values().any(|node| node.facts.in_tls_switch) {
+        return Some(vec![findings::found("tls-switch-unfinished", None, &name)]);
+    }
+    let is_unconfirmed = |reason: &Reason| matches!(reason, Reason::ConfirmCluster(_));
+    if let Some(reason) =
+        overview.plan.blocker.filter(is_unconfirmed).filter(|_| config.is_mutating())
+    {
+        return Some(vec![overview.explain(config, reason)]);
+    }
+    let nodes = NodeContext::all(&config.cluster, config.vault.node_files(), &overview.surveys);
+    let mut found = reconcile::unmanageable(nodes);
+    // Started with quorate's settings, the members of a stopped cluster would not find each other.
+    let is_stopped = overview.surveys.values().all(|node| node.facts.process.is_none());
+    let mut peers = config.vault.listed_members().iter().flat_map(|member| &member.peer_urls);
+    if is_stopped && peers.any(|url| url.starts_with("http:")) {
+        found.push(findings::found("no-tls", None, &name));
+    } else if found.is_empty() && config.vault.lacks_certificates() {
+        found.push(findings::found("no-certificates", None, &name));
+    }
+    let found = found.into_iter().map(|f| if config.is_mutating() { f } else { f.look() });
+    Some(found.collect()).filter(|found: &Vec<_>| !found.is_empty())
+}
+
+/// A run is refused as long as any node has files in the way, so each remedy names all of them.
+fn complete_consents(found: &mut [Diagnosis]) {
+    let is_about_files = |f: &Diagnosis| matches!(f.id(), "file-in-the-way" | "other-unit");
+    let nodes = found.iter().filter(|f| is_about_files(f)).filter_map(|f| f.node.clone());
+    let nodes = Vec::from_iter(nodes.collect::<BTreeSet<_>>());
+    for finding in found.iter_mut().filter(|f| is_about_files(f)) {
+        *finding = finding.clone().with_fix(Fix::MoveAside { nodes: nodes.clone() });
+    }
+}
+
+/// Describes the existing cluster, if its members or IDs differ from those the file predicts.
+#[must_use]
+pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Observation> {
+    let existing = overview.assessment.existing.as_ref()?;
+    let calculated = Identity::predict(&config.cluster);
+    let survivor = overview.plan.survivor().and_then(|index| config.cluster.members.get(index));
+    let removes = |id| {
+        overview.plan.changes.iter().any(|c| c.kind == ChangeKind::Remove && c.about == Some(id))
+    };
+    let members = config.cluster.members.iter().filter_map(|m| {
+        let id = match existing.role(&m.name).entry() {
+            _ if survivor.is_some_and(|survivor| survivor.name != m.name) => return None,
+            // The node will rejoin with a new member ID.
+            Some(id) if config.is_mutating() && removes(id) => return None,
+            Some(id) => id,
+            None if existing.members.is_some() => return None,
+            // Without a quorum, the member list is unknown.
+            None => *calculated.members.get(&m.name)?,
+        };
+        Some(MemberPlan { name: m.name.clone(), address: m.address, id })
+    });
+    let members: Vec<_> = members.collect();
+    let same = existing.id == calculated.cluster
+        && members.len() == calculated.members.len()
+        && members.iter().all(|m| calculated.members.get(&m.name) == Some(&m.id));
+    (!same).then_some(Observation::Existing { cluster: existing.id, members })
+}
+
+/// The plan with its number, as `quorate plan --live` shows it for a review.
+#[must_use]
+pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> RunEvent {
+    with_plan_text(config, overview, |plan| RunEvent::Numbered {
+        plan: plan.number(),
+        text: plan.ticket(),
+        files: plan.files().to_vec(),
+    })
+}
+
+/// Stops the run if the plan has changed since it was reviewed.
+#[must_use]
+pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Diagnosis> {
+    let reviewed = config.reviewed.as_ref()?;
+    with_plan_text(config, overview, |plan| {
+        let number = plan.number();
+        let evidence = match &reviewed.text {
+            _ if number == reviewed.number => return None,
+            Some(text) => differences(text, &plan.ticket()),
+            None => {
+                let file = reviewed.file.display();
+                vec![format!("There is no {file}, so quorate cannot show what has changed.")]
+            }
+        };
+        let name = &config.cluster.name;
+        let values: [(&str, &dyn Display); 3] =
+            [("number", &number), ("reviewed", &reviewed.number), ("name", name)];
+        Some(Diagnosis { evidence, ..findings::found("plan-changed", None, &values) })
+    })
+}
+
+fn with_plan_text<T>(
+    config: &RunConfig,
+    overview: &Overview,
+    read: impl FnOnce(&PlanText<'_>) -> T,
+) -> T {
+    // A reviewed plan covers only the file, not what the user asked for on top of it.
+    let mut surveys = overview.surveys.clone();
+    for node in surveys.values_mut().filter(|_| config.request.operation.snapshot().is_none()) {
+        (node.inputs.may_move_aside, node.inputs.request) = (false, Arc::default());
+    }
+    let materials = config.vault.node_files();
+    let text = PlanText::new(&config.cluster, materials, &surveys, Basis::Surveyed);
+    read(&text.with_changes(materials, &surveys, &overview.assessment, overview.plan.clone()))
+}
+
+/// Returns the findings of verification and the outcome of the run.
+#[must_use]
+pub fn after_run(
+    config: &RunConfig,
+    run: &RunProgress,
+    state: &RunView,
+    is_stopped: bool,
+) -> (Vec<Diagnosis>, Ended) {
+    let verified = run.nodes.values().any(|progress| progress.verified);
+    let mut found = if verified { verify::findings(state) } else { Vec::new() };
+    found.extend(verify::measurement::findings(state, &run.measurements, config.started_unix));
+    if config.intent == Intent::Up && run.preflight_passed() && !run.reconciles() {
+        found.extend(reconcile::ignored_settings(
+            run.nodes.values().filter_map(|node| node.surveyed.as_ref()),
+        ));
+    }
+    if config.intent == Intent::Check {
+        let facts = run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
+        found.extend(verify::history::never_compacted(run.measurements.values(), facts));
+    }
+    let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
+    let last = config.steps().last();
+    let adds_members =
+        config.is_mutating() && config.request.operation.kind() != OperationKind::Defragment;
+    let participants = run.nodes.iter().filter(|(name, _)| adds_members || !run.is_outside(name));
+    let completed = participants.map(|(_, progress)| progress).all(|progress| {
+        last.and_then(|step| progress.ended.get(step))
+            .is_some_and(|o| is_success(config.intent, *o))
+    });
+    let agree = state.nodes.iter().all(|n| n.is_outside() || n.member.is_some())
+        && run.measurements.values().all(|measurement| measurement.failure.is_none())
+        && !state.findings.iter().any(|f| f.id == "restarted")
+        && !found.iter().any(|f| f.severity == Severity::Stop);
+    // With authentication enabled, even a healthy cluster denies the test write.
+    let write_verified =
+        state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
+    let has_warnings =
+        found.iter().chain(&state.diagnoses()).any(|f| !f.has_tag(Tag::Informational));
+    let mut outcomes = run.nodes.values().flat_map(|node| node.ended.values());
+    let differs = !run.defers_changes && outcomes.any(|outcome| *outcome == StepOutcome::Differs);
+    if differs && run.reconciles() && agree && completed {
+        found.push(findings::found(
+            "unplanned-difference",
+            None,
+            &[("name", &config.cluster.name)],
+        ));
+    }
+    let ended = match config.intent {
+        _ if !run.preflight_passed() && config.is_mutating() && !state.stopping => Ended::Refused,
+        _ if run.lost_lock_race() => Ended::Refused,
+        Intent::Up
+            if run.write_check == WriteCheck::Finished
+                && completed
+                && agree
+                && write_verified
+                && !differs =>
+        {
+            Ended::Well
+        }
+        Intent::Reset if completed => Ended::Well,
+        Intent::Up | Intent::Reset if stopped || is_stopped => Ended::Stopped,
+        Intent::Up | Intent::Reset => Ended::Incomplete,
+        Intent::Check | Intent::Members if stopped => Ended::Stopped,
+        Intent::Check | Intent::Members if !verified || !completed || !agree => Ended::Incomplete,
+        Intent::Check if differs || has_warnings => Ended::WithFindings,
+        Intent::Check | Intent::Members => Ended::Well,
+    };
+    (found, ended)
+}
+
+/// Whether the last step's outcome counts as success for `intent`.
+fn is_success(intent: Intent, outcome: StepOutcome) -> bool {
+    match intent {
+        Intent::Check | Intent::Members => outcome == StepOutcome::Unchanged,
+        Intent::Up | Intent::Reset => matches!(outcome, StepOutcome::Unchanged | StepOutcome::Done),
+    }
+}

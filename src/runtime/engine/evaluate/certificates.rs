@@ -1,0 +1,240 @@
+//! Preflight checks of the certificates on this computer.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+};
+
+use crate::{
+    cluster::{Member, MemberName},
+    event::words::all,
+    logic::{
+        findings::{Diagnosis, found},
+        steps::SurveyedNode,
+    },
+    pki::{Bundle, Check, Need, Requirement, Verdict, extra_names, inspect::BadBundle},
+    runtime::engine::config::RunConfig,
+};
+
+/// A member and the result of parsing its certificate files.
+pub(super) type MemberBundle<'a> = (&'a Member, Result<Bundle, BadBundle>);
+
+pub(super) fn bundles(config: &RunConfig) -> Vec<MemberBundle<'_>> {
+    let parsed = config.cluster.members.iter().filter_map(|member| {
+        let (files, key) = config.vault.tls(&member.name)?;
+        Some((member, Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key)))
+    });
+    parsed.collect()
+}
+
+/// Checks each member's certificate against its node's clock, merging identical problems. The
+/// catalog of findings is parsed only if there is a problem.
+pub(super) fn check(
+    config: &RunConfig,
+    bundles: &[MemberBundle<'_>],
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Vec<Diagnosis> {
+    let mut merged: Vec<(Problem, Vec<&MemberName>)> = Vec::new();
+    for bundle in bundles {
+        let name = &bundle.0.name;
+        let skew_secs = surveys.get(name).map_or(0, |node| node.facts.ahead_ms / 1000);
+        for problem in member_problems(config, bundle, config.started_unix + skew_secs) {
+            match merged.iter_mut().find(|(known, _)| known.reason == problem.reason) {
+                Some((_, names)) => names.push(name),
+                None => merged.push((problem, vec![name])),
+            }
+        }
+    }
+    let members = merged.into_iter().map(|(problem, names)| {
+        let owners = match names.len() {
+            n if n > 1 && n == config.cluster.members.len() => all(n, "member"),
+            _ => names.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(", "),
+        };
+        let node = names.first().copied().filter(|_| names.len() == 1);
+        problem.finding("member", node, &owners)
+    });
+    let client = client_problems(config).into_iter();
+    let client = client.map(|problem| problem.finding("client", None, ""));
+    members.chain(client).chain(missing_extra_names(config)).collect()
+}
+
+/// `up` adds the names by itself if it has the CA's key, so it gets here only without the key.
+fn missing_extra_names(config: &RunConfig) -> Option<Diagnosis> {
+    let (wanted, files) = (&config.vault.spec().extra_names, config.vault.node_files().values());
+    let missing = files.flat_map(|files| extra_names::missing_in(files.cert.as_bytes(), wanted));
+    let names: Vec<_> = missing.collect::<BTreeSet<_>>().iter().map(ToString::to_string).collect();
+    let key =
+        if config.applies_file() { "extra-names-missing/no-key" } else { "extra-names-missing" };
+    let values: [(_, &dyn Display); 2] =
+        [("names", &names.join(", ")), ("cluster", &config.cluster.name)];
+    (!names.is_empty()).then(|| found(key, None, &values))
+}
+
+fn member_problems(
+    config: &RunConfig,
+    (member, bundle): &MemberBundle<'_>,
+    now_unix: i64,
+) -> Vec<Problem> {
+    let bundle = match bundle {
+        Ok(bundle) => bundle,
+        Err(error) => return vec![Problem::unreadable(error.to_string())],
+    };
+    let soon_days = config.expiry_warning_days;
+    let need = Need { soon_days, ..Need::member(member.name.clone(), member.address.ip()) };
+    let mut requirements = bundle.inspect(&need, now_unix);
+    let addresses =
+        requirements.iter_mut().filter(|requirement| requirement.check == Check::Address);
+    for names in addresses.filter_map(|requirement| requirement.remedy.as_mut()) {
+        let cluster = &config.cluster.name;
+        *names =
+            format!("It needs the names {names}. With the CA's key: quorate certs renew {cluster}");
+    }
+    requirements.into_iter().filter_map(Problem::unmet).collect()
+}
+
+/// Checks the nodes' client certificate, if clients have a separate CA.
+fn client_problems(config: &RunConfig) -> Vec<Problem> {
+    let first = config.cluster.members.first();
+    let Some((client, key)) = first.and_then(|member| config.vault.client(&member.name)) else {
+        return Vec::new();
+    };
+    match Bundle::read(client.ca.as_bytes(), client.cert.as_bytes(), key) {
+        Ok(bundle) => {
+            let requirements = bundle.inspect_client(config.started_unix);
+            requirements.into_iter().filter_map(Problem::unmet).collect()
+        }
+        Err(error) => vec![Problem::unreadable(error.to_string())],
+    }
+}
+
+/// A failed check, with the reason and remedy that `certs inspect` prints.
+struct Problem {
+    finding_id: &'static str,
+    reason: String,
+    remedy: String,
+    is_warning: bool,
+}
+
+impl Problem {
+    /// Returns `None` if the requirement is met.
+    fn unmet(requirement: Requirement) -> Option<Self> {
+        let is_warning = match requirement.verdict {
+            Verdict::Ok => return None,
+            Verdict::Look => true,
+            Verdict::Wrong => false,
+        };
+        let finding_id = match requirement.check {
+            Check::Chain => "certificate-chain",
+            Check::Key => "certificate-key",
+            Check::Dates => "certificate-dates",
+            Check::Address | Check::Loopback => "certificate-names",
+            Check::Server | Check::Client => "certificate-usage",
+            Check::Strength => "certificate-weak",
+        };
+        let remedy = requirement.remedy.unwrap_or_default();
+        Some(Self { finding_id, reason: requirement.says, remedy, is_warning })
+    }
+
+    /// The files cannot be parsed. The catalog has the remedy.
+    fn unreadable(reason: String) -> Self {
+        Self {
+            finding_id: "certificate-unusable",
+            reason,
+            remedy: String::new(),
+            is_warning: false,
+        }
+    }
+
+    /// `variant` is the catalog's `member` or `client`. Only the former names the `owners`.
+    fn finding(&self, variant: &str, node: Option<&MemberName>, owners: &str) -> Diagnosis {
+        let key = format!("{}/{variant}", self.finding_id);
+        let finding = found(
+            &key,
+            node,
+            &[("owners", &owners), ("reason", &self.reason), ("remedy", &self.remedy)],
+        );
+        if self.is_warning { finding.look() } else { finding }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        event::Severity,
+        logic::{findings::explain, survey::Facts},
+        runtime::engine::tests::fake_host::config,
+    };
+
+    #[test]
+    fn the_catalog_words_every_problem_for_members_and_clients() {
+        use Check::{Address, Chain, Client, Dates, Key, Loopback, Server, Strength};
+        let failed =
+            [Chain, Key, Dates, Address, Loopback, Server, Client, Strength].map(|check| {
+                let (says, remedy) = ("it is bad".to_owned(), Some("replace it".to_owned()));
+                let requirement = Requirement {
+                    check,
+                    verdict: Verdict::Wrong,
+                    brief: String::new(),
+                    says,
+                    remedy,
+                };
+                (Problem::unmet(requirement).unwrap(), "replace it")
+            });
+        let unreadable = (
+            Problem::unreadable("it is bad".to_owned()),
+            "Run `quorate certs inspect` to see what each file is.",
+        );
+        for (problem, remedy) in failed.into_iter().chain([unreadable]) {
+            for (variant, owner, cause) in [
+                ("member", "n1", "Members use it to prove who they are, in both directions."),
+                ("client", "the operator", "The nodes connect to etcd with it."),
+            ] {
+                let finding = problem.finding(variant, None, "n1");
+                assert_eq!(
+                    finding.finding().says,
+                    format!("The certificate for {owner}: it is bad.")
+                );
+                assert_eq!(
+                    (&*finding.finding().cause, &*finding.finding().remedy),
+                    (cause, remedy)
+                );
+                assert_eq!(finding.severity, Severity::Stop);
+                assert!(explain(finding.id()).is_some());
+            }
+        }
+    }
+
+    #[test]
+    fn a_member_that_its_certificate_does_not_name_is_told_how_to_get_one() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut config = config(dir.path());
+        std::sync::Arc::make_mut(&mut config.cluster).members[3].address =
+            "192.0.2.4".parse().unwrap();
+        let [finding] = &check(&config, &bundles(&config), &BTreeMap::new())[..] else {
+            panic!("one")
+        };
+        let remedy = "IP:192.0.2.4. With the CA's key: quorate certs renew icc-etcd";
+        assert!(finding.finding().remedy.ends_with(remedy), "{}", finding.finding().remedy);
+    }
+
+    #[test]
+    fn members_with_the_same_problem_share_a_finding() {
+        let dir = tempfile::tempdir().unwrap();
+        let config = config(dir.path());
+        let members = &config.cluster.members;
+        let with_fast_clocks = |count: usize| {
+            let facts = Facts { ahead_ms: 31 * 86_400_000, ..Facts::default() };
+            let surveys = members[..count].iter().map(|m| (m.name.clone(), facts.clone().into()));
+            check(&config, &bundles(&config), &surveys.collect())
+        };
+        assert_eq!(with_fast_clocks(0), []);
+        for (count, owners) in
+            [(1, "icc-etcd-1"), (2, "icc-etcd-1, icc-etcd-2"), (5, "all five members")]
+        {
+            let [finding] = &with_fast_clocks(count)[..] else { panic!("one finding") };
+            assert!(finding.finding().says.starts_with(&format!("The certificate for {owners}: ")));
+            assert_eq!(finding.node.as_ref(), (count == 1).then_some(&members[0].name));
+        }
+    }
+}

@@ -1,0 +1,229 @@
+//! Read-only surveys of nodes, used by the workers and by commands that need no run.
+
+pub(super) mod examine;
+#[warn(clippy::disallowed_methods)] // pure
+pub(super) mod tls;
+
+use std::{collections::BTreeMap, sync::Arc, thread};
+
+use self::examine::Examination;
+use super::{
+    connector::{Connection, Connector},
+    diagnose::failures::{etcd_login, survey_failed},
+    download,
+    etcd::discover,
+    exec::{output_lines, root_call, run_one, unix_ms},
+    vault::Vault,
+};
+use crate::{
+    cluster::{Cluster, Etcd, Member, MemberName},
+    event::{Intent, Step},
+    logic::{
+        diagnose::common_mistakes,
+        findings::Diagnosis,
+        reconcile::KnownCluster,
+        script::{Script, Task, task::probe_passed},
+        steps::{
+            NodeContext, NodeFiles, SurveyedNode,
+            install::tarball::{self, CANNOT_DOWNLOAD, RelayedArchive},
+        },
+        survey::{self, Facts, ParseFactsError},
+        training::manual,
+    },
+    runtime::ssh::{Cancel, Host, HostError, ScriptOutput},
+};
+
+/// Surveys a node and queries its etcd. Returns `Ok(Err(_))` if the survey's output is malformed.
+///
+/// # Errors
+/// If the survey script could not be run.
+pub fn survey(
+    host: &mut dyn Host,
+    cluster: &Cluster,
+    member: &Member,
+    etcd: &Arc<Etcd>,
+) -> Result<Result<Facts, ParseFactsError>, HostError> {
+    let (_, surveyed) = survey_after(None, host, cluster, member, etcd)?;
+    let mut facts = surveyed.map(|node| node.facts);
+    if let Ok(facts) = &mut facts {
+        facts.running = discover::running_etcd(host, member, facts, None)?;
+    }
+    Ok(facts)
+}
+
+/// Surveys a node that is in no cluster file. The error is a clause.
+pub(crate) fn survey_alone(host: &mut dyn Host) -> Result<Facts, String> {
+    let output = run_one(host, &survey::script_alone()).map_err(|error| error.to_string())?;
+    Facts::parse(&output, unix_ms()).map_err(|error| format!("the survey {error}"))
+}
+
+/// Runs `first` and then the survey, in one round trip.
+pub(super) fn survey_after(
+    first: Option<&Script>,
+    host: &mut dyn Host,
+    cluster: &Cluster,
+    member: &Member,
+    etcd: &Arc<Etcd>,
+) -> Result<(Option<ScriptOutput>, Result<SurveyedNode, ParseFactsError>), HostError> {
+    let script = survey::script(cluster, member);
+    let mut clock_received_ms = 0;
+    let calls: Vec<_> = first.into_iter().chain([&script]).map(root_call).collect();
+    let mut answers = host.run(&calls, &mut |_, _, line| {
+        if line.starts_with("clock ") {
+            clock_received_ms = unix_ms();
+        }
+    })?;
+    let output = answers.pop().map(|a| a.stdout).unwrap_or_default();
+    let surveyed = Facts::parse(&output, clock_received_ms).map(|mut facts| {
+        facts.find_previous_data_dir(cluster);
+        SurveyedNode::new(facts, etcd)
+    });
+    Ok((answers.pop(), surveyed))
+}
+
+/// Checks whether a node can download the etcd release, if it needs to. If not, this computer tries.
+pub(super) fn check_release_download(
+    host: &mut dyn Host,
+    cluster: &Cluster,
+    member: &Member,
+    SurveyedNode { facts, inputs }: &mut SurveyedNode,
+    cancel: &Cancel,
+) -> Result<(), HostError> {
+    let Some(script) = tarball::trial_download(cluster, member, facts, inputs) else {
+        return Ok(());
+    };
+    let answers = host.run(&[root_call(&script)], &mut |_, _, _| {})?;
+    let failure = answers.first().filter(|answer| matches!(answer.status, 1 | CANNOT_DOWNLOAD));
+    facts.download_error = failure.and_then(|answer| output_lines(answer).pop());
+    if failure.is_some_and(|answer| answer.status == CANNOT_DOWNLOAD) {
+        inputs.relayed_archive =
+            tarball::missing_archive(cluster, facts, inputs).map(|(version, url)| RelayedArchive {
+                version,
+                file: download::archive(&url, cancel),
+            });
+    }
+    Ok(())
+}
+
+/// Logs in to a node and surveys it.
+fn connect_and_survey(
+    cluster: &Cluster,
+    member: &Member,
+    etcd: &Arc<Etcd>,
+    connector: &dyn Connector,
+) -> Result<(Connection, SurveyedNode), Box<Diagnosis>> {
+    let survey_failed = |reason: &str| Box::new(survey_failed(&member.name, reason));
+    let connection = connector.connect(member, &Cancel::default());
+    let mut connection = connection.map_err(|failure| Box::new(failure.finding))?;
+    match survey_after(None, connection.host.as_mut(), cluster, member, etcd)
+        .map(|(_, surveyed)| surveyed)
+    {
+        Ok(Ok(surveyed)) => Ok((connection, surveyed)),
+        Ok(Err(error)) => Err(survey_failed(&format!("the survey {error}"))),
+        Err(error) => Err(survey_failed(&error.to_string())),
+    }
+}
+
+/// Runs `work` for each node on its own thread, and returns the results in the same order. A panic
+/// fails only its node, whose result is `None`.
+pub(crate) fn in_parallel<N: Send, T: Send>(
+    nodes: impl IntoIterator<Item = N>,
+    work: impl Fn(N) -> T + Sync,
+) -> Vec<Option<T>> {
+    let work = &work;
+    thread::scope(|scope| {
+        let threads: Vec<_> =
+            nodes.into_iter().map(|node| scope.spawn(move || work(node))).collect();
+        threads.into_iter().map(|thread| thread.join().ok()).collect()
+    })
+}
+
+/// Surveys all nodes in parallel.
+///
+/// # Errors
+/// One finding for each node that could not be surveyed.
+pub fn survey_all(
+    cluster: &Cluster,
+    node_files: &BTreeMap<MemberName, NodeFiles>,
+    vault: Option<&Vault>,
+    connector: &dyn Connector,
+    known: Option<&KnownCluster>,
+) -> Result<BTreeMap<MemberName, SurveyedNode>, Vec<Diagnosis>> {
+    let survey_node = |member: &Member| -> Result<SurveyedNode, Box<Diagnosis>> {
+        let files = node_files
+            .get(&member.name)
+            .ok_or_else(|| survey_failed(&member.name, "it has no certificate"))?;
+        let (mut connection, mut surveyed) =
+            connect_and_survey(cluster, member, &files.etcd, connector)?;
+        let host = connection.host.as_mut();
+        Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
+            .run(host, &mut surveyed, &mut None)
+            .and_then(|()| {
+                check_release_download(host, cluster, member, &mut surveyed, &Cancel::default())
+            })
+            .map_err(|error| match error {
+                HostError::EtcdLogin(error) => etcd_login(&member.name, error),
+                error => survey_failed(&member.name, &error.to_string()),
+            })?;
+        Ok(surveyed)
+    };
+    let (mut surveys, mut findings) = (BTreeMap::new(), Vec::new());
+    for (member, answer) in cluster.members.iter().zip(in_parallel(&cluster.members, survey_node)) {
+        match answer {
+            Some(Ok(surveyed)) => {
+                surveys.insert(member.name.clone(), surveyed);
+            }
+            Some(Err(finding)) => findings.push(*finding),
+            None => findings.push(survey_failed(&member.name, "internal error; please report it")),
+        }
+    }
+    if !findings.is_empty() {
+        return Err(findings);
+    }
+    Ok(surveys)
+}
+
+/// The probe results of one step on a node.
+#[derive(Clone, Debug)]
+pub struct ObservedStep {
+    pub step: Step,
+    /// Each task, whether it is done, and its probe's output.
+    pub tasks: Vec<(Task, bool, Vec<String>)>,
+    /// The output of the probe for common mistakes.
+    pub mistake_output: Vec<String>,
+}
+
+/// Finds the first incomplete step on a node. Returns `None` if all steps are done.
+///
+/// # Errors
+/// If the node could not be surveyed or probed.
+pub fn first_incomplete_step(
+    cluster: &Cluster,
+    member: &Member,
+    files: &NodeFiles,
+    connector: &dyn Connector,
+) -> Result<Option<ObservedStep>, Box<Diagnosis>> {
+    let (mut connection, surveyed) = connect_and_survey(cluster, member, &files.etcd, connector)?;
+    let node = NodeContext::new(cluster, member, files, &surveyed);
+    let host = connection.host.as_mut();
+    for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {
+        let (step_tasks, mistake_probe) =
+            (manual::tasks(step, &node, false), common_mistakes::probe(step));
+        let scripts: Vec<_> =
+            step_tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
+        let calls: Vec<_> = scripts.into_iter().map(root_call).collect();
+        let answers = host
+            .run(&calls, &mut |_, _, _| {})
+            .map_err(|error| Box::new(survey_failed(&member.name, &error.to_string())))?;
+        if answers.iter().zip(&step_tasks).any(|(answer, _)| answer.status != 0) {
+            let mistake_output =
+                answers.get(step_tasks.len()).map(output_lines).unwrap_or_default();
+            let seen = |(task, answer): (Task, &ScriptOutput)| {
+                (task, probe_passed(answer.status), output_lines(answer))
+            };
+            let tasks = step_tasks.into_iter().zip(&answers).map(seen).collect();
+            return Ok(Some(ObservedStep { step, tasks, mistake_output }));
+        }
+    }
+    Ok(None)
+}

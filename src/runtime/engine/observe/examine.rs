@@ -1,0 +1,231 @@
+//! Completes a node's survey with everything else that the planner needs. Read-only.
+
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
+
+use super::tls;
+use crate::{
+    cluster::{Cluster, Member, MemberName},
+    event::{Intent, TaskId},
+    logic::{
+        plan::Rules,
+        reconcile::{self, KnownCluster},
+        script::Task,
+        steps::{NodeContext, NodeFiles, NodeInputs, SurveyedNode},
+        survey::{
+            self, Facts,
+            inspect::{self, Inspection},
+        },
+    },
+    runtime::{
+        engine::{
+            etcd::{client, discover},
+            exec::{output_lines, root_call, run_one, unix_ms},
+            vault::Vault,
+        },
+        ssh::{Host, HostError, ScriptOutput},
+    },
+};
+
+/// Only `up` waits longer than this for the revision of a large database.
+const SHORT_READ_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a node that looks unchanged is not probed again.
+const MAX_DRIFT_AGE: Duration = Duration::from_mins(5);
+/// How long a probe's result is cached.
+const MAX_OUTPUT_AGE: Duration = Duration::from_secs(3);
+/// Is logged as the output of a probe that did not run.
+const SKIPPED: &str = "probe skipped: the survey has just checked this\n";
+
+pub(crate) struct Examination<'a> {
+    pub(crate) cluster: &'a Cluster,
+    pub(crate) member: &'a Member,
+    pub(crate) files: &'a NodeFiles,
+    /// `None`: this computer has no certificates yet.
+    pub(crate) vault: Option<&'a Vault>,
+    pub(crate) known: Option<&'a KnownCluster>,
+    pub(crate) unreachable: &'a [MemberName],
+    pub(crate) intent: Intent,
+}
+
+/// The last probes of a node. They are valid only until a task changes it.
+pub(crate) struct ProbeCache {
+    probed_at: Instant,
+    facts: Facts,
+    /// Keyed by the probe's script.
+    outputs: BTreeMap<String, (TaskId, ScriptOutput)>,
+}
+
+impl ProbeCache {
+    /// The result of a probe that has just run, or that the survey has just answered.
+    pub(crate) fn recent_output(&self, task: &Task) -> Option<ScriptOutput> {
+        if !self.is_recent() {
+            return None;
+        }
+        let cached = self.outputs.get(&task.probe.text).map(|(_, answer)| answer.clone());
+        cached.or_else(|| {
+            task.passed_in_survey.then(|| ScriptOutput {
+                status: 0,
+                stdout: SKIPPED.to_owned(),
+                stderr: String::new(),
+                duration: Duration::ZERO,
+            })
+        })
+    }
+
+    /// The process of an etcd that the survey has just seen active.
+    pub(crate) fn active_pid(&self) -> Option<u32> {
+        self.facts.active_pid().filter(|_| self.is_recent())
+    }
+
+    fn is_recent(&self) -> bool {
+        self.probed_at.elapsed() < MAX_OUTPUT_AGE
+    }
+
+    fn is_valid_for(&self, now: &Facts) -> bool {
+        let old = &self.facts;
+        self.probed_at.elapsed() < MAX_DRIFT_AGE
+            && (&old.unit, &old.process, &old.files, &old.settings_lines, old.interrupted)
+                == (&now.unit, &now.process, &now.files, &now.settings_lines, now.interrupted)
+            && old.leftovers == now.leftovers
+    }
+
+    fn drift(&self) -> BTreeMap<TaskId, Vec<String>> {
+        let failed = self.outputs.values().filter(|(_, answer)| answer.status != 0);
+        failed.map(|(id, answer)| (id.clone(), output_lines(answer))).collect()
+    }
+}
+
+impl Examination<'_> {
+    pub(crate) fn run(
+        &self,
+        host: &mut dyn Host,
+        SurveyedNode { facts, inputs }: &mut SurveyedNode,
+        probes: &mut Option<ProbeCache>,
+    ) -> Result<(), HostError> {
+        let timeout = if self.intent == Intent::Up {
+            inspect::read_timeout(facts)
+        } else {
+            SHORT_READ_TIMEOUT
+        };
+        if facts.data.is_some() {
+            self.inspect(host, facts, inputs, probes, timeout)?;
+        } else if inspect::has_flags_to_check(facts, &inputs.etcd)
+            || inspect::has_failed_without_data(facts)
+        {
+            let output =
+                run_one(host, &inspect::script(self.cluster, facts, &inputs.etcd, timeout, false))?;
+            facts.inspection = Inspection::parse(&output);
+        }
+        facts.running = discover::running_etcd(host, self.member, facts, self.vault)?;
+        // No peer can reach a stranded member, so only its revision matters.
+        if facts.is_stranded() && facts.data.is_some() {
+            facts.inspection.revision = facts.running.take().and_then(|etcd| etcd.revision);
+        }
+        let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
+        let listens = facts.process.is_some() && !facts.is_stranded();
+        if let Some(vault) =
+            self.vault.filter(|_| listens && !has_list && self.intent == Intent::Up)
+        {
+            facts.peer_members = client::members_without_quorum(host, self.member, vault);
+            if facts.is_unresponsive() && facts.peer_members.is_some() {
+                facts.inspection.revision =
+                    client::revision_without_quorum(host, self.member, vault, timeout);
+            }
+        }
+        let others = reconcile::addresses_to_query(
+            self.cluster,
+            facts,
+            self.known,
+            self.unreachable,
+            Rules::ALL,
+        );
+        if !others.is_empty() && facts.owner().is_some() {
+            let output =
+                run_one(host, &survey::local_etcd::query_remote(facts, &inputs.etcd, &others))?;
+            let answer = |address: &_| survey::local_etcd::parse(&output, &format!("{address}"));
+            facts.remote_members = others.iter().filter_map(answer).collect();
+        }
+        Ok(())
+    }
+
+    /// Adds the hash of a serving member's data to its facts.
+    pub(crate) fn hash_data(&self, host: &mut dyn Host, facts: &mut Facts, revision: u64) {
+        let vault = self.vault.filter(|_| facts.running.as_ref().is_some_and(|etcd| etcd.quorum));
+        let identity = vault.and_then(|vault| client::identity_for(vault, &self.member.name).ok());
+        let timeout = inspect::read_timeout(facts);
+        facts.data_hash = identity.and_then(|identity| {
+            client::data_hash(host, self.member, &identity, Some(revision), timeout)
+        });
+    }
+
+    /// The inspection and all probes take one round trip.
+    fn inspect(
+        &self,
+        host: &mut dyn Host,
+        facts: &mut Facts,
+        inputs: &NodeInputs,
+        probes: &mut Option<ProbeCache>,
+        timeout: Duration,
+    ) -> Result<(), HostError> {
+        probes.take_if(|probes| !probes.is_valid_for(facts));
+        let Self { member, files, .. } = *self;
+        let cluster = &*facts.before_data_move(self.cluster);
+        let is_due = probes.is_none() && matches!(self.intent, Intent::Up | Intent::Check);
+        let tasks = is_due.then(|| {
+            let mut tasks =
+                reconcile::probes(&NodeContext { cluster, member, files, facts, inputs });
+            tasks.retain(|task| !task.passed_in_survey);
+            tasks
+        });
+        let script = inspect::script(
+            cluster,
+            facts,
+            &inputs.etcd,
+            timeout,
+            !tls::is_identical(files, facts),
+        );
+        let scripts = tasks.iter().flatten().map(|task| &task.probe).chain([&script]);
+        let mut answers =
+            host.run(&scripts.map(root_call).collect::<Vec<_>>(), &mut |_, _, _| {})?;
+        if let Some(answer) = answers.pop() {
+            facts.inspection = Inspection::parse(&answer.stdout);
+        }
+        if let Some(tasks) = tasks {
+            let answers = tasks.into_iter().zip(answers);
+            let answers =
+                answers.map(|(task, answer)| (task.probe.text, (task.id, answer))).collect();
+            *probes = Some(ProbeCache {
+                probed_at: Instant::now(),
+                facts: facts.clone(),
+                outputs: answers,
+            });
+        }
+        facts.drift = probes.as_ref().map(ProbeCache::drift);
+        let vault = self.vault.filter(|vault| !vault.lacks_certificates());
+        facts.tls = vault.map(|_| tls::compare(files, facts, (unix_ms() + facts.ahead_ms) / 1000));
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{event::Step, logic::script::Script};
+
+    #[test]
+    fn promise_1_a_probe_is_skipped_whole_only_right_after_the_survey_and_says_so() {
+        let cache = |age| ProbeCache {
+            probed_at: Instant::now().checked_sub(age).unwrap(),
+            facts: Facts::default(),
+            outputs: BTreeMap::new(),
+        };
+        let task = Task::new(Step::Start, "a", "A", Script::new("true\n"), Script::new(":\n"));
+        assert!(cache(Duration::ZERO).recent_output(&task).is_none());
+        let task = task.passed_in_survey(true);
+        let output = cache(Duration::ZERO).recent_output(&task).unwrap();
+        assert_eq!((output.status, output.stdout.as_str()), (0, SKIPPED));
+        assert!(cache(MAX_OUTPUT_AGE).recent_output(&task).is_none());
+    }
+}

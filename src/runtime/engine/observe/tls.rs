@@ -1,0 +1,162 @@
+//! Compares the certificates on a node with those on this computer.
+
+use std::collections::BTreeSet;
+
+use openssl::{
+    asn1::Asn1Time,
+    x509::{X509, X509VerifyResult},
+};
+
+use crate::{
+    base::sanitize,
+    cluster::Digest,
+    logic::{
+        plan::{CertificateState, Trust},
+        script::layout::{CA, CERT, CLIENT_CA, KEY},
+        steps::NodeFiles,
+        survey::{
+            Facts,
+            facts::{Replacement, Tls},
+            inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
+        },
+    },
+    pki::describe,
+};
+
+/// Whether the node has exactly these files. Then nothing needs to be read or parsed.
+pub(crate) fn is_identical(files: &NodeFiles, facts: &Facts) -> bool {
+    !facts.is_foreign()
+        && has_same_cas(files, facts)
+        && has_text(facts, CERT, &files.cert)
+        && has_digest(facts, KEY, &files.key.digest)
+}
+
+fn has_same_cas(files: &NodeFiles, facts: &Facts) -> bool {
+    has_text(facts, CA, &files.ca)
+        && files.client.as_ref().is_none_or(|client| has_text(facts, CLIENT_CA, &client.ca))
+}
+
+fn has_text(facts: &Facts, path: &str, text: &str) -> bool {
+    has_digest(facts, path, &Digest::of(text.as_bytes()))
+}
+
+fn has_digest(facts: &Facts, path: &str, digest: &Digest) -> bool {
+    facts.files.get(path).is_some_and(|sum| sum == digest.as_str())
+}
+
+/// Classifies the node's certificate and trusted CAs. `now_unix` must come from the node's clock.
+pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
+    if is_identical(files, facts) {
+        return Tls {
+            trust: Trust::New,
+            certificate: CertificateState::Current,
+            has_same_cas: true,
+            other_cas: BTreeSet::new(),
+            other_names: BTreeSet::new(),
+            new_names: BTreeSet::new(),
+            ca_change: None,
+            certificate_change: None,
+        };
+    }
+    let on_node = |(setting, _): (&str, &str)| {
+        facts.inspection.pem.get(setting).map_or_else(Vec::new, |pem| parse(pem))
+    };
+    let (local_cas, local_chain) = (parse(files.ca.as_bytes()), parse(files.cert.as_bytes()));
+    let (cas, chain) = (on_node(PEER_CA), on_node(PEER_CERT));
+    let local_client_cas = files.client.as_ref().map_or(&files.ca, |client| &client.ca);
+    let local_client_cas = parse(local_client_cas.as_bytes());
+    let node_client_cas = on_node(CLIENTS_CA);
+    let others = cas.iter().filter(|ca| !local_cas.contains(ca));
+    let others = others.chain(node_client_cas.iter().filter(|ca| !local_client_cas.contains(ca)));
+    let other_cas: BTreeSet<_> =
+        others.filter_map(|ca| String::from_utf8(ca.to_pem().ok()?).ok()).collect();
+    let trust = if !cas.is_empty() && !is_signed(&local_chain, &cas) {
+        Trust::Old
+    } else if other_cas.is_empty() {
+        Trust::New
+    } else {
+        Trust::Both
+    };
+    let now = Asn1Time::from_unix(now_unix).ok();
+    let is_valid = |leaf: &X509| now.as_ref().is_some_and(|now| leaf.not_after() > *now);
+    let certificate =
+        match (has_text(facts, CERT, &files.cert), has_digest(facts, KEY, &files.key.digest)) {
+            _ if facts.is_foreign() && is_signed(&chain, &local_cas) => CertificateState::Differs,
+            (true, true) => CertificateState::Current,
+            (true, false) => CertificateState::Unusable,
+            _ if !chain.first().is_some_and(is_valid) => CertificateState::Unusable,
+            _ if is_signed(&chain, &local_cas) => CertificateState::Differs,
+            _ => CertificateState::OldCa,
+        };
+    let node_names = &names(&chain) | &names(&on_node(SERVER_CERT));
+    Tls {
+        trust,
+        certificate,
+        has_same_cas: has_same_cas(files, facts),
+        other_cas,
+        other_names: &node_names - &names(&local_chain),
+        new_names: if chain.is_empty() {
+            BTreeSet::new()
+        } else {
+            &names(&local_chain) - &node_names
+        },
+        ca_change: replacement(
+            &[cas, node_client_cas],
+            &[local_cas, local_client_cas],
+            identify_cas,
+        )
+        .filter(|_| !has_same_cas(files, facts)),
+        certificate_change: replacement(&chain, &local_chain, |chain| identify(chain.first()?)),
+    }
+}
+
+fn replacement<T>(
+    old: &T,
+    new: &T,
+    identify: impl Fn(&T) -> Option<String>,
+) -> Option<Replacement> {
+    let (old, new) = (identify(old), identify(new)?);
+    (old.as_ref() != Some(&new)).then_some(Replacement { old, new })
+}
+
+/// The start of each CA's fingerprint: `1a2b3c4d + 5e6f7a8b`.
+fn identify_cas(bundles: &[Vec<X509>; 2]) -> Option<String> {
+    let all: BTreeSet<_> = bundles.iter().flatten().filter_map(fingerprint).collect();
+    (!all.is_empty()).then(|| Vec::from_iter(all).join(" + "))
+}
+
+/// `1a2b3c4d (expires 2027-03-01)`
+fn identify(certificate: &X509) -> Option<String> {
+    let since_epoch = Asn1Time::from_unix(0).ok()?.diff(certificate.not_after()).ok()?;
+    let end = jiff::Timestamp::from_second(i64::from(since_epoch.days) * 86_400).ok()?;
+    Some(format!("{} (expires {})", fingerprint(certificate)?, end.strftime("%Y-%m-%d")))
+}
+
+fn fingerprint(certificate: &X509) -> Option<String> {
+    Some(Digest::of(&certificate.to_der().ok()?).short().to_owned())
+}
+
+/// The user that etcd's authentication sees in a node's requests.
+pub(crate) fn client_name(files: &NodeFiles) -> Option<String> {
+    let chain = parse(files.client.as_ref().map_or(&files.cert, |client| &client.cert).as_bytes());
+    Some(sanitize::line(describe::common_name(chain.first()?)?.as_bytes()))
+}
+
+/// A file that cannot be parsed has no certificate that etcd could use.
+fn parse(pem: &[u8]) -> Vec<X509> {
+    X509::stack_from_pem(pem).into_iter().flatten().collect()
+}
+
+/// Whether one of the CAs has signed a certificate of the chain.
+fn is_signed(chain: &[X509], cas: &[X509]) -> bool {
+    let signs = |ca: &X509, certificate: &X509| {
+        ca.issued(certificate) == X509VerifyResult::OK
+            && ca.public_key().and_then(|key| certificate.verify(&key)).is_ok_and(|valid| valid)
+    };
+    chain.iter().any(|certificate| cas.iter().any(|ca| ca == certificate || signs(ca, certificate)))
+}
+
+fn names(chain: &[X509]) -> BTreeSet<String> {
+    let Some(names) = chain.first().map(describe::names) else { return BTreeSet::new() };
+    names.ips.iter().map(ToString::to_string).chain(names.dns).collect()
+}

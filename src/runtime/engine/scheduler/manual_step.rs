@@ -1,0 +1,284 @@
+//! Steps that the user does by hand, while quorate polls their probes.
+//!
+//! Once all probes pass, the step is credited to the user. Polling ignores barriers. A finished
+//! step is still polled while its node is idle, but keeps its outcome.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use super::{
+    action::NextAction,
+    progress::{ManualStep, NodeProgress, RunProgress},
+};
+use crate::{
+    cluster::MemberName,
+    event::{By, RunEvent, Step, StepOutcome, TaskId, TaskOutcome},
+    logic::{
+        diagnose::common_mistakes,
+        findings::Diagnosis,
+        reconcile,
+        record::{Detail, Entry, guidance::ManualMode},
+        script::Task,
+        training::manual,
+    },
+    runtime::engine::{config::RunConfig, job::Job},
+};
+
+pub const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// Long enough for most typed commands to finish.
+pub const RECHECK_DELAY: Duration = Duration::from_millis(500);
+
+/// Whether the user may start `step` manually on a node.
+#[must_use]
+pub fn may_begin(
+    config: &RunConfig,
+    run: &RunProgress,
+    progress: &NodeProgress,
+    step: Step,
+) -> bool {
+    let wanted = progress.manual_step.as_ref().is_some_and(|watch| watch.step == step);
+    wanted && config.is_mutating() && run.preflight_passed() && !run.stopping
+}
+
+/// What a node does next for the step that the user does there, or still watches.
+#[must_use]
+pub fn next_action(run: &RunProgress, progress: &NodeProgress) -> Option<NextAction> {
+    let open = progress.open_manual_step().filter(|_| !run.stopping);
+    let watch = open.or(progress.kept_manual_step()).filter(|watch| watch.due)?;
+    Some(match (&progress.surveyed, &watch.tasks, &watch.automatic) {
+        (None, ..) => NextAction::Job(Job::SURVEY),
+        (_, None, _) => NextAction::PlanManualStep,
+        (.., Some(task)) if open.is_some() => NextAction::Job(Job::Apply(Box::new(task.clone()))),
+        (_, Some(tasks), _) => NextAction::Job(Job::CheckManualStep(watch.step, tasks.clone())),
+    })
+}
+
+impl ManualStep {
+    fn new(step: Step, mode: ManualMode) -> Self {
+        Self { step, mode, tasks: None, automatic: None, due: true, was_incomplete: false }
+    }
+}
+
+impl RunProgress {
+    /// Starts checking `step` on these nodes.
+    pub fn watch_manual_step(
+        &mut self,
+        nodes: &[MemberName],
+        step: Step,
+        mode: ManualMode,
+    ) -> Vec<Entry> {
+        let in_round = self.round().is_some_and(|round| round.steps.contains(&step));
+        let is_possible = if self.is_changing() {
+            in_round && self.is_changing_by_hand()
+        } else {
+            step.has_hands()
+        };
+        let mut events = Vec::new();
+        for node in nodes.iter().filter(|_| is_possible) {
+            let Some(progress) = self.nodes.get_mut(node) else { continue };
+            let has_ended = progress.ended.contains_key(&step);
+            if progress.step > step && !has_ended || has_ended && mode == ManualMode::Probe {
+                continue;
+            }
+            // If the step is already in progress, an earlier check found it incomplete.
+            let is_begun = progress.is_manual && progress.step == step;
+            let was_incomplete = is_begun && progress.tasks.announced;
+            progress.manual_step =
+                Some(ManualStep { was_incomplete, ..ManualStep::new(step, mode) });
+            if is_begun || has_ended {
+                progress.surveyed = None;
+                events.push(watch_event(node, step));
+            }
+        }
+        events
+    }
+
+    /// Builds the tasks of the step that is watched.
+    pub fn plan_manual_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<Entry> {
+        let Some(progress) = self.nodes.get(node) else { return Vec::new() };
+        let Some(ManualStep { step, mode, .. }) = progress.manual_step else { return Vec::new() };
+        let is_open = progress.open_manual_step().is_some();
+        // A step that has ended is only checked.
+        let mode = if is_open { mode } else { ManualMode::Watch };
+        let tasks = self.build_tasks(config, node, |context| match mode {
+            ManualMode::Probe => reconcile::tasks(step, context),
+            _ => manual::tasks(step, context, mode == ManualMode::Assist),
+        });
+        let Some(tasks) = tasks else { return Vec::new() };
+        let command = |task: &Task| Some((task.id.name.clone(), task.command.clone()?));
+        let checklist =
+            Detail::Checklist { commands: tasks.iter().filter_map(command).collect(), mode };
+        let plans = tasks.iter().map(Task::plan).collect();
+        let planned =
+            Entry::new(RunEvent::Planned { node: node.clone(), step, tasks: plans }, checklist);
+        let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
+        if let Some(watch) = &mut progress.manual_step {
+            watch.tasks = Some(tasks);
+        }
+        let is_first = is_open && !std::mem::replace(&mut progress.tasks.announced, true);
+        let started = is_first.then(|| RunEvent::StepStarted { node: node.clone(), step }.into());
+        started.into_iter().chain([planned]).collect()
+    }
+
+    /// Stops polling on all nodes.
+    pub fn end_manual_steps(&mut self) {
+        // A round surveys its nodes when the user lets it continue.
+        let in_round = self.round().is_some();
+        for progress in self.nodes.values_mut() {
+            if progress.manual_step.take().is_some() && !progress.is_manual && !in_round {
+                // The user may have changed the node, so its facts are stale.
+                progress.surveyed = None;
+            }
+        }
+    }
+
+    /// Marks all checks as due. Returns `false` if no step is being polled.
+    pub fn check_again(&mut self) -> bool {
+        let mut any = false;
+        for watch in self.nodes.values_mut().filter_map(|progress| progress.manual_step.as_mut()) {
+            watch.due = true;
+            any = true;
+        }
+        any
+    }
+
+    /// Begins a step by hand. The node is surveyed, since the user may have changed anything.
+    pub fn begin_manual_step(
+        &mut self,
+        config: &RunConfig,
+        node: &MemberName,
+        step: Step,
+    ) -> Vec<Entry> {
+        let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
+        debug_assert!(config.is_mutating(), "read-only runs have no manual steps");
+        let watch = progress.manual_step.clone();
+        // In a round, the node has entered the step to probe it.
+        if progress.step != step {
+            progress.go_to(step);
+        }
+        (progress.manual_step, progress.is_manual, progress.surveyed) = (watch, true, None);
+        vec![watch_event(node, step)]
+    }
+}
+
+fn watch_event(node: &MemberName, step: Step) -> Entry {
+    let probe = common_mistakes::probe(step).map(|script| script.text);
+    RunEvent::Watching { node: node.clone(), step, look: probe }.into()
+}
+
+impl NodeProgress {
+    #[must_use]
+    pub fn is_in_manual_step(&self, step: Step) -> bool {
+        let watch = self.open_manual_step();
+        watch.is_some_and(|watch| watch.step == step && watch.mode != ManualMode::Probe)
+    }
+
+    /// Whether the node has an unfinished manual step.
+    #[must_use]
+    pub fn has_open_manual_step(&self) -> bool {
+        self.manual_step.is_some() && self.kept_manual_step().is_none()
+    }
+
+    /// The manual step, if the node is in it.
+    fn open_manual_step(&self) -> Option<&ManualStep> {
+        let watch = self.manual_step.as_ref().filter(|watch| watch.step == self.step);
+        watch.filter(|_| self.is_manual && self.has_open_manual_step())
+    }
+
+    /// The finished step that the user keeps watching while the node does the next one.
+    pub(crate) fn kept_manual_step(&self) -> Option<&ManualStep> {
+        self.manual_step.as_ref().filter(|watch| self.ended.contains_key(&watch.step))
+    }
+
+    /// Announces the watch and drops the old survey.
+    pub(crate) fn keep_watching(&mut self, node: &MemberName) -> Option<Entry> {
+        let step = self.kept_manual_step()?.step;
+        self.surveyed = None;
+        Some(watch_event(node, step))
+    }
+
+    pub(super) fn finish_automatic_task(&mut self) {
+        if let Some(watch) = &mut self.manual_step {
+            (watch.automatic, watch.due) = (None, true);
+        }
+    }
+
+    /// Records the result of a check, and ends the step if all its tasks are done.
+    pub(crate) fn record_check(&mut self, node: &MemberName, open: Option<&TaskId>) -> Vec<Entry> {
+        let is_in_step = self.open_manual_step().is_some();
+        // Without tasks, the result belongs to an earlier watch.
+        let Some(watch) = self.manual_step.as_mut().filter(|watch| watch.tasks.is_some()) else {
+            return Vec::new();
+        };
+        watch.due = false;
+        if !is_in_step {
+            return Vec::new();
+        }
+        let tasks = watch.tasks.iter().flatten();
+        if let Some(task) = tasks.clone().find(|task| Some(&task.id) == open) {
+            match watch.mode {
+                ManualMode::Probe => self.manual_step = None,
+                ManualMode::Assist if task.command.is_none() => {
+                    (watch.automatic, watch.due) = (Some(task.clone()), true);
+                }
+                ManualMode::Watch | ManualMode::Assist => watch.was_incomplete = true,
+            }
+            return Vec::new();
+        }
+        let ended = |task: &Task| RunEvent::TaskEnded {
+            node: node.clone(),
+            task: task.id.clone(),
+            outcome: TaskOutcome::Unchanged,
+            took_ms: 0,
+        };
+        let tasks: Vec<_> = tasks.map(|task| ended(task).into()).collect();
+        let was_incomplete = watch.was_incomplete;
+        if watch.mode == ManualMode::Probe {
+            let next = self.step.next().filter(|step| step.has_tasks());
+            self.manual_step = next.map(|step| ManualStep::new(step, ManualMode::Probe));
+        }
+        if self.step == Step::Verify {
+            // quorate verifies the cluster itself, and then ends the step.
+            let first_time =
+                was_incomplete && !std::mem::replace(&mut self.verified_manually, true);
+            return if first_time { tasks } else { Vec::new() };
+        }
+        let (outcome, by) = match (was_incomplete, self.tasks.changed) {
+            (true, _) => (StepOutcome::Done, By::Person),
+            (false, true) => (StepOutcome::Done, By::Quorate),
+            (false, false) => (StepOutcome::Unchanged, By::Quorate),
+        };
+        (self.is_manual, self.surveyed) = (false, None);
+        let end = self.end_step(node, outcome).into_iter().map(|entry| match entry.event {
+            RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
+                RunEvent::StepEnded { node, step, outcome, took_ms, by }.into()
+            }
+            _ => entry,
+        });
+        tasks.into_iter().chain(end).collect()
+    }
+}
+
+/// The last probe results, kept so that only changes are reported.
+#[derive(Debug, Default)]
+pub struct LastProbe {
+    tasks: BTreeMap<TaskId, (bool, Vec<String>)>,
+    findings: Option<(Step, Vec<Diagnosis>)>,
+}
+
+impl LastProbe {
+    /// Records a task's probe result, and returns whether it has changed.
+    pub fn update_task(&mut self, task: &TaskId, passed: bool, output: &[String]) -> bool {
+        let current = (passed, output.to_vec());
+        self.tasks.insert(task.clone(), current.clone()) != Some(current)
+    }
+
+    /// Records the mistakes found in a step, and returns them if they have changed.
+    pub fn update_findings(
+        &mut self,
+        step: Step,
+        mistakes: Vec<Diagnosis>,
+    ) -> Option<Vec<Diagnosis>> {
+        let current = Some((step, mistakes.clone()));
+        (std::mem::replace(&mut self.findings, current.clone()) != current).then_some(mistakes)
+    }
+}

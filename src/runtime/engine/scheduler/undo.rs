@@ -1,0 +1,82 @@
+//! Undoes a step on a node by scheduling its tasks' undo scripts in reverse order.
+//!
+//! Later steps are undone first. The node then waits until the user lets it continue.
+
+use std::collections::VecDeque;
+
+use super::progress::{RunProgress, WriteCheck};
+use crate::{
+    cluster::{MemberName, Release},
+    event::{RunEvent, Step, TaskOutcome},
+    logic::{
+        reconcile::tasks,
+        record::Entry,
+        script::Task,
+        steps::{NodeContext, SurveyedNode},
+        survey::Facts,
+    },
+    runtime::engine::{config::RunConfig, scheduler::progress::Phase},
+};
+
+impl RunProgress {
+    /// Queues the undo of `step` and all later steps on a node. Returns `false` if there is nothing
+    /// to undo, or undoing is not allowed now.
+    pub fn begin_undo(&mut self, config: &RunConfig, node: &MemberName, step: Step) -> bool {
+        let (Some(member), Some(files)) =
+            (config.cluster.member(node), config.vault.files_for(node))
+        else {
+            return false;
+        };
+        let steps = config.steps().iter().rev();
+        let is_setup = config.is_mutating() && matches!(self.phase, Phase::Steps) && !self.stopping;
+        let Some(progress) = self.nodes.get_mut(node) else { return false };
+        if !is_setup || progress.given_up {
+            return false;
+        }
+        // No undo script depends on the facts.
+        let assumed = SurveyedNode::new(Facts::assumed(Release::Bookworm), &files.etcd);
+        let surveyed = progress.surveyed.as_ref().unwrap_or(&assumed);
+        let context = NodeContext::new(&config.cluster, member, files, surveyed);
+        let undo: VecDeque<Task> = steps
+            .filter(|s| (step..=progress.step).contains(s))
+            .flat_map(|s| tasks(*s, &context).into_iter().rev())
+            .filter(|task| task.undo.is_some())
+            .collect();
+        let has_undo = !undo.is_empty();
+        if has_undo {
+            (progress.undo, progress.manual_step) = (Some((step, undo)), None);
+        }
+        has_undo
+    }
+
+    /// Records an undo script's outcome. After the last script, the node returns to the previous
+    /// step.
+    pub(crate) fn record_undo(
+        &mut self,
+        config: &RunConfig,
+        node: &MemberName,
+        outcome: &TaskOutcome,
+    ) -> Vec<Entry> {
+        let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
+        let Some((step, undo)) = &mut progress.undo else { return Vec::new() };
+        let step = *step;
+        if matches!(outcome, TaskOutcome::Failed { .. }) {
+            progress.undo = None;
+            return Vec::new();
+        }
+        undo.pop_front();
+        if !undo.is_empty() {
+            return Vec::new();
+        }
+        let previous = config.steps().iter().take_while(|s| **s != step).last().copied();
+        progress.ended.retain(|ended, _| *ended < step);
+        (progress.undo, progress.surveyed, progress.verified) = (None, None, false);
+        progress.tasks.todo.clear();
+        progress.go_to(previous.unwrap_or(step));
+        if let Some(previous) = previous {
+            self.run_until.insert(node.clone(), previous);
+        }
+        self.write_check = WriteCheck::Pending;
+        vec![RunEvent::StepUndone { node: node.clone(), step }.into()]
+    }
+}

@@ -1,0 +1,405 @@
+//! Polls all members in parallel on their client ports, which needs a certificate but no login. SSH
+//! is the fallback, and is also used to find out why a member is down.
+
+pub mod client_test;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+    net::SocketAddr,
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering},
+        mpsc::channel,
+    },
+    thread,
+    time::{Duration, Instant},
+};
+
+use crate::{
+    cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
+    event::observation::MemberSeen,
+    logic::{
+        diagnose::{
+            evidence::{self, Evidence},
+            unit::down_cause,
+        },
+        script::{Script, layout::STATE_DIR},
+        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+        survey::{
+            endpoint::{Endpoint, Port},
+            journal::{self, JournalTail},
+            records::RestoreRecord,
+        },
+    },
+    runtime::{
+        engine::{
+            connector::Connector,
+            etcd::{
+                RequestError,
+                client::{identity_for, query_as_client},
+            },
+            exec::run_one,
+            vault::Vault,
+        },
+        ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, network::Network},
+    },
+};
+
+/// The timeout for connecting, and for each response.
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a poll waits for diagnoses. Slower ones appear in the next poll.
+const DIAGNOSIS_WAIT: Duration = Duration::from_millis(500);
+
+/// Logs in to a member's node.
+pub type LogIn = dyn Fn(&Member) -> Result<Box<dyn Host>, RequestError> + Send + Sync;
+
+/// Logs in to a member's node through a [`Connector`].
+///
+/// # Errors
+/// If the node is unreachable or rejects the login.
+pub fn log_in(connector: &dyn Connector, member: &Member) -> Result<Box<dyn Host>, RequestError> {
+    let connection = connector.connect(member, &Cancel::default());
+    connection.map(|open| open.host).map_err(|failure| RequestError::Unusable(failure.reason))
+}
+
+/// Polls the members directly, or through SSH if none is reachable from this computer.
+pub struct StatusReader {
+    cluster: Arc<Cluster>,
+    vault: Arc<Vault>,
+    network: Network,
+    log_in: Option<Box<LogIn>>,
+    /// The last poll needed SSH.
+    tunneled: AtomicBool,
+    /// SSH connections kept open between polls.
+    hosts: Mutex<BTreeMap<MemberName, Box<dyn Host>>>,
+    causes: Mutex<Causes>,
+    /// For the members that answered the last poll.
+    constants: Mutex<BTreeMap<Address, Constants>>,
+}
+
+/// What changes only when etcd restarts. Asking for it again would double a poll's TLS handshakes,
+/// which are most of its cost.
+#[derive(Clone, Copy)]
+struct Constants {
+    version: EtcdVersion,
+    quota_bytes: Option<u64>,
+}
+
+/// Diagnoses of the members that are down.
+#[derive(Default)]
+struct Causes {
+    known: BTreeMap<MemberName, DownCause>,
+    /// Members whose diagnosis is still running.
+    pending: BTreeSet<MemberName>,
+}
+
+impl StatusReader {
+    /// Creates a reader. Without `log_in`, SSH is never used.
+    #[must_use]
+    pub fn new(
+        cluster: Arc<Cluster>,
+        vault: Arc<Vault>,
+        network: Network,
+        log_in: Option<Box<LogIn>>,
+    ) -> Self {
+        let (tunneled, hosts) = (AtomicBool::new(false), Mutex::default());
+        let (causes, constants) = (Mutex::default(), Mutex::default());
+        Self { cluster, vault, network, log_in, tunneled, hosts, causes, constants }
+    }
+
+    /// Polls all members, and diagnoses those that are down.
+    pub fn poll_and_diagnose(self: &Arc<Self>) -> Status {
+        let mut status = self.poll();
+        self.add_causes(&mut status, DIAGNOSIS_WAIT, |member| member.response.is_err());
+        status
+    }
+
+    /// Diagnoses the members that `is_down` selects, and waits at most `wait` for the results.
+    pub fn add_causes(
+        self: &Arc<Self>,
+        status: &mut Status,
+        wait: Duration,
+        is_down: impl Fn(&MemberStatus) -> bool,
+    ) {
+        // `status.members` starts with the cluster file's members, in the same order.
+        let pairs = self.cluster.members.iter().zip(&mut status.members);
+        let (down, up): (Vec<_>, Vec<_>) =
+            pairs.partition(|(_, member_status)| is_down(member_status));
+        for (member, _) in up {
+            self.causes().known.remove(&member.name);
+        }
+        self.diagnose_all(down.iter().map(|(member, _)| (*member).clone()), wait);
+        for (member, member_status) in down {
+            member_status.cause = self.causes().known.get(&member.name).cloned();
+        }
+    }
+
+    /// Diagnoses each member on a background thread, because connecting to a machine that is off
+    /// takes too long to wait for.
+    fn diagnose_all(self: &Arc<Self>, down: impl Iterator<Item = Member>, wait: Duration) {
+        let (done, answers) = channel();
+        let mut pending = 0;
+        for member in down {
+            if self.log_in.is_none() || !self.causes().pending.insert(member.name.clone()) {
+                continue;
+            }
+            let (reader, done) = (Arc::clone(self), done.clone());
+            let spawned = thread::Builder::new().name("cause".to_owned()).spawn(move || {
+                let cause = reader.diagnose(&member);
+                let mut causes = reader.causes();
+                causes.pending.remove(&member.name);
+                causes.known.remove(&member.name);
+                causes.known.extend(cause.map(|cause| (member.name, cause)));
+                drop(causes);
+                // The receiver is gone if the answer is late.
+                let _ = done.send(());
+            });
+            pending += usize::from(spawned.is_ok());
+        }
+        let deadline = Instant::now() + wait;
+        for _ in 0..pending {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            if answers.recv_timeout(remaining).is_err() {
+                return;
+            }
+        }
+    }
+
+    fn diagnose(&self, member: &Member) -> Option<DownCause> {
+        let script = evidence::unit_script(&self.cluster);
+        let call =
+            Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
+        let mut host = self.take_host(member).ok()?;
+        let answers = host.run(&[call], &mut |_, _, _| {}).ok()?;
+        self.hosts().insert(member.name.clone(), host);
+        down_cause(&member.name, &Evidence::parse(&self.cluster, member, &answers.first()?.stdout))
+    }
+
+    /// Whether the nodes of the members that `ask` selects have recorded a restore that is not
+    /// finished. Nodes that take longer than `wait` are left out.
+    pub fn has_unfinished_restore(
+        self: &Arc<Self>,
+        status: &Status,
+        wait: Duration,
+        ask: impl Fn(&MemberStatus) -> bool,
+    ) -> bool {
+        let (done, answers) = channel();
+        let pairs = self.cluster.members.iter().zip(&status.members);
+        for (member, _) in pairs.filter(|(_, member_status)| ask(member_status)) {
+            let (reader, member, done) = (Arc::clone(self), member.clone(), done.clone());
+            // A thread that cannot start is like a node that does not answer.
+            let _ = thread::Builder::new().name("restore".to_owned()).spawn(move || {
+                let _ = done.send(reader.last_restore(&member));
+            });
+        }
+        drop(done);
+        let deadline = Instant::now() + wait;
+        let next = || answers.recv_timeout(deadline.saturating_duration_since(Instant::now())).ok();
+        let records = std::iter::from_fn(next).flatten();
+        let latest = records.max_by_key(|record| (record.serial, record.pending.is_none()));
+        latest.is_some_and(|record| record.pending.is_some())
+    }
+
+    fn last_restore(&self, member: &Member) -> Option<RestoreRecord> {
+        let script = Script::new(format!("cat {STATE_DIR}/restored 2>/dev/null\n"));
+        serde_json::from_str(&run_one(self.take_host(member).ok()?.as_mut(), &script).ok()?).ok()
+    }
+
+    /// Reads the end of etcd's journal on a member's node; `None` if it still ends at `cursor`.
+    ///
+    /// # Errors
+    /// A lower-case clause, if the node cannot be reached.
+    pub fn read_journal(
+        &self,
+        name: &MemberName,
+        cursor: &str,
+    ) -> Result<Option<JournalTail>, String> {
+        self.read(name, &journal::script(cursor)).map(|output| JournalTail::parse(&output))
+    }
+
+    /// Runs a read-only script on a member's node, and returns its output.
+    ///
+    /// # Errors
+    /// A lower-case clause, if the node cannot be reached or the script fails.
+    pub fn read(&self, name: &MemberName, script: &Script) -> Result<String, String> {
+        let member = self.cluster.member(name).ok_or("it is not in the cluster file")?;
+        let call =
+            Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
+        let mut host = self.take_host(member).map_err(|error| error.to_string())?;
+        let outputs = host.run(&[call], &mut |_, _, _| {}).map_err(|error| error.to_string())?;
+        self.hosts().insert(name.clone(), host);
+        match outputs.first() {
+            Some(output) if output.status == 0 => Ok(output.stdout.clone()),
+            output => {
+                let reason = output.and_then(|output| output.stderr.lines().last());
+                Err(reason.unwrap_or("its script failed").to_owned())
+            }
+        }
+    }
+
+    /// Polls all members, without diagnosing those that are down.
+    pub fn poll(&self) -> Status {
+        let mut refused = BTreeMap::new();
+        if !self.is_tunneled() {
+            let status = self.query_all(&|member| Ok(self.query_directly(member)?));
+            let any_responded = status.members.iter().any(|member| member.response.is_ok());
+            // A firewall's REJECT looks like a closed port (iptables-extensions(8)).
+            let unreachable = |member: &MemberStatus| {
+                member.fails_with(NoAnswerKind::TimedOut)
+                    || member.fails_with(NoAnswerKind::NotListening)
+            };
+            if any_responded || self.log_in.is_none() || !status.members.iter().any(unreachable) {
+                return status;
+            }
+            let errors =
+                status.members.into_iter().filter_map(|m| Some((m.address, m.response.err()?)));
+            refused.extend(errors.filter(|(_, error)| error.kind != NoAnswerKind::TimedOut));
+        }
+        let status = self.query_all(&|member| {
+            // Monitoring often has no login, and must still see an outage.
+            let direct_error = |error: RequestError| {
+                refused.get(&member.address).cloned().unwrap_or_else(|| error.into())
+            };
+            Ok(self.query_over_ssh(self.take_host(member).map_err(direct_error)?, member)?)
+        });
+        self.tunneled
+            .store(status.members.iter().any(|member| member.response.is_ok()), Ordering::Relaxed);
+        status
+    }
+
+    /// Whether the members last answered over SSH, but not on their client port from this computer.
+    pub fn is_tunneled(&self) -> bool {
+        self.tunneled.load(Ordering::Relaxed)
+    }
+
+    /// Logs in only if the member answers, but its JSON gateway cannot be used.
+    fn query_directly(&self, member: &Member) -> Result<Answer, RequestError> {
+        let endpoint = Endpoint::listed(member, Port::Client, self.vault.listed_members());
+        // On this computer, a loopback address would lead to some other etcd.
+        if endpoint.address.ip() != member.address.ip() {
+            return self.query_over_ssh(self.take_host(member)?, member);
+        }
+        match self.query_one(&mut DirectHost(&self.network), member) {
+            Err(error @ RequestError::Node(HostError::NoRoot(_))) => {
+                self.query_over_ssh(self.take_host(member).map_err(|_| error)?, member)
+            }
+            answer => answer,
+        }
+    }
+
+    /// Queries the members in the cluster file, then any others in etcd's member list.
+    fn query_all(&self, query: &QueryFn<'_>) -> Status {
+        let in_file = &self.cluster.members;
+        let mut status = Status { members: query_in_parallel(in_file, query) };
+        status.exclude_strangers();
+        let unlisted = status.member_list().iter().filter_map(|known| {
+            let address = known.client_urls.iter().find_map(|url| Address::in_url(url))?;
+            let is_in_file = in_file.iter().any(|member| member.address == address);
+            let first = in_file.first().filter(|_| !is_in_file)?;
+            let name = known.name.parse().unwrap_or_else(|_| first.name.clone());
+            Some(Member { name, address, ..first.clone() })
+        });
+        let unlisted: Vec<_> = unlisted.collect();
+        status.members.extend(query_in_parallel(&unlisted, query));
+        for member_status in &mut status.members {
+            member_status.quota_bytes =
+                self.constants().get(&member_status.address).and_then(|known| known.quota_bytes);
+        }
+        status
+    }
+
+    fn query_over_ssh(
+        &self,
+        mut host: Box<dyn Host>,
+        member: &Member,
+    ) -> Result<Answer, RequestError> {
+        let response = self.query_one(host.as_mut(), member);
+        // After any other error, the SSH connection may be broken.
+        if matches!(response, Ok(_) | Err(RequestError::NotListening(_))) {
+            self.hosts().insert(member.name.clone(), host);
+        }
+        response
+    }
+
+    fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<Answer, RequestError> {
+        let identity = identity_for(&self.vault, &member.name)?;
+        let known = self.constants().remove(&member.address);
+        let (seen, readings, quota_bytes) =
+            query_as_client(host, member, identity, known.map(|known| known.version))?;
+        let quota_bytes = known.map_or(quota_bytes, |known| known.quota_bytes);
+        self.constants().insert(member.address, Constants { version: seen.version, quota_bytes });
+        Ok((seen, readings))
+    }
+
+    /// Takes the cached connection to a member's node, or opens a new one.
+    fn take_host(&self, member: &Member) -> Result<Box<dyn Host>, RequestError> {
+        let cached = self.hosts().remove(&member.name);
+        let log_in = || match &self.log_in {
+            Some(log_in) => log_in(member),
+            None => Err(RequestError::TimedOut),
+        };
+        cached.map_or_else(log_in, Ok)
+    }
+
+    fn hosts(&self) -> MutexGuard<'_, BTreeMap<MemberName, Box<dyn Host>>> {
+        self.hosts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn causes(&self) -> MutexGuard<'_, Causes> {
+        self.causes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn constants(&self) -> MutexGuard<'_, BTreeMap<Address, Constants>> {
+        self.constants.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A [`Host`] that dials from this computer, without SSH. It cannot run scripts.
+struct DirectHost<'a>(&'a Network);
+
+impl Host for DirectHost<'_> {
+    fn run(
+        &mut self,
+        _: &[Call<'_>],
+        _: &mut dyn FnMut(usize, Stream, &str),
+    ) -> Result<Vec<ScriptOutput>, HostError> {
+        Err(HostError::NoRoot(
+            "it answers, but has authentication on or its JSON gateway off".to_owned(),
+        ))
+    }
+
+    fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn ByteStream + '_>, HostError> {
+        let connected = self.0.connect(to, TIMEOUT, &Cancel::default()).and_then(|wire| {
+            wire.set_read_timeout(Some(TIMEOUT))?;
+            wire.set_nodelay(true)?;
+            Ok(wire)
+        });
+        match connected {
+            Ok(wire) => Ok(Box::new(wire)),
+            Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {
+                Err(HostError::Unreachable { to, reason: error.to_string() })
+            }
+            Err(_) => Err(HostError::TimedOut { after: TIMEOUT }),
+        }
+    }
+}
+
+type Answer = (MemberSeen, Readings);
+type QueryFn<'a> = dyn Fn(&Member) -> Result<Answer, NoAnswer> + Sync + 'a;
+
+fn query_in_parallel(members: &[Member], query: &QueryFn<'_>) -> Vec<MemberStatus> {
+    thread::scope(|scope| {
+        let threads: Vec<_> =
+            members.iter().map(|member| (member, scope.spawn(move || query(member)))).collect();
+        let answers = threads.into_iter().map(|(member, thread)| {
+            let panicked = |_| Err(NoAnswer::new(NoAnswerKind::Other, "internal error; report it"));
+            let answer = thread.join().unwrap_or_else(panicked);
+            let readings = answer.as_ref().map(|(_, readings)| *readings).unwrap_or_default();
+            let response = answer.map(|(seen, _)| seen);
+            let (name, address) = (member.name.to_string(), member.address);
+            MemberStatus { name, address, response, quota_bytes: None, cause: None, readings }
+        });
+        answers.collect()
+    })
+}

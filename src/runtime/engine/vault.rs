@@ -1,0 +1,278 @@
+//! Holds certificates, keys and files copied from peers in memory during a run.
+
+pub(super) mod archives;
+pub(super) mod old_ca;
+
+use std::{
+    collections::{BTreeMap, btree_map::Entry},
+    io,
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use openssl::error::ErrorStack;
+
+use self::{archives::ArchiveError, old_ca::OldCa};
+use crate::{
+    cluster::{Cluster, Digest, Etcd, Member, MemberName, Secret, etcd::Source},
+    event::observation::KnownMember,
+    logic::{
+        script::{LocalFile, Script},
+        spec::Spec,
+        steps::{ClientFiles, NodeFiles},
+    },
+    pki::{client::Client, files, pem::normalize},
+    runtime::ssh::https::TlsClient,
+};
+
+/// A cluster's file and its TLS files, read once.
+pub struct Vault {
+    spec: Spec,
+    node_files: BTreeMap<MemberName, NodeFiles>,
+    keys: BTreeMap<PathBuf, Secret>,
+    /// Files copied from peers, base64-encoded and keyed by SHA-256.
+    peer_files: Mutex<BTreeMap<String, Secret>>,
+    /// Keyed by the SHA-256 of the CA bundle, the certificate and the key.
+    tls_clients: Mutex<BTreeMap<[String; 3], TlsClient>>,
+    pub(super) old_ca: OldCa,
+    listing: Listing,
+}
+
+/// What `cluster.lock` says about the way to the members. The default is quorate's own setup.
+#[derive(Clone, Debug, Default)]
+pub struct Listing {
+    pub members: Vec<KnownMember>,
+    /// The files in `[tls]` do not exist yet, and the cluster works without them.
+    pub lacks_certificates: bool,
+}
+
+pub(crate) type ReadFile<'a> = dyn Fn(&Path) -> io::Result<Vec<u8>> + 'a;
+
+/// An unusable file. The message follows the prefix "failed to read the certificates: ".
+#[derive(Debug, thiserror::Error)]
+pub enum VaultError {
+    #[error("{what} {}: {error}", path.display())]
+    Unreadable {
+        /// `tls.ca`, `tls.cert` or `tls.key`.
+        what: &'static str,
+        path: PathBuf,
+        error: io::Error,
+    },
+    #[error("{what} {} is not a PEM file: it has no line -----BEGIN …-----", path.display())]
+    NoPem {
+        /// `tls.ca`, `tls.cert` or `tls.key`.
+        what: &'static str,
+        path: PathBuf,
+    },
+    /// The release in the folder of `etcd.source` cannot be used.
+    #[error(transparent)]
+    Archive(#[from] ArchiveError),
+}
+
+impl Vault {
+    /// Reads the CA, and each member's certificate and key.
+    ///
+    /// # Errors
+    /// If a file is unreadable or invalid.
+    pub fn open(spec: &Spec) -> Result<Self, VaultError> {
+        Self::open_with(spec, Listing::default(), &files::read_pem)
+    }
+
+    /// Like [`Self::open`], with the content of each certificate and key from `read`.
+    pub(crate) fn open_with(
+        spec: &Spec,
+        listing: Listing,
+        read: &ReadFile<'_>,
+    ) -> Result<Self, VaultError> {
+        let (cluster, etcd) = (&spec.cluster, &spec.etcd);
+        let mut vault = Self {
+            spec: spec.clone(),
+            node_files: BTreeMap::new(),
+            keys: BTreeMap::new(),
+            peer_files: Mutex::default(),
+            tls_clients: Mutex::default(),
+            old_ca: OldCa::default(),
+            listing,
+        };
+        let archives = match (&etcd.source, etcd.version) {
+            (Source::Folder(folder), Some(version)) => archives::read(folder, version)?,
+            _ => BTreeMap::new(),
+        };
+        let archives = Arc::new(archives);
+        if vault.lacks_certificates() {
+            for Member { name, .. } in &cluster.members {
+                let files = NodeFiles::placeholder(cluster.tls.key_of(name), Arc::clone(etcd));
+                vault
+                    .node_files
+                    .insert(name.clone(), NodeFiles { archives: Arc::clone(&archives), ..files });
+            }
+            return Ok(vault);
+        }
+        let ca = read_pem_string(read, "tls.ca", &cluster.tls.ca)?;
+        let client = vault.read_client_files(read, cluster, etcd)?;
+        for member in &cluster.members {
+            let cert = read_pem_string(read, "tls.cert", &cluster.tls.cert_of(&member.name))?;
+            let path = cluster.tls.key_of(&member.name);
+            let key_file = vault.read_key(read, "tls.key", path, "kubernetes-key.pem")?;
+            let node_files = NodeFiles {
+                ca: ca.clone(),
+                cert,
+                key: key_file,
+                etcd: Arc::clone(etcd),
+                archives: Arc::clone(&archives),
+                client: client.clone(),
+            };
+            vault.node_files.insert(member.name.clone(), node_files);
+        }
+        Ok(vault)
+    }
+
+    /// Whether the nodes' files are only placeholders, which must never be installed.
+    #[must_use]
+    pub fn lacks_certificates(&self) -> bool {
+        self.listing.lacks_certificates
+    }
+
+    /// The member list in `cluster.lock`.
+    #[must_use]
+    pub fn listed_members(&self) -> &[KnownMember] {
+        &self.listing.members
+    }
+
+    /// The whole cluster file.
+    #[must_use]
+    pub fn spec(&self) -> &Spec {
+        &self.spec
+    }
+
+    /// The cluster file's etcd settings.
+    #[must_use]
+    pub fn etcd(&self) -> &Arc<Etcd> {
+        &self.spec.etcd
+    }
+
+    /// Reads the client files, if clients have a separate CA. Nodes use the operator's certificate.
+    fn read_client_files(
+        &mut self,
+        read: &ReadFile<'_>,
+        cluster: &Cluster,
+        etcd: &Etcd,
+    ) -> Result<Option<ClientFiles>, VaultError> {
+        let Some(ca) = &etcd.client_ca else { return Ok(None) };
+        let [cert, key] = Client::Operator.pair(cluster);
+        Ok(Some(ClientFiles {
+            ca: read_pem_string(read, "tls.client_ca", ca)?,
+            cert: read_pem_string(read, "the operator's certificate", &cert)?,
+            key: self.read_key(read, "the operator's key", key, "client-key.pem")?,
+        }))
+    }
+
+    /// Reads and stores a private key. `name` is its file name on the nodes.
+    fn read_key(
+        &mut self,
+        read: &ReadFile<'_>,
+        label: &'static str,
+        path: PathBuf,
+        name: &str,
+    ) -> Result<LocalFile, VaultError> {
+        let key = Secret::new(normalize(&read_pem(read, label, &path)?));
+        let file = LocalFile {
+            path: path.clone(),
+            name: name.to_owned(),
+            bytes: key.reveal().len(),
+            digest: Digest::of(key.reveal()),
+        };
+        self.keys.insert(path, key);
+        Ok(file)
+    }
+
+    /// The files to install on each node.
+    #[must_use]
+    pub fn node_files(&self) -> &BTreeMap<MemberName, NodeFiles> {
+        &self.node_files
+    }
+
+    /// The files to install on a member's node.
+    #[must_use]
+    pub fn files_for(&self, member: &MemberName) -> Option<&NodeFiles> {
+        self.node_files.get(member)
+    }
+
+    /// A member's certificates and private key.
+    #[must_use]
+    pub fn tls(&self, member: &MemberName) -> Option<(&NodeFiles, &Secret)> {
+        let files = self.node_files.get(member)?;
+        Some((files, self.keys.get(&files.key.path)?))
+    }
+
+    /// The client certificate and key for a member's node, if clients have a separate CA.
+    #[must_use]
+    pub fn client(&self, member: &MemberName) -> Option<(&ClientFiles, &Secret)> {
+        let client = self.node_files.get(member)?.client.as_ref()?;
+        Some((client, self.keys.get(&client.key.path)?))
+    }
+
+    /// Returns a cached TLS client: OpenSSL 3 takes milliseconds to parse each key.
+    pub(super) fn tls_client(
+        &self,
+        ca: &str,
+        cert: &str,
+        key: &Secret,
+    ) -> Result<TlsClient, ErrorStack> {
+        let (ca, cert) = (ca.as_bytes(), cert.as_bytes());
+        let digests = [ca, cert, key.reveal()].map(|pem| Digest::of(pem).to_string());
+        let mut clients = self.tls_clients.lock().unwrap_or_else(PoisonError::into_inner);
+        Ok(match clients.entry(digests) {
+            Entry::Occupied(entry) => entry.get().clone(),
+            Entry::Vacant(entry) => entry.insert(TlsClient::new(ca, cert, key)?).clone(),
+        })
+    }
+
+    /// Stores a peer's file as line-wrapped base64. It is a secret because it may contain a proxy
+    /// password.
+    pub fn store_peer_file(&self, file: &LocalFile, content: Secret) {
+        let mut peer_files = self.peer_files.lock().unwrap_or_else(PoisonError::into_inner);
+        peer_files.insert(file.digest.to_string(), content);
+    }
+
+    /// Returns the script to send, with its placeholder replaced by the file's content.
+    #[must_use]
+    pub fn fill_placeholder(&self, script: &Script) -> Secret {
+        let peer_files = self.peer_files.lock().unwrap_or_else(PoisonError::into_inner);
+        let content = script.inline_file.as_ref().and_then(|file| {
+            self.keys.get(&file.path).or_else(|| peer_files.get(file.digest.as_str()))
+        });
+        match (script.split_at_placeholder(), content) {
+            (Some((before, after)), Some(content)) => {
+                let parts = [before.as_bytes(), content.reveal(), after.as_bytes()];
+                let mut bytes = Vec::with_capacity(parts.iter().map(|p| p.len()).sum());
+                for part in parts {
+                    bytes.extend_from_slice(part);
+                }
+                Secret::new(bytes)
+            }
+            _ => Secret::new(script.text.clone().into_bytes()),
+        }
+    }
+}
+
+fn read_pem_string(
+    read: &ReadFile<'_>,
+    label: &'static str,
+    path: &Path,
+) -> Result<String, VaultError> {
+    let bytes = normalize(&read_pem(read, label, path)?);
+    String::from_utf8(bytes).map_err(|_| VaultError::NoPem { what: label, path: path.to_owned() })
+}
+
+fn read_pem(read: &ReadFile<'_>, label: &'static str, path: &Path) -> Result<Vec<u8>, VaultError> {
+    let bytes = read(path).map_err(|error| {
+        let path = path.to_owned();
+        VaultError::Unreadable { what: label, path, error }
+    })?;
+    if bytes.windows(11).any(|window| window == b"-----BEGIN ") {
+        Ok(bytes)
+    } else {
+        Err(VaultError::NoPem { what: label, path: path.to_owned() })
+    }
+}

@@ -1,0 +1,58 @@
+//! The archives of an upstream release in a folder on this computer.
+
+use std::{
+    collections::BTreeMap,
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use crate::{
+    base::sanitize,
+    cluster::{Digest, EtcdVersion},
+    logic::{script::LocalFile, steps::install::tarball},
+};
+
+/// An unusable archive. The message follows the prefix "failed to read the release: ".
+#[derive(Debug, thiserror::Error)]
+pub enum ArchiveError {
+    #[error("{}: {error}", path.display())]
+    Unreadable { path: PathBuf, error: io::Error },
+    /// The checksum does not match the folder's `SHA256SUMS`.
+    #[error(
+        "{} is damaged: its SHA-256 is {actual}, but SHA256SUMS beside it says {expected}. \
+         Download it again",
+        path.display()
+    )]
+    Damaged { path: PathBuf, actual: Digest, expected: String },
+}
+
+/// Finds the archives of `version`, keyed by architecture. A missing archive is an error only
+/// later, on the nodes that need it.
+pub(crate) fn read(
+    folder: &Path,
+    version: EtcdVersion,
+) -> Result<BTreeMap<String, LocalFile>, ArchiveError> {
+    let sums = sanitize::decode(&fs::read(folder.join("SHA256SUMS")).unwrap_or_default());
+    let mut archives = BTreeMap::new();
+    for (arch, _) in tarball::ARCHITECTURES {
+        let name = tarball::archive_name(version, arch);
+        let path = folder.join(&name);
+        let content = match fs::read(&path) {
+            Ok(content) => content,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+            Err(error) => return Err(ArchiveError::Unreadable { path, error }),
+        };
+        let (bytes, digest) = (content.len(), Digest::of(&content));
+        if let Some(expected) = tarball::checksum(&sums, &name)
+            && expected != digest.as_str()
+        {
+            return Err(ArchiveError::Damaged {
+                path,
+                actual: digest,
+                expected: expected.to_owned(),
+            });
+        }
+        archives.insert(arch.to_owned(), LocalFile { path, name, bytes, digest });
+    }
+    Ok(archives)
+}

@@ -1,0 +1,314 @@
+//! Verifies a member by querying etcd through its node's SSH connection.
+
+mod reach;
+
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use serde::de::IgnoredAny;
+
+use super::{
+    config::RunConfig,
+    diagnose::failures,
+    etcd::{
+        RequestError,
+        client::{EtcdClient, MemberDetails},
+        identity::TlsIdentity,
+    },
+    exec::{elapsed_micros, run_all, unix_ms},
+    job::{JobResult, VerifyCheck},
+    vault::Vault,
+};
+use crate::{
+    cluster::{EtcdVersion, Member, MemberName},
+    event::{Observation, RunEvent},
+    logic::{
+        findings::Diagnosis,
+        record::Entry,
+        script::Script,
+        steps::verify::{
+            self, Query,
+            measurement::{FailedRequest, Measurement},
+        },
+        survey::response::{self, RangeResponse},
+    },
+    pki::Bundle,
+    runtime::ssh::{Cancel, Host, HostError, https::TlsFault},
+};
+
+/// How long a ready member may take to learn about all the others.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
+
+/// An etcd that has just started, and that systemd has restarted this often, is in a restart loop.
+const MIN_LOOP_RESTARTS: u32 = 3;
+
+/// The resolution of process start times in `/proc`.
+const CLOCK_TICK: Duration = Duration::from_millis(10);
+
+/// Prints etcd's unit state and uptime. The uptime is the difference between the start times of
+/// etcd and of a new process, both in clock ticks. systemd is not asked while `active_pid` runs.
+pub(super) fn uptime_script(active_pid: Option<u32>) -> Script {
+    Script::builder().args(active_pid).include(include_str!("verify/uptime.sh")).build()
+}
+
+pub struct Verifier {
+    member: Member,
+    others: Vec<Member>,
+    identity: TlsIdentity,
+    /// The certificates on this computer.
+    vault: Arc<Vault>,
+    /// When the run began, in Unix seconds.
+    started_unix: i64,
+}
+
+enum QueryOutcome {
+    Responded,
+    /// The cluster does not accept this certificate yet.
+    CertificateRejected,
+    NoResponse,
+}
+
+type EventSink<'a> = dyn FnMut(Entry) + 'a;
+
+/// A replaceable SSH connection to the member's node.
+pub struct NodeConnection<'a> {
+    pub host: &'a mut Box<dyn Host>,
+    /// Opens a replacement connection. A tunnel that hangs blocks the connection it was opened on.
+    pub reconnect: &'a dyn Fn() -> Option<Box<dyn Host>>,
+    /// The script that prints the uptime of etcd on this node.
+    pub uptime: Script,
+}
+
+impl Verifier {
+    /// Creates a verifier that authenticates with the member's certificate and key.
+    ///
+    /// # Errors
+    /// If the certificate or key is missing or invalid.
+    pub fn new(config: &RunConfig, member: &Member) -> Result<Self, Box<Diagnosis>> {
+        let identity = TlsIdentity::for_member(&config.vault, &member.name)
+            .map_err(|reason| Box::new(failures::unusable_certificate(&member.name, &reason)))?;
+        // Start with the next member, so that each client port is checked by exactly one node.
+        let members = &config.cluster.members;
+        let own_index = members.iter().position(|m| m.name == member.name).unwrap_or_default();
+        let after = members.iter().skip(own_index + 1);
+        let others = after.chain(members.iter().take(own_index)).cloned().collect();
+        let vault = Arc::clone(&config.vault);
+        Ok(Self {
+            member: member.clone(),
+            others,
+            identity,
+            vault,
+            started_unix: config.started_unix,
+        })
+    }
+
+    /// Whether the local copy of the member's certificate has expired.
+    fn local_certificate_expired(&self) -> bool {
+        self.vault.tls(&self.member.name).is_some_and(|(files, key)| {
+            let bundle = Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key);
+            bundle.is_ok_and(|bundle| bundle.ends().is_some_and(|end| end <= self.started_unix))
+        })
+    }
+
+    /// Runs one check. Observations are emitted as events, or stored in `measurement`.
+    ///
+    /// # Errors
+    /// If the SSH connection is lost. An unresponsive member is a finding, not an error.
+    pub fn run_check(
+        &self,
+        check: &VerifyCheck,
+        version: EtcdVersion,
+        mut node: NodeConnection<'_>,
+        cancel: &Cancel,
+        measurement: &mut Measurement,
+        emit: &mut EventSink<'_>,
+    ) -> Result<JobResult, HostError> {
+        match check {
+            VerifyCheck::Member(hash) => {
+                let started_at = Instant::now();
+                let outcome = self.query_until_settled(
+                    version,
+                    node.host.as_mut(),
+                    cancel,
+                    measurement,
+                    emit,
+                )?;
+                if !matches!(outcome, QueryOutcome::CertificateRejected) {
+                    let fetched = self.check_paths(&mut node, hash.as_ref(), cancel, emit)?;
+                    measurement.peer_hash = hash.as_ref().map(|h| h.member.clone()).zip(fetched);
+                }
+                if !matches!(outcome, QueryOutcome::NoResponse) {
+                    let elapsed = started_at.elapsed();
+                    let output = run_all(node.host.as_mut(), &[&node.uptime.text])?.pop();
+                    let unit = output.map(|answer| answer.stdout).unwrap_or_default();
+                    let uptime_ms = uptime(&unit).and_then(|up| i64::try_from(up.as_millis()).ok());
+                    measurement.started_ms = uptime_ms.map(|ms| unix_ms() - ms);
+                    measurement.recent_restarts = recent_restarts(&unit);
+                    if !ran_for(&unit, elapsed) {
+                        let finding = failures::restarted(&self.member.name, &unit);
+                        emit(finding.into());
+                    }
+                }
+                Ok(JobResult::Verified)
+            }
+            VerifyCheck::Write(value) => {
+                let started_at = Instant::now();
+                let value = verify::pad_beyond_mtu(value);
+                let answer = self
+                    .client(version, node.host.as_mut())
+                    .call::<IgnoredAny>(&Query::Write(&value));
+                self.report_outcome(answer.map(|_| JobResult::Written), measurement, emit, |by| {
+                    Observation::Written { by, took_us: elapsed_micros(started_at) }
+                })
+            }
+            VerifyCheck::Read(value) => {
+                let started_at = Instant::now();
+                let value = verify::pad_beyond_mtu(value);
+                let answer =
+                    self.client(version, node.host.as_mut()).call::<RangeResponse>(&Query::Read);
+                let same = answer.as_ref().is_ok_and(|range| range.first_value_is(&value));
+                let done = if same { JobResult::ReadBack } else { JobResult::Failed };
+                self.report_outcome(answer.map(|_| done), measurement, emit, |by| {
+                    Observation::Read { by, same, took_us: elapsed_micros(started_at) }
+                })
+            }
+        }
+    }
+
+    /// Queries the member's state. Retries until it has a leader, serves a linearizable read, and
+    /// lists all other members as started.
+    fn query_until_settled(
+        &self,
+        version: EtcdVersion,
+        host: &mut dyn Host,
+        cancel: &Cancel,
+        measurement: &mut Measurement,
+        emit: &mut EventSink<'_>,
+    ) -> Result<QueryOutcome, HostError> {
+        let started_at = Instant::now();
+        for attempt in 1.. {
+            match self.client(version, host).query(true) {
+                Ok(MemberDetails { observation: seen, metrics, .. }) => {
+                    // The cluster may have more members than the cluster file.
+                    let started = seen.knows.iter().filter(|known| !known.client_urls.is_empty());
+                    let knows_all = started.count() > self.others.len();
+                    let settled = seen.leader.is_some() && seen.reads && knows_all;
+                    if settled || attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT {
+                        let accepted = seen.errors.iter().all(|error| error != response::OLD_CA);
+                        emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
+                        measurement.quota_bytes = metrics.quota_bytes;
+                        measurement.revisions = metrics.revisions;
+                        if let Some((p99_us, samples)) = metrics.fsync {
+                            let node = self.member.name.clone();
+                            let observation = Observation::Fsync { node, p99_us, of: samples };
+                            emit(RunEvent::Seen { what: observation }.into());
+                        }
+                        return Ok(if accepted {
+                            QueryOutcome::Responded
+                        } else {
+                            QueryOutcome::CertificateRejected
+                        });
+                    }
+                }
+                Err(RequestError::Node(error)) if is_fatal(&error) => return Err(error),
+                // Retrying does not help if the member is down.
+                Err(fault) => {
+                    measurement.failure = Some(self.classify(&fault));
+                    return Ok(QueryOutcome::NoResponse);
+                }
+            }
+            if cancel.sleep(RETRY_INTERVAL) {
+                return Err(HostError::Cancelled);
+            }
+        }
+        Ok(QueryOutcome::NoResponse)
+    }
+
+    fn client<'a>(&'a self, version: EtcdVersion, host: &'a mut dyn Host) -> EtcdClient<'a> {
+        EtcdClient { host, member: &self.member, version, identity: &self.identity }
+    }
+
+    fn report_outcome(
+        &self,
+        result: Result<JobResult, RequestError>,
+        measurement: &mut Measurement,
+        emit: &mut EventSink<'_>,
+        seen: impl FnOnce(MemberName) -> Observation,
+    ) -> Result<JobResult, HostError> {
+        match result {
+            Ok(result) => {
+                emit(RunEvent::Seen { what: seen(self.member.name.clone()) }.into());
+                Ok(result)
+            }
+            Err(RequestError::Node(error)) if is_fatal(&error) => Err(error),
+            // etcd's authentication denies access to the key. The final evaluation reports this.
+            Err(fault) if fault.is_permission_denied() => Ok(JobResult::ReadBack),
+            Err(fault) => {
+                measurement.failure = Some(self.classify(&fault));
+                Ok(JobResult::Failed)
+            }
+        }
+    }
+
+    fn classify(&self, error: &RequestError) -> FailedRequest {
+        match error {
+            _ if error.has_expired() => {
+                FailedRequest::Expired { local_copy_too: self.local_certificate_expired() }
+            }
+            RequestError::Certificate { fault: TlsFault::OtherAddress, .. } => {
+                FailedRequest::OtherAddress
+            }
+            _ => FailedRequest::Other(error.to_string()),
+        }
+    }
+}
+
+/// Whether the SSH connection can no longer be used.
+fn is_fatal(error: &HostError) -> bool {
+    matches!(error, HostError::Lost { .. } | HostError::Cancelled)
+}
+
+/// Parses the output of [`uptime_script`].
+fn uptime(unit: &str) -> Option<Duration> {
+    let age = unit.lines().find_map(|line| line.strip_prefix("running for ")?.strip_suffix(" s"));
+    Duration::try_from_secs_f64(age?.parse().ok()?).ok()
+}
+
+/// How often systemd has restarted etcd by itself, if it did so repeatedly and just now.
+fn recent_restarts(unit: &str) -> Option<u32> {
+    let count = unit.lines().find_map(|line| line.strip_prefix("NRestarts=")?.parse().ok())?;
+    (count >= MIN_LOOP_RESTARTS).then_some(count)
+}
+
+fn ran_for(unit: &str, time: Duration) -> bool {
+    uptime(unit).is_some_and(|age| age + CLOCK_TICK >= time)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_single_restart_is_no_loop() {
+        assert_eq!(["NRestarts=3", "NRestarts=1", ""].map(recent_restarts), [Some(3), None, None]);
+    }
+
+    #[test]
+    fn a_short_uptime_reveals_a_restart() {
+        let elapsed = Duration::from_millis(300);
+        for (unit, expected) in [
+            ("ActiveState=active\nrunning for 86400.12 s\n", true),
+            ("ActiveState=active\nrunning for 0.29 s\n", true),
+            ("ActiveState=active\nrunning for 0.1 s\n", false),
+            // etcd is waiting for a quorum.
+            ("ActiveState=activating\nrunning for 0.5 s\n", true),
+            ("ActiveState=failed\n", false),
+            ("", false),
+        ] {
+            assert_eq!(ran_for(unit, elapsed), expected, "{unit}");
+        }
+    }
+}

@@ -1,0 +1,628 @@
+//! One thread per node, which owns the connection and runs one job at a time. A panic in a job
+//! fails only that node.
+
+mod former_member;
+mod node_lock;
+mod output;
+mod peer_copy;
+mod progress;
+mod upload;
+
+use std::{
+    io,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::{
+        Arc,
+        mpsc::{Receiver, RecvTimeoutError, SyncSender},
+    },
+    thread::{self, JoinHandle},
+    time::{Duration, Instant},
+};
+
+use self::{output::TaskOutput, progress::ProgressFilter};
+use super::{
+    config::RunConfig,
+    connector::{Connection, Connector},
+    diagnose::failures,
+    exec::output_lines,
+    job::{Job, JobResult, VerifyCheck},
+    message::Message,
+    observe::{
+        self,
+        examine::{Examination, ProbeCache},
+    },
+    scheduler::manual_step,
+    verify::{self, Verifier},
+};
+use crate::{
+    cluster::{EtcdVersion, Member, MemberName},
+    event::{Intent, Observation, RunEvent, Step, TaskOutcome},
+    logic::{
+        diagnose::{
+            self, LAST_START_LOG,
+            evidence::{self, Evidence},
+        },
+        findings::{self, Diagnosis},
+        record::{Detail, Entry},
+        script::{Script, Task, task::probe_passed},
+        steps::{
+            self, NodeContext, install::tarball::RelayedArchive, start,
+            verify::measurement::Measurement,
+        },
+        survey::inspect,
+    },
+    runtime::ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
+};
+
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
+/// A node fails after this many consecutive lost connections.
+const MAX_DISCONNECTS: u32 = 8;
+/// An average over fewer disk flushes is not meaningful.
+const MIN_FLUSH_SAMPLES: u64 = 100;
+
+pub struct Worker {
+    config: RunConfig,
+    member: Member,
+    connector: Arc<dyn Connector>,
+    cancel: Cancel,
+    /// Cancels downloads and uploads when the run stops.
+    stopping: Cancel,
+    reports: SyncSender<Message>,
+    host: Option<Box<dyn Host>>,
+    verifier: Option<Verifier>,
+    version: Option<EtcdVersion>,
+    /// The etcd process, if another unit than quorate's has started it.
+    foreign_pid: Option<u32>,
+    ever_connected: bool,
+    /// Connections lost since the last job that ended.
+    disconnects: u32,
+    /// When the current job started, excluding the time spent connecting.
+    job_started_at: Instant,
+    tried_release: bool,
+    relayed_archive: Option<RelayedArchive>,
+    last_probe: manual_step::LastProbe,
+    probes: Option<ProbeCache>,
+    lock: node_lock::LockState,
+}
+
+impl Worker {
+    /// Starts the thread; it ends when `jobs` closes.
+    ///
+    /// # Errors
+    /// If a thread cannot be spawned.
+    pub fn spawn(
+        config: RunConfig,
+        member: Member,
+        connector: Arc<dyn Connector>,
+        cancel: Cancel,
+        stopping: Cancel,
+        jobs: Receiver<Job>,
+        reports: SyncSender<Message>,
+    ) -> io::Result<JoinHandle<()>> {
+        let lock = node_lock::LockState::new(&config);
+        let mut worker = Self {
+            config,
+            member,
+            connector,
+            cancel,
+            stopping,
+            reports,
+            host: None,
+            verifier: None,
+            version: None,
+            foreign_pid: None,
+            ever_connected: false,
+            disconnects: 0,
+            job_started_at: Instant::now(),
+            tried_release: false,
+            relayed_archive: None,
+            last_probe: manual_step::LastProbe::default(),
+            probes: None,
+            lock,
+        };
+        thread::Builder::new().name(format!("node-{}", worker.member.name)).spawn(move || {
+            while let Some(job) = worker.next_job(&jobs) {
+                worker.job_started_at = Instant::now();
+                let result = catch_unwind(AssertUnwindSafe(|| worker.run_job(job)));
+                let result =
+                    worker
+                        .track_disconnects(result.unwrap_or_else(|panic| {
+                            connection_lost(panic_message(panic.as_ref()))
+                        }));
+                let node = worker.member.name.clone();
+                // A closed channel means that the program is ending.
+                let took_ms = millis(worker.job_started_at.elapsed());
+                if worker.reports.send(Message::JobFinished(node, result, took_ms)).is_err() {
+                    return;
+                }
+            }
+        })
+    }
+
+    /// Waits for the next job, sending keepalives meanwhile: hardened servers close idle
+    /// connections (`ClientAliveInterval`, `sshd_config(5)`).
+    fn next_job(&mut self, jobs: &Receiver<Job>) -> Option<Job> {
+        loop {
+            match jobs.recv_timeout(KEEP_ALIVE_INTERVAL) {
+                Ok(job) => return Some(job),
+                Err(RecvTimeoutError::Disconnected) => return None,
+                // The next job notices a lost connection, and connects again.
+                Err(RecvTimeoutError::Timeout) => self.keep_alive(),
+            }
+        }
+    }
+
+    /// Counts consecutive lost connections, and stops retrying at the limit.
+    fn track_disconnects(&mut self, result: JobResult) -> JobResult {
+        if matches!(result, JobResult::Disconnected { .. } | JobResult::Refused) {
+            self.host = None;
+        }
+        let JobResult::Disconnected { reason, .. } = result else {
+            self.disconnects = 0;
+            return result;
+        };
+        self.disconnects += 1;
+        let will_retry = self.disconnects < MAX_DISCONNECTS;
+        if !will_retry {
+            self.disconnects = 0;
+        }
+        JobResult::Disconnected { reason, will_retry }
+    }
+
+    fn run_job(&mut self, job: Job) -> JobResult {
+        let failed = match job {
+            Job::Survey { delay, .. } => self.connect(delay),
+            Job::Lock => self.connect(Duration::ZERO),
+            _ => None,
+        };
+        if let Some(failed) = failed {
+            return failed;
+        }
+        if job.is_mutating() || matches!(job, Job::CheckManualStep(..)) {
+            self.probes = None;
+        }
+        let result = match job {
+            Job::Survey { unreachable, hash_revision, .. } => {
+                self.survey(&unreachable, hash_revision)
+            }
+            Job::Lock => self.lock_node(),
+            Job::Unlock => self.unlock_node(),
+            Job::Probe(tasks) => self.probe(&tasks),
+            Job::Apply(task) => self.apply(&task),
+            Job::CheckManualStep(step, tasks) => self.check_manual_step(step, &tasks),
+            Job::Undo(task) => self.undo(&task),
+            Job::FindCopy { to, missing } => self.find_copy(to, missing),
+            Job::Fetch { to, debs } => self.fetch(to, &debs),
+            Job::Verify(check) => self.verify(&check),
+            Job::CollectEvidence { errors } => Ok(self.collect_evidence(&errors)),
+        };
+        result.unwrap_or_else(|error| match error {
+            HostError::Cancelled => JobResult::Cancelled,
+            HostError::Flooded => {
+                let reason = HostError::Flooded.to_string();
+                let finding = failures::survey_failed(&self.member.name, &reason);
+                self.emit(finding);
+                JobResult::Refused
+            }
+            HostError::EtcdLogin(error) => {
+                self.emit(failures::etcd_login(&self.member.name, error));
+                JobResult::Refused
+            }
+            other => connection_lost(other.to_string()),
+        })
+    }
+
+    fn emit(&self, entry: impl Into<Entry>) {
+        // The channel closes only during shutdown.
+        let _ = self.reports.send(Message::Event(entry.into()));
+    }
+
+    /// Connects to the node, if necessary. Returns the reason if that failed.
+    fn connect(&mut self, delay: Duration) -> Option<JobResult> {
+        let connected = self.host.is_some();
+        let wait = if connected { Duration::ZERO } else { reconnect_delay(self.disconnects) };
+        if self.cancel.sleep(wait.max(delay)) {
+            return Some(JobResult::Cancelled);
+        }
+        if connected {
+            return None;
+        }
+        let node = self.member.name.clone();
+        let started_at = Instant::now();
+        self.emit(RunEvent::Connecting { node: node.clone() });
+        match self.connector.connect(&self.member, &self.cancel) {
+            Ok(Connection { host, user, root_method: root, .. }) => {
+                self.host = Some(host);
+                self.lock.held = false;
+                self.ever_connected = true;
+                let (host, took_ms) = (self.member.host(), millis(started_at.elapsed()));
+                self.emit(RunEvent::Connected { node, user, root, host, took_ms });
+                self.job_started_at = Instant::now();
+                None
+            }
+            Err(_) if self.cancel.is_cancelled() => Some(JobResult::Cancelled),
+            // A machine that was reachable earlier may be rebooting.
+            Err(failure) if failure.retryable && self.ever_connected => {
+                Some(connection_lost(failure.reason))
+            }
+            Err(failure) => {
+                self.emit(failure.finding);
+                Some(JobResult::Refused)
+            }
+        }
+    }
+
+    fn survey(
+        &mut self,
+        unreachable: &[MemberName],
+        hash_revision: Option<u64>,
+    ) -> Result<JobResult, HostError> {
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
+        let lock = self.lock.script_for_survey();
+        let (cluster, member) = (&self.config.cluster, &self.member);
+        let etcd = self.config.vault.etcd();
+        let (locked, surveyed) =
+            observe::survey_after(lock.as_ref(), host.as_mut(), cluster, member, etcd)?;
+        if let Some(locked) = &locked
+            && let Some(conflict) = self.wait_for_lock(locked)?
+        {
+            return Ok(conflict);
+        }
+        // A survey taken while another run held the lock is stale.
+        let surveyed = if locked.is_some_and(|locked| locked.status != 0) {
+            let host = self.host.as_mut().ok_or_else(not_connected)?;
+            let etcd = self.config.vault.etcd();
+            observe::survey_after(None, host.as_mut(), &self.config.cluster, &self.member, etcd)?.1
+        } else {
+            surveyed
+        };
+        let mut surveyed = match surveyed {
+            Ok(surveyed) => surveyed,
+            Err(error) => return Ok(connection_lost(format!("the survey {error}"))),
+        };
+        surveyed.inputs.request = Arc::clone(&self.config.request);
+        if let Some((host, files)) =
+            self.host.as_mut().zip(self.config.vault.files_for(&self.member.name))
+        {
+            let known = self.config.known_cluster();
+            let examination = Examination {
+                cluster: &self.config.cluster,
+                member: &self.member,
+                files,
+                vault: Some(&self.config.vault),
+                known: known.as_ref(),
+                unreachable,
+                intent: self.config.intent,
+            };
+            examination.run(host.as_mut(), &mut surveyed, &mut self.probes)?;
+            if let Some(revision) = hash_revision {
+                examination.hash_data(host.as_mut(), &mut surveyed.facts, revision);
+            }
+        }
+        // Test the download only before the first change. Later, the install step reports failures.
+        if self.config.intent == Intent::Up && !self.tried_release {
+            let host = self.host.as_mut().ok_or_else(not_connected)?;
+            observe::check_release_download(
+                host.as_mut(),
+                &self.config.cluster,
+                &self.member,
+                &mut surveyed,
+                &self.stopping,
+            )?;
+            self.tried_release = true;
+            self.relayed_archive = surveyed.inputs.relayed_archive.take();
+        }
+        surveyed.inputs.relayed_archive.clone_from(&self.relayed_archive);
+        self.version = surveyed.facts.installed;
+        let process = surveyed.facts.process.as_ref().filter(|process| process.is_foreign());
+        self.foreign_pid = process.map(|process| process.pid);
+        // The tasks will be new, and have not been checked.
+        self.last_probe = manual_step::LastProbe::default();
+        if let Some(files) = self.config.vault.files_for(&self.member.name) {
+            let (cluster, member) = (&self.config.cluster, &self.member);
+            let node = NodeContext::new(cluster, member, files, &surveyed);
+            let what = Observation::Node(steps::preflight::summarize(&node));
+            let running = surveyed.facts.running.as_ref();
+            let detail = running.map(|own| Detail::Leadership { id: own.id, leader: own.leader });
+            self.emit(Entry { event: RunEvent::Seen { what }, detail: detail.map(Box::new) });
+        }
+        if let Some((count, ms)) =
+            surveyed.facts.flushes.filter(|(count, _)| *count >= MIN_FLUSH_SAMPLES)
+        {
+            let (node, average_us) = (self.member.name.clone(), ms * 1000 / count);
+            self.emit(RunEvent::Seen { what: Observation::Flush { node, average_us } });
+        }
+        Ok(JobResult::Surveyed(Box::new(surveyed)))
+    }
+
+    fn probe(&mut self, tasks: &[Task]) -> Result<JobResult, HostError> {
+        let tasks: Vec<_> = tasks.iter().filter(|task| task.former_member.is_none()).collect();
+        // The survey may have just run the same probes.
+        let recent = |task: &Task| self.probes.as_ref()?.recent_output(task);
+        let recent: Vec<_> = tasks.iter().copied().map(recent).collect();
+        let uncached = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
+        let scripts: Vec<_> = uncached.map(|(task, _)| &task.probe).collect();
+        let fresh =
+            if scripts.is_empty() { Vec::new() } else { self.run(&scripts, &mut |_, _, _| {})? };
+        let mut fresh = fresh.into_iter();
+        let answers = recent.into_iter().map_while(|answer| answer.or_else(|| fresh.next()));
+        let mut completed = Vec::new();
+        let node = &self.member.name;
+        for (task, answer) in tasks.iter().zip(answers) {
+            let passed =
+                answer.status == 0 || !self.config.is_mutating() && probe_passed(answer.status);
+            let (task, probe_output) = (task.id.clone(), output_lines(&answer));
+            self.emit(RunEvent::Probed {
+                node: node.clone(),
+                task: task.clone(),
+                holds: passed,
+                says: probe_output.clone(),
+            });
+            let outcome = if passed {
+                completed.push(task.clone());
+                TaskOutcome::Unchanged
+            } else if self.config.is_mutating() {
+                continue;
+            } else {
+                TaskOutcome::Differs { says: probe_output }
+            };
+            let took_ms = millis(answer.duration);
+            self.emit(RunEvent::TaskEnded { node: node.clone(), task, outcome, took_ms });
+        }
+        Ok(JobResult::Probed(completed))
+    }
+
+    fn apply(&mut self, task: &Task) -> Result<JobResult, HostError> {
+        if let Some(former) = &task.former_member {
+            return Ok(self.apply_on_former_member(task, former));
+        }
+        // A drill can follow a check, which has locked nothing.
+        self.lock.required |= task.id.step == Step::Drill;
+        if let Some(conflict) = self.ensure_locked()? {
+            return Ok(conflict);
+        }
+        let (node, id) = (self.member.name.clone(), task.id.clone());
+        self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
+        let reports = self.reports.clone();
+        let started_at = Instant::now();
+        let mut filter = ProgressFilter::default();
+        let mut output = TaskOutput::new(node.clone(), id.clone(), reports.clone());
+        // Run the change and its probe in one round trip.
+        let answers = self.upload(task).and_then(|()| {
+            self.run(&[&task.change, &task.probe], &mut |index, _, line| {
+                match steps::install::parse_progress(line) {
+                    _ if index > 0 => {}
+                    Some((percent, doing)) if filter.should_emit(percent, &doing) => {
+                        let (node, task) = (node.clone(), id.clone());
+                        let event = RunEvent::Progress { node, task, percent, doing };
+                        let _ = reports.send(Message::Event(event.into()));
+                    }
+                    Some(_) => {}
+                    None => output.push(line),
+                }
+            })
+        });
+        output.finish();
+        let answers = answers.and_then(|mut answers| {
+            if let [change, probe] = answers.as_mut_slice()
+                && change.status == 0
+                && probe.status != 0
+                && task.id.name == start::START_TASK
+            {
+                let scripts = [&start::await_environment(), &task.probe];
+                *probe = self.run(&scripts, &mut |_, _, _| {})?.pop().ok_or_else(not_connected)?;
+            }
+            Ok(answers)
+        });
+        let outcome = match answers.as_deref() {
+            Ok([change, probe]) if change.status == 0 && probe.status == 0 => TaskOutcome::Changed,
+            Ok([change, probe]) => self.explain_failure(task, change, probe, started_at.elapsed()),
+            Ok(_) => return Ok(connection_lost("an answer is missing".to_owned())),
+            Err(HostError::TimedOut { after }) => TaskOutcome::Failed {
+                error: format!("not finished after {} s", after.as_secs()),
+                tail: Vec::new(),
+            },
+            Err(HostError::UploadFailed(reason)) => {
+                TaskOutcome::Failed { error: reason.clone(), tail: Vec::new() }
+            }
+            Err(HostError::Cancelled) => TaskOutcome::Stopped,
+            Err(error) => return Err(error.clone()),
+        };
+        let took_ms = millis(started_at.elapsed());
+        self.emit(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
+        Ok(JobResult::Applied(outcome))
+    }
+
+    /// Builds a failed task's outcome, and emits findings for any known errors in its output.
+    fn explain_failure(
+        &mut self,
+        task: &Task,
+        change: &ScriptOutput,
+        probe: &ScriptOutput,
+        took: Duration,
+    ) -> TaskOutcome {
+        let mut output = output_lines(change);
+        steps::install::apt::drop_outlasted_locks(&task.change, took, &mut output);
+        let error = if change.status == 0 {
+            output.extend(output_lines(probe));
+            "the command succeeded, but the check still fails".to_owned()
+        } else {
+            format!("the command failed with status {}", change.status)
+        };
+        if let Some(finding) = diagnose::task_output::announced_failure(
+            &self.config.cluster.name,
+            &self.member.name,
+            &output,
+        ) {
+            self.emit(finding);
+            return TaskOutcome::Failed { error, tail: Vec::new() };
+        }
+        if task.id.step == Step::Start {
+            // A stack trace can push the fatal error out of the journal's tail.
+            let journal = Script::new(format!(
+                "{}{LAST_START_LOG}[ -z \"$id\" ] || why_ended etcd \"$id\"\n",
+                inspect::FATAL,
+            ));
+            if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {
+                output.extend(answers.iter().flat_map(output_lines));
+            }
+        }
+        // A failed start is explained once all nodes can be compared.
+        if task.id.step != Step::Start {
+            let texts: Vec<_> = output.iter().map(String::as_str).collect();
+            for finding in findings::journal(&self.member.name, &texts) {
+                self.emit(finding);
+            }
+        }
+        if task.id.step == Step::Install {
+            self.resurvey();
+        }
+        // The diagnosis of a start reads its whole log.
+        let kept = if task.id.step == Step::Start { 100 } else { 20 };
+        let tail = output.split_off(output.len().saturating_sub(kept));
+        TaskOutcome::Failed { error, tail }
+    }
+
+    /// Checks what the user has done, and reports what has changed since the last check.
+    fn check_manual_step(&mut self, step: Step, tasks: &[Task]) -> Result<JobResult, HostError> {
+        let mistake_probe = diagnose::common_mistakes::probe(step);
+        let scripts: Vec<_> = tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
+        let answers = self.run(&scripts, &mut |_, _, _| {})?;
+        let node = self.member.name.clone();
+        let (mut first_open, mut output) = (None, Vec::new());
+        for (task, answer) in tasks.iter().zip(&answers) {
+            let (passed, probe_output) = (answer.status == 0, output_lines(answer));
+            first_open = first_open.or((!passed).then(|| task.id.clone()));
+            if self.last_probe.update_task(&task.id, passed, &probe_output) {
+                let (node, task, probe_output) =
+                    (node.clone(), task.id.clone(), probe_output.clone());
+                self.emit(RunEvent::Probed { node, task, holds: passed, says: probe_output });
+            }
+            output.extend(probe_output);
+        }
+        let mistake_probe = answers.get(tasks.len()).map(output_lines).unwrap_or_default();
+        let mistakes = diagnose::common_mistakes::find(
+            &self.config.cluster,
+            &self.member,
+            &output,
+            &mistake_probe,
+        );
+        let mistakes = self.last_probe.update_findings(step, mistakes);
+        let wrong = mistakes.as_ref().map(|all| all.iter().map(Diagnosis::finding).collect());
+        let detail = mistakes.map(|diagnoses| Box::new(Detail::Mistakes { diagnoses }));
+        self.emit(Entry { event: RunEvent::Watched { node, step, wrong }, detail });
+        Ok(JobResult::ManualStepChecked(first_open))
+    }
+
+    fn undo(&mut self, task: &Task) -> Result<JobResult, HostError> {
+        let (node, id, started_at) = (self.member.name.clone(), task.id.clone(), Instant::now());
+        let Some(undo) = &task.undo else { return Ok(JobResult::Undone(TaskOutcome::Unchanged)) };
+        if let Some(conflict) = self.ensure_locked()? {
+            return Ok(conflict);
+        }
+        let mut output = TaskOutput::new(node.clone(), id.clone(), self.reports.clone());
+        let answers = self.run(&[undo], &mut |_, _, line| output.push(line));
+        output.finish();
+        let answers = answers?;
+        let answer = answers.first().ok_or_else(not_connected)?;
+        let outcome = if answer.status == 0 {
+            TaskOutcome::Changed
+        } else {
+            let error = format!("undoing it failed with status {}", answer.status);
+            TaskOutcome::Failed { error, tail: output_lines(answer) }
+        };
+        let (reported, took_ms) = (outcome.clone(), millis(started_at.elapsed()));
+        self.emit(RunEvent::TaskUndone { node, task: id, outcome: reported, took_ms });
+        Ok(JobResult::Undone(outcome))
+    }
+
+    fn verify(&mut self, check: &VerifyCheck) -> Result<JobResult, HostError> {
+        if self.verifier.is_none() {
+            match Verifier::new(&self.config, &self.member) {
+                Ok(verifier) => self.verifier = Some(verifier),
+                Err(finding) => {
+                    self.emit(*finding);
+                    return Ok(JobResult::Failed);
+                }
+            }
+        }
+        let surveyed_pid = self.probes.as_ref().and_then(ProbeCache::active_pid);
+        let uptime = verify::uptime_script(self.foreign_pid.or(surveyed_pid));
+        let (Some(verifier), Some(host)) = (&self.verifier, &mut self.host) else {
+            return Err(not_connected());
+        };
+        let version = self.version.unwrap_or(EtcdVersion::new(3, 5, 0));
+        let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
+        let node = verify::NodeConnection { host, reconnect: &connect, uptime };
+        let mut measurement = Measurement::default();
+        let result = verifier.run_check(
+            check,
+            version,
+            node,
+            &self.cancel,
+            &mut measurement,
+            &mut |event| {
+                let _ = self.reports.send(Message::Event(event));
+            },
+        )?;
+        if matches!(check, VerifyCheck::Member(_)) || measurement.failure.is_some() {
+            let _ = self.reports.send(Message::Measured(self.member.name.clone(), measurement));
+        }
+        Ok(result)
+    }
+
+    /// The verdict does not depend on evidence, so a node that does not answer is just left out.
+    fn collect_evidence(&mut self, errors: &[String]) -> JobResult {
+        let script = evidence::script(&self.config.cluster, &self.member, errors);
+        let output = self.run(&[&script], &mut |_, _, _| {}).ok().and_then(|mut all| all.pop());
+        let parse = |output: &str| Evidence::parse(&self.config.cluster, &self.member, output);
+        JobResult::Evidence(output.map(|output| parse(&output.stdout).into()))
+    }
+
+    fn run(
+        &mut self,
+        scripts: &[&Script],
+        sink: &mut dyn FnMut(usize, Stream, &str),
+    ) -> Result<Vec<ScriptOutput>, HostError> {
+        let texts: Vec<_> = scripts.iter().map(|s| self.config.vault.fill_placeholder(s)).collect();
+        let calls: Vec<_> = scripts
+            .iter()
+            .zip(&texts)
+            .map(|(script, text)| Call {
+                script: text.reveal(),
+                as_root: true,
+                timeout: script.timeout(),
+            })
+            .collect();
+        let answers = self.host.as_mut().ok_or_else(not_connected)?.run(&calls, sink);
+        // After an error the shell is discarded, which releases the lock.
+        self.lock.held &= answers.is_ok();
+        answers
+    }
+}
+
+/// Exponential backoff. The delays add up to about a minute, enough for a reboot.
+fn reconnect_delay(losses: u32) -> Duration {
+    match losses {
+        0 | 1 => Duration::ZERO,
+        n => Duration::from_secs(1 << (n - 2).min(5)),
+    }
+}
+
+fn connection_lost(reason: String) -> JobResult {
+    JobResult::Disconnected { reason, will_retry: true }
+}
+
+fn not_connected() -> HostError {
+    HostError::Lost { reason: "not connected".to_owned() }
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
+    let text = panic.downcast_ref::<&str>().copied();
+    let text = text.or_else(|| panic.downcast_ref::<String>().map(String::as_str));
+    format!("internal error: {}; please report it", text.unwrap_or("no message"))
+}

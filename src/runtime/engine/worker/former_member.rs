@@ -1,0 +1,50 @@
+//! Runs a task on the machine of a member that has left, which has no worker of its own.
+
+use std::time::Instant;
+
+use super::{Worker, millis};
+use crate::{
+    cluster::Member,
+    event::{RunEvent, TaskOutcome},
+    logic::{findings::found, script::Task},
+    runtime::engine::{
+        exec::{output_lines, root_call},
+        job::JobResult,
+    },
+};
+
+impl Worker {
+    /// The member has left either way, so a failure is only a warning.
+    pub(super) fn apply_on_former_member(&self, task: &Task, former: &Member) -> JobResult {
+        let (node, id, started_at) = (self.member.name.clone(), task.id.clone(), Instant::now());
+        self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
+        let (outcome, finding) = match self.run_on(former, task) {
+            Ok(()) => {
+                (TaskOutcome::Changed, found("former-member", None, &[("member", &former.name)]))
+            }
+            Err(reason) => (
+                TaskOutcome::Differs { says: vec![reason.clone()] },
+                found(
+                    "former-member/enabled",
+                    None,
+                    &[("member", &former.name), ("reason", &reason)],
+                ),
+            ),
+        };
+        let took_ms = millis(started_at.elapsed());
+        self.emit(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
+        self.emit(finding);
+        JobResult::Applied(outcome)
+    }
+
+    /// The error is a lower-case clause.
+    fn run_on(&self, former: &Member, task: &Task) -> Result<(), String> {
+        let connection = self.connector.connect(former, &self.cancel);
+        let mut host = connection.map_err(|failure| failure.reason)?.host;
+        let calls = [root_call(&task.change), root_call(&task.probe)];
+        let answers = host.run(&calls, &mut |_, _, _| {}).map_err(|error| error.to_string())?;
+        answers.iter().find(|answer| answer.status != 0).map_or(Ok(()), |failed| {
+            Err(output_lines(failed).pop().unwrap_or_else(|| format!("status {}", failed.status)))
+        })
+    }
+}

@@ -1,0 +1,118 @@
+//! Locks a node before it is changed. If another run has locked it, this one waits a while, and then
+//! fails.
+
+use std::time::Duration;
+
+use super::{Worker, not_connected};
+use crate::{
+    event::RunEvent,
+    logic::{
+        script::Script,
+        steps::node_lock::{Holder, LOCK_TIMEOUT, NodeLock, RETRY_INTERVAL},
+    },
+    runtime::{
+        engine::{config::RunConfig, job::JobResult, node_locks},
+        ssh::{Call, HostError, ScriptOutput},
+    },
+};
+
+/// Two runs that start together may each lock some nodes. The earlier one waits longer, and wins.
+const EARLIER_RUN_TIMEOUT: Duration = Duration::from_secs(30);
+/// An interrupted run may have left apt running, which can take this long.
+const INTERRUPTED_RUN_TIMEOUT: Duration = Duration::from_mins(10);
+const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub(super) struct LockState {
+    lock: NodeLock,
+    /// The run may change the node, so it needs the lock.
+    pub(super) required: bool,
+    /// This connection has the lock.
+    pub(super) held: bool,
+}
+
+impl LockState {
+    pub(super) fn new(config: &RunConfig) -> Self {
+        let required = config.is_mutating() && config.approved;
+        Self { lock: node_locks::identity(config), required, held: false }
+    }
+
+    /// The script that locks the node, if it should run with the survey.
+    pub(super) fn script_for_survey(&self) -> Option<Script> {
+        (self.required && !self.held).then(|| self.lock.acquire())
+    }
+}
+
+fn timeout_for(lock: &NodeLock, holder: &Holder) -> Duration {
+    match holder {
+        Holder { disconnected: true, .. } => INTERRUPTED_RUN_TIMEOUT,
+        Holder { owner: by, .. } if lock.run < by.run => EARLIER_RUN_TIMEOUT,
+        Holder { .. } => LOCK_TIMEOUT,
+    }
+}
+
+impl Worker {
+    /// Keeps the connection and the lock alive.
+    pub(super) fn keep_alive(&mut self) {
+        let Some(host) = &mut self.host else { return };
+        if !self.lock.held {
+            let _ = host.keep_alive();
+            return;
+        }
+        let no_op = Call { script: b"", as_root: true, timeout: KEEP_ALIVE_TIMEOUT };
+        if host.run(&[no_op], &mut |_, _, _| {}).is_err() {
+            // The next job notices, and connects again.
+            self.host = None;
+        }
+    }
+
+    pub(super) fn lock_node(&mut self) -> Result<JobResult, HostError> {
+        self.lock.required = true;
+        Ok(self.ensure_locked()?.unwrap_or(JobResult::Locked))
+    }
+
+    pub(super) fn unlock_node(&mut self) -> Result<JobResult, HostError> {
+        // The lock ends with the connection.
+        if self.host.is_some() {
+            self.run(&[&self.lock.lock.release()], &mut |_, _, _| {})?;
+        }
+        self.lock.held = false;
+        Ok(JobResult::Unlocked)
+    }
+
+    /// Locks the node unless this connection holds the lock. Returns `Some` if locking failed.
+    pub(super) fn ensure_locked(&mut self) -> Result<Option<JobResult>, HostError> {
+        if self.lock.held || !self.lock.required {
+            return Ok(None);
+        }
+        let answers = self.run(&[&self.lock.lock.acquire()], &mut |_, _, _| {})?;
+        self.wait_for_lock(answers.first().ok_or_else(not_connected)?)
+    }
+
+    /// Retries the lock until the timeout, given the first attempt's output. Returns `Some` if
+    /// locking failed.
+    pub(super) fn wait_for_lock(
+        &mut self,
+        first: &ScriptOutput,
+    ) -> Result<Option<JobResult>, HostError> {
+        let (node, lock) = (self.member.name.clone(), self.lock.lock.clone());
+        let mut announced = None;
+        let retry = |holder: &Holder| {
+            let NodeLock { user, host, .. } = &holder.owner;
+            let program =
+                holder.program.iter().map(|name| format!("; its {name} is still running"));
+            let activity = format!("waiting for the run that {user} began on {host}")
+                + &program.collect::<String>();
+            if announced.replace(activity.clone()).as_ref() != Some(&activity) {
+                self.emit(RunEvent::Waiting { node: self.member.name.clone(), doing: activity });
+            }
+            if self.cancel.sleep(RETRY_INTERVAL) {
+                return Err(HostError::Cancelled);
+            }
+            self.run(&[&lock.acquire()], &mut |_, _, _| {})?.pop().ok_or_else(not_connected)
+        };
+        let timeout = |holder: &Holder| timeout_for(&lock, holder);
+        let conflict = node_locks::wait_for_lock(&node, first.clone(), timeout, retry)?;
+        self.lock.held = conflict.is_none();
+        Ok(conflict.map(|finding| JobResult::LockConflict(Box::new(finding))))
+    }
+}

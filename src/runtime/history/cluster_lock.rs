@@ -1,0 +1,152 @@
+//! `cluster.lock`, next to the cluster file: records the ID and members of the existing cluster.
+//!
+//! Without it, a cluster could be mistaken for a new one after its machines lose their disks, or
+//! when the cluster file lists different machines.
+
+use std::{
+    fs,
+    io::{self, ErrorKind, Read},
+    path::{Path, PathBuf},
+};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    base::{atomic_file, sanitize},
+    cluster::{Address, ClusterId, MemberId},
+    event::observation::KnownMember,
+};
+
+const VERSION: u32 = 1;
+/// Each member takes about 150 bytes.
+const MAX_FILE_BYTES: u64 = 1 << 20;
+const HEADER: &str = "# quorate writes this file. Keep it beside the cluster file, also in version control:\n\
+                    # it prevents a second cluster with the same name.\n";
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterLock {
+    version: u32,
+    pub cluster: ClusterId,
+    /// The Raft log index at which the members were listed.
+    pub index: Option<u64>,
+    /// The nodes' highest serial at the last run from this folder. `digest` is the cluster file's
+    /// digest at that time.
+    pub serial: Option<u64>,
+    pub digest: Option<String>,
+    /// The cluster was imported without certificates, because it has none from a CA.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_certificates: bool,
+    pub members: Vec<LockedMember>,
+}
+
+impl ClusterLock {
+    #[must_use]
+    pub fn new(cluster: ClusterId, mut members: Vec<LockedMember>) -> Self {
+        members.sort();
+        Self {
+            version: VERSION,
+            cluster,
+            index: None,
+            serial: None,
+            digest: None,
+            lacks_certificates: false,
+            members,
+        }
+    }
+}
+
+/// An entry of etcd's member list.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct LockedMember {
+    pub name: String,
+    pub id: MemberId,
+    pub peer_urls: Vec<String>,
+    /// Only if the member has other URLs than quorate would give it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub client_urls: Vec<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub learner: bool,
+}
+
+impl From<KnownMember> for LockedMember {
+    fn from(KnownMember { name, id, peer_urls, mut client_urls, learner }: KnownMember) -> Self {
+        let address = peer_urls.iter().find_map(|url| Address::in_url(url));
+        if address.is_some_and(|a| peer_urls == [a.peer_url()] && client_urls == [a.client_url()]) {
+            client_urls.clear();
+        }
+        Self { name, id, peer_urls, client_urls, learner }
+    }
+}
+
+impl From<LockedMember> for KnownMember {
+    fn from(LockedMember { name, id, peer_urls, client_urls, learner }: LockedMember) -> Self {
+        Self { id, name, peer_urls, client_urls, learner }
+    }
+}
+
+/// Returns the lock file's path: `prod.lock` for `prod.toml`.
+#[must_use]
+pub fn lock_path(cluster_file: &Path) -> PathBuf {
+    cluster_file.with_extension("lock")
+}
+
+/// Reads the lock file next to a cluster file, if there is one.
+///
+/// # Errors
+/// If the lock file is unreadable, malformed or from a newer version.
+pub fn read(cluster_file: &Path) -> io::Result<Option<ClusterLock>> {
+    let file = match fs::File::open(lock_path(cluster_file)) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        file => file?,
+    };
+    let mut bytes = Vec::new();
+    file.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;
+    let lock: ClusterLock = toml::from_str(&sanitize::text(&sanitize::decode(&bytes)))
+        .map_err(|error| io::Error::other(error.message().to_owned()))?;
+    if lock.version > VERSION {
+        return Err(io::Error::other("a newer quorate wrote it"));
+    }
+    Ok(Some(lock))
+}
+
+/// Replaces the lock file next to a cluster file. `None` removes it.
+///
+/// # Errors
+/// If the folder cannot be written.
+pub fn write(cluster_file: &Path, lock: Option<&ClusterLock>) -> io::Result<()> {
+    let path = lock_path(cluster_file);
+    let Some(lock) = lock else { return fs::remove_file(path) };
+    let text = toml::to_string(lock).map_err(io::Error::other)?;
+    atomic_file::write(&path, format!("{HEADER}{text}").as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cluster_is_remembered_until_it_is_reset() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("cluster.toml");
+        assert_eq!(read(&file).unwrap(), None);
+        let member = LockedMember {
+            id: MemberId(0x8e9e_05c5_2164_694d),
+            name: "n1".to_owned(),
+            peer_urls: vec!["https://10.0.0.1:2380".to_owned()],
+            client_urls: Vec::new(),
+            learner: false,
+        };
+        let lock = ClusterLock::new(ClusterId(0xcdf8_1819_4e3a_8c32), vec![member]);
+        write(&file, Some(&lock)).unwrap();
+        let text = fs::read_to_string(lock_path(&file)).unwrap();
+        let version_1 = "version = 1\ncluster = \"cdf818194e3a8c32\"\n\n[[members]]\nname = \"n1\"\n\
+                         id = \"8e9e05c52164694d\"\npeer_urls = [\"https://10.0.0.1:2380\"]\n";
+        assert_eq!(text, format!("{HEADER}{version_1}"));
+        assert_eq!(read(&file).unwrap(), Some(lock));
+
+        write(&file, None).unwrap();
+        assert_eq!(read(&file).unwrap(), None);
+        fs::write(lock_path(&file), version_1.replace("version = 1", "version = 2")).unwrap();
+        assert_eq!(read(&file).unwrap_err().to_string(), "a newer quorate wrote it");
+    }
+}

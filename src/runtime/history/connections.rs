@@ -1,0 +1,127 @@
+//! The applications that `quorate connect` has written files for, in a file beside the cluster file.
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    base::{atomic_file, sanitize},
+    logic::connect::{Client, Connection},
+};
+
+const HEADER: &str = "# Written by `quorate connect`, so that `quorate status` can warn before a certificate expires.\n\n";
+
+/// Entries stay TOML values, so that those of a newer quorate survive.
+#[derive(Default, Serialize, Deserialize)]
+struct ClientsFile {
+    #[serde(default)]
+    clients: Vec<toml::Value>,
+}
+
+#[must_use]
+pub fn path(cluster_file: &Path) -> PathBuf {
+    cluster_file.with_extension("clients")
+}
+
+/// Returns the connections, with absolute folders.
+///
+/// # Errors
+/// If the file exists, but cannot be read. The message names it.
+pub fn read(cluster_file: &Path) -> io::Result<Vec<Connection>> {
+    let known = load(cluster_file)?.clients.into_iter().filter_map(|entry| parse(&entry));
+    Ok(known
+        .map(|known| Connection { folder: base(cluster_file).join(&known.folder), ..known })
+        .collect())
+}
+
+/// Adds the connection, or replaces the one of the same client.
+///
+/// # Errors
+/// If the file cannot be read or written. The message names it.
+pub fn remember(cluster_file: &Path, connection: &Connection) -> io::Result<()> {
+    // A relative folder is still right in another copy of the cluster's folder.
+    let folder = connection.folder.strip_prefix(base(cluster_file)).unwrap_or(&connection.folder);
+    let entry =
+        toml::Value::try_from(Connection { folder: folder.to_owned(), ..connection.clone() });
+    let entry = entry.map_err(|error| describe(cluster_file, &error))?;
+    let mut file = load(cluster_file)?;
+    match file.clients.iter_mut().find(|known| is_of(known, &connection.client)) {
+        Some(known) if *known == entry => return Ok(()),
+        Some(known) => *known = entry,
+        None => file.clients.push(entry),
+    }
+    store(cluster_file, &file)
+}
+
+/// # Errors
+/// See [`remember`].
+pub fn forget(cluster_file: &Path, client: &Client) -> io::Result<()> {
+    let mut file = load(cluster_file)?;
+    file.clients.retain(|known| !is_of(known, client));
+    store(cluster_file, &file)
+}
+
+fn parse(entry: &toml::Value) -> Option<Connection> {
+    let known: Connection = entry.clone().try_into().ok()?;
+    let texts = [known.folder.to_str()?, known.install_dir.as_deref().unwrap_or_default()];
+    // quorate records no path with a control character.
+    (!texts.concat().contains(char::is_control)).then_some(known)
+}
+
+fn is_of(entry: &toml::Value, client: &Client) -> bool {
+    parse(entry).is_some_and(|known| known.client == *client)
+}
+
+fn base(cluster_file: &Path) -> &Path {
+    cluster_file.parent().unwrap_or(Path::new("/"))
+}
+
+fn load(cluster_file: &Path) -> io::Result<ClientsFile> {
+    match fs::read(path(cluster_file)) {
+        Ok(bytes) => toml::from_str(&sanitize::decode(&bytes))
+            .map_err(|error| describe(cluster_file, &error.message())),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(ClientsFile::default()),
+        Err(error) => Err(describe(cluster_file, &error)),
+    }
+}
+
+fn store(cluster_file: &Path, file: &ClientsFile) -> io::Result<()> {
+    let text = toml::to_string(file).map_err(|error| describe(cluster_file, &error))?;
+    atomic_file::write(&path(cluster_file), format!("{HEADER}{text}").as_bytes())
+        .map_err(|error| describe(cluster_file, &error))
+}
+
+fn describe(cluster_file: &Path, error: &dyn std::fmt::Display) -> io::Error {
+    let error = sanitize::line(error.to_string().as_bytes());
+    io::Error::other(format!("{}: {error}", path(cluster_file).display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logic::spec::Application;
+
+    #[test]
+    fn entries_move_with_their_folder_and_unknown_ones_survive() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("cluster.toml");
+        let text = "[[clients]]\nkind = 'later'\n\n\
+                    [[clients]]\nkind = 'patroni'\nname = 'db'\nfolder = 'pg'\nexpires_unix = 7\nlater = 1\n";
+        fs::write(path(&file), text).unwrap();
+        let [patroni] = &read(&file).unwrap()[..] else { panic!("one entry") };
+        assert_eq!(
+            (patroni.client.label(), &patroni.folder),
+            ("patroni-db".into(), &dir.path().join("pg"))
+        );
+
+        let k3s = Connection { client: Application::K3s.into(), ..patroni.clone() };
+        remember(&file, &k3s).unwrap();
+        forget(&file, &patroni.client).unwrap();
+        assert_eq!(read(&file).unwrap(), [k3s]);
+        let text = fs::read_to_string(path(&file)).unwrap();
+        assert!(text.contains("kind = \"later\"") && text.contains("folder = \"pg\""), "{text}");
+    }
+}

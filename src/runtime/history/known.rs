@@ -1,0 +1,48 @@
+//! Maps the names of previously used clusters to their cluster files.
+
+use std::{
+    fs,
+    io::{self, Read},
+    path::{Path, PathBuf},
+};
+
+use super::paths::state_dir;
+use crate::{
+    base::{atomic_file, sanitize},
+    cluster::ClusterName,
+};
+
+/// `PATH_MAX` on Linux.
+const MAX_PATH_BYTES: u64 = 4096;
+
+/// Records the path of a cluster's file.
+///
+/// # Errors
+/// If the state directory cannot be written.
+pub fn remember(name: &ClusterName, file: &Path) -> io::Result<()> {
+    let dir = state_dir()?.join("clusters");
+    fs::create_dir_all(&dir)?;
+    atomic_file::write(&dir.join(name.as_str()), file.to_string_lossy().as_bytes())
+}
+
+/// Returns the path of a known cluster's file.
+#[must_use]
+pub fn file_of(name: &str) -> Option<PathBuf> {
+    let name: ClusterName = name.parse().ok()?;
+    let file = fs::File::open(state_dir().ok()?.join("clusters").join(name.as_str())).ok()?;
+    let mut text = String::new();
+    file.take(MAX_PATH_BYTES).read_to_string(&mut text).ok()?;
+    let path = text.trim_end();
+    // quorate never records a path that needs sanitizing, so reject one that does.
+    (sanitize::line(path.as_bytes()) == path).then(|| PathBuf::from(path))
+}
+
+/// Returns every known cluster with the path of its file.
+#[must_use]
+pub fn all() -> Vec<(ClusterName, PathBuf)> {
+    let Ok(files) = state_dir().and_then(|dir| fs::read_dir(dir.join("clusters"))) else {
+        return Vec::new();
+    };
+    let names = files.flatten().filter_map(|file| file.file_name().to_str()?.parse().ok());
+    names.filter_map(|name: ClusterName| Some((name.clone(), file_of(name.as_str())?))).collect()
+}

@@ -1,0 +1,53 @@
+//! Reads a cluster's most recent run from its logs.
+
+use std::{
+    fs::{self, File},
+    io::{BufRead, BufReader},
+    path::Path,
+};
+
+use super::{paths::state_dir, run_log_reader};
+use crate::{cluster::ClusterName, logic::run_view::RunView};
+
+/// Returns the final state of the cluster's most recent run, if any.
+#[must_use]
+pub fn last_run(cluster: &ClusterName) -> Option<RunView> {
+    let dir = state_dir().ok()?.join("runs").join(cluster.as_str());
+    let files = fs::read_dir(dir).ok()?.flatten().map(|file| file.path());
+    // Names start with a timestamp. Another log from the same second gets the suffix `-2`.
+    let mut logs: Vec<_> = files.filter(|f| f.extension().is_some_and(|e| e == "ndjson")).collect();
+    logs.sort_by_key(|log| log.file_stem().map(ToOwned::to_owned));
+    logs.iter().rev().find_map(|log| replay(log))
+}
+
+/// Folds a log into a state, stopping at the first unreadable line.
+fn replay(log: &Path) -> Option<RunView> {
+    let mut state = RunView::default();
+    for line in BufReader::new(File::open(log).ok()?).lines() {
+        let Some(record) = line.ok().and_then(|line| run_log_reader::parse_event(&line)) else {
+            break;
+        };
+        state.apply(&record);
+    }
+    state.started.is_some().then_some(state)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_truncated_log_gives_a_partial_state() {
+        let dir = tempfile::tempdir().unwrap();
+        let complete = include_str!("../../../tests/screens/healthy.ndjson");
+        let (log, truncated) = (dir.path().join("a.ndjson"), dir.path().join("b.ndjson"));
+        fs::write(&log, complete).unwrap();
+        fs::write(&truncated, complete.get(..complete.len() / 2).unwrap()).unwrap();
+        assert!(replay(&log).is_some_and(|state| state.ended.is_some()));
+        assert!(
+            replay(&truncated).is_some_and(|state| state.ended.is_none() && state.nodes.len() == 5)
+        );
+        fs::write(&truncated, "not a log\n").unwrap();
+        assert!(replay(&truncated).is_none());
+    }
+}

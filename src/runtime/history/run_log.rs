@@ -1,0 +1,188 @@
+//! Writes the run log: every event of a run, as one JSON object per line.
+//!
+//! Every run is logged, so replays, exports and reports need no explicit recording. Events contain
+//! no secrets, so neither does the log. A log can have several runs, one after the other.
+
+use std::{
+    fs::{self, File, OpenOptions},
+    io::{self, BufWriter, Write},
+    os::unix::fs::OpenOptionsExt,
+    path::{Path, PathBuf},
+    time::Instant,
+};
+
+use super::paths::state_dir;
+use crate::{cluster::ClusterName, event::RunEvent, logic::record::Record};
+
+/// Beyond this size, output and progress events are dropped. A long run takes less than 10 MB.
+const SOFT_LIMIT_BYTES: u64 = 64 << 20;
+/// Beyond this size, only the run's verdict and end are written.
+const HARD_LIMIT_BYTES: u64 = SOFT_LIMIT_BYTES + (16 << 20);
+/// Logged once, on reaching the soft limit.
+const TRUNCATION_NOTICE: &str =
+    "This log has reached 64 MB: from here on it leaves out what nodes say.";
+
+/// A run log that is being written.
+pub struct RunLog {
+    out: BufWriter<File>,
+    path: PathBuf,
+    /// Bytes written so far.
+    bytes: u64,
+    /// The first run's start: when it was written, and its `at`.
+    origin: Option<(Instant, String)>,
+    /// The start of the current run, on the log's clock.
+    offset_ms: u64,
+    /// The time of the last event, on the log's clock.
+    last_ms: u64,
+}
+
+impl RunLog {
+    fn new(file: File, path: PathBuf) -> Self {
+        Self { out: BufWriter::new(file), path, bytes: 0, origin: None, offset_ms: 0, last_ms: 0 }
+    }
+
+    /// Creates the log for a run on `cluster`. `started_at` is RFC 3339 in UTC.
+    ///
+    /// # Errors
+    /// If the state directory cannot be written.
+    pub fn create(cluster: &ClusterName, started_at: &str) -> io::Result<Self> {
+        let dir = state_dir()?.join("runs").join(cluster.as_str());
+        fs::create_dir_all(&dir)?;
+        let stem: String = started_at.chars().filter(|c| !matches!(c, '-' | ':')).collect();
+        // Two runs may begin in the same second.
+        for nth in 1..100 {
+            let number = if nth == 1 { String::new() } else { format!("-{nth}") };
+            let path = dir.join(format!("{stem}{number}.ndjson"));
+            match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
+                Ok(file) => return Ok(Self::new(file, path)),
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Err(io::Error::other(format!(
+            "{} already has too many logs from this second",
+            dir.display()
+        )))
+    }
+
+    #[must_use]
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Appends and flushes an event, so that a killed process leaves a log that is intact up to its
+    /// last line.
+    ///
+    /// # Errors
+    /// If writing to the file fails.
+    pub fn write(&mut self, event: &Record) -> io::Result<()> {
+        if self.bytes >= SOFT_LIMIT_BYTES && !is_essential(&event.event)
+            || self.bytes >= HARD_LIMIT_BYTES && !is_final(event)
+        {
+            return Ok(());
+        }
+        let event = self.restamp(event.clone());
+        let line = serde_json::to_vec(&event)?;
+        let was_full = self.bytes >= SOFT_LIMIT_BYTES;
+        self.append(&line)?;
+        if !was_full && self.bytes >= SOFT_LIMIT_BYTES {
+            let mark =
+                Record::new(event.ms, RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() });
+            self.append(&serde_json::to_vec(&mark)?)?;
+        }
+        self.out.flush()
+    }
+
+    /// Moves an event from its run's clock to the log's.
+    fn restamp(&mut self, Record { ms, mut event, detail }: Record) -> Record {
+        if let RunEvent::RunStarted(started) = &mut event {
+            if let Some((origin, at)) = &self.origin {
+                let elapsed = u64::try_from(origin.elapsed().as_millis()).unwrap_or_default();
+                // Readers tell a later run from a second log by its time.
+                self.offset_ms = elapsed.max(self.last_ms + 1);
+                started.at.clone_from(at);
+            } else {
+                self.origin = Some((Instant::now(), started.at.clone()));
+            }
+        }
+        self.last_ms = self.offset_ms.saturating_add(ms);
+        Record { ms: self.last_ms, event, detail }
+    }
+
+    fn append(&mut self, line: &[u8]) -> io::Result<()> {
+        self.out.write_all(line)?;
+        self.out.write_all(b"\n")?;
+        self.bytes += u64::try_from(line.len()).unwrap_or(u64::MAX).saturating_add(1);
+        Ok(())
+    }
+}
+
+/// Whether `event` is still logged beyond the soft limit.
+fn is_essential(event: &RunEvent) -> bool {
+    !matches!(event, RunEvent::Output { .. } | RunEvent::Progress { .. } | RunEvent::Watched { .. })
+}
+
+fn is_final(event: &Record) -> bool {
+    matches!(event.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        event::{Ended, Step, TaskId},
+        logic::run_view::RunView,
+        runtime::history::run_log_reader::RunLogReader,
+    };
+
+    #[test]
+    fn a_later_run_continues_the_log_and_replaces_the_state() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("run.ndjson");
+        let mut log = RunLog::new(File::create(&path).unwrap(), path.clone());
+        let setup = include_str!("../../../tests/screens/healthy.ndjson");
+        let repair = include_str!("../../../tests/stored-by-7119d78/repair.ndjson");
+        for line in setup.lines().chain(repair.lines()) {
+            log.write(&serde_json::from_str(line).unwrap()).unwrap();
+        }
+        let reader = RunLogReader::open(&path).unwrap();
+        assert_eq!(reader.notes(), Vec::<String>::new());
+        let events: Vec<_> = reader.events(0).map(Result::unwrap).collect();
+        assert_eq!(events.len(), setup.lines().count() + repair.lines().count());
+        let mut played = RunView::default();
+        for (index, record) in events.iter().enumerate() {
+            played.apply(record);
+            if let RunEvent::RunStarted(started) = &record.event {
+                assert_eq!((&started.at, played.ended), (&reader.started().at, None));
+            }
+            if index % 9 == 0 && events.get(index + 1).is_none_or(|next| next.ms > record.ms) {
+                assert!(reader.state_at(record.ms) == played, "at {}", record.ms);
+            }
+        }
+        let ends = reader.chapters().iter().filter(|chapter| chapter.key == "end");
+        assert_eq!(ends.count(), 2);
+    }
+
+    #[test]
+    fn a_full_log_notes_the_truncation_and_keeps_the_final_event() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("run.ndjson");
+        let mut log = RunLog::new(File::create(&path).unwrap(), path.clone());
+        let (node, task) = ("n1".parse().unwrap(), TaskId::new(Step::Install, "packages"));
+        let lines = vec!["x".repeat(1 << 20)];
+        let flood = RunEvent::Output { node, task, lines, left_out: 0 };
+        for ms in 0..200 {
+            log.write(&Record::new(ms, flood.clone())).unwrap();
+        }
+        log.write(&Record::new(200, RunEvent::Ready)).unwrap();
+        let end = RunEvent::RunEnded { ended: Ended::Well };
+        log.write(&Record::new(201, end.clone())).unwrap();
+        assert!(fs::metadata(&path).unwrap().len() < SOFT_LIMIT_BYTES + (2 << 20));
+        let text = fs::read_to_string(&path).unwrap();
+        let last: Vec<Record> =
+            text.lines().rev().take(3).map(|line| serde_json::from_str(line).unwrap()).collect();
+        let mark = RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() };
+        let last: Vec<_> = last.into_iter().map(|record| record.event).collect();
+        assert_eq!(last, [end, RunEvent::Ready, mark]);
+    }
+}

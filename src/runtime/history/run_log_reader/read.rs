@@ -1,0 +1,55 @@
+//! Parses untrusted log lines into events.
+
+use serde::Deserialize;
+
+use crate::{base::sanitize, event::RunEvent, logic::record::Record};
+
+/// Ten years. A later timestamp is corrupt. Because time is kept monotonic, accepting it would
+/// shift every following event.
+const MAX_RUN_MS: u64 = 10 * 365 * 86_400_000;
+
+/// The fields common to all versions of the format.
+#[derive(Deserialize)]
+struct Envelope {
+    ms: u64,
+    event: EventHeader,
+}
+
+#[derive(Deserialize)]
+struct EventHeader {
+    is: String,
+    format: Option<u32>,
+    quorate: Option<String>,
+}
+
+/// Parses a line. An event with an unknown name or shape becomes [`RunEvent::Unknown`]. Returns
+/// `None` if the line is not an event.
+pub(in crate::runtime::history) fn event(line: &[u8]) -> Option<Record> {
+    let sanitized;
+    let line = if sanitize::may_need_sanitizing(line) {
+        let value = sanitize::json(serde_json::from_slice(line).ok()?);
+        sanitized = serde_json::to_vec(&value).ok()?;
+        &sanitized
+    } else {
+        line
+    };
+    let as_unknown = || {
+        let Envelope { ms, .. } = serde_json::from_slice(line).ok()?;
+        Some(Record::new(ms, RunEvent::Unknown))
+    };
+    serde_json::from_slice(line)
+        .ok()
+        .or_else(as_unknown)
+        .filter(|record| is_plausible_time(record.ms))
+}
+
+pub(super) fn is_plausible_time(ms: u64) -> bool {
+    ms <= MAX_RUN_MS
+}
+
+/// Returns the format number and quorate version from a start event, or `None` for any other line.
+pub(super) fn format(line: &[u8]) -> Option<(u32, String)> {
+    let Envelope { event, .. } = serde_json::from_slice(line).ok()?;
+    let format = event.format.filter(|_| event.is == "run_started")?;
+    Some((format, sanitize::truncated_line(&event.quorate.unwrap_or_default(), 40)))
+}

@@ -1,0 +1,158 @@
+//! Splits logs into their runs, and finds the runs that belong to one lab.
+//!
+//! All runs of one visit to the screen share a log and its clock, such as a fault and its repair.
+
+use std::{collections::BTreeMap, ffi::OsStr, fs, path::Path, time::Duration};
+
+use jiff::Timestamp;
+
+use super::run_log_reader::RunLogReader;
+use crate::{
+    event::{Ended, Intent, Observation, RunEvent, RunStarted},
+    logic::{record::Record, run_view::RunView},
+};
+
+/// One run, timed from its own start.
+#[derive(Clone, Debug)]
+pub struct Run {
+    /// As announced, with the IDs that the cluster file predicts.
+    pub started: RunStarted,
+    pub events: Vec<Record>,
+    /// The final state.
+    pub state: RunView,
+}
+
+impl Run {
+    /// The time `ms` milliseconds into the run; `None` if the log has no valid start time.
+    #[must_use]
+    pub fn time(&self, ms: u64) -> Option<Timestamp> {
+        add_ms(&self.started.at, ms)
+    }
+
+    #[must_use]
+    pub fn succeeded(&self) -> bool {
+        matches!(self.state.ended, Some(Ended::Well | Ended::WithFindings))
+    }
+
+    /// Whether the run removed the cluster.
+    #[must_use]
+    pub fn is_reset(&self) -> bool {
+        self.started.intent == Intent::Reset && self.succeeded()
+    }
+
+    /// Whether the first survey found nothing of etcd on any node.
+    pub(super) fn began_on_fresh_nodes(&self) -> bool {
+        let mut fresh = BTreeMap::new();
+        for record in &self.events {
+            if let RunEvent::Seen { what: Observation::Node(seen) } = &record.event {
+                fresh.entry(&seen.node).or_insert(seen.there.is_empty());
+            }
+        }
+        fresh.values().filter(|is_fresh| **is_fresh).count() == self.started.members.len()
+    }
+
+    /// Compares tokens and addresses, because clusters can share a name, and IDs can change.
+    #[must_use]
+    pub fn has_same_cluster(&self, other: &RunStarted) -> bool {
+        let is_shared = |address| other.members.iter().any(|m| m.address == address);
+        self.started.token == other.token
+            && self.started.members.iter().any(|member| is_shared(member.address))
+    }
+}
+
+fn add_ms(at: &str, ms: u64) -> Option<Timestamp> {
+    at.parse::<Timestamp>().ok()?.checked_add(Duration::from_millis(ms)).ok()
+}
+
+/// Splits events into runs, oldest first.
+#[must_use]
+pub fn split(events: &[Record]) -> Vec<Run> {
+    let mut runs: Vec<Run> = Vec::new();
+    let mut start_ms = 0;
+    for Record { ms, event, detail } in events {
+        let mut event = event.clone();
+        if let RunEvent::RunStarted(started) = &mut event {
+            start_ms = if runs.is_empty() { 0 } else { *ms };
+            if let Some(time) = add_ms(&started.at, start_ms) {
+                started.at = time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+            }
+            let started = started.clone();
+            runs.push(Run { started, events: Vec::new(), state: RunView::default() });
+        }
+        if let Some(run) = runs.last_mut() {
+            let record = Record { ms: ms.saturating_sub(start_ms), event, detail: detail.clone() };
+            run.state.apply(&record);
+            run.events.push(record);
+        }
+    }
+    runs
+}
+
+/// Reads the runs of `log` and of the older logs beside it, newest first. Skips unreadable logs.
+pub fn newest_first(log: &Path) -> impl Iterator<Item = Run> + use<> {
+    let files = log.parent().and_then(|dir| fs::read_dir(dir).ok()).into_iter().flatten();
+    let mut logs: Vec<_> = files.flatten().map(|file| file.path()).collect();
+    // Names start with a timestamp. Another log from the same second gets the suffix `-2`.
+    logs.retain(|other| {
+        other.extension() == Some(OsStr::new("ndjson")) && other.file_stem() <= log.file_stem()
+    });
+    logs.sort_by(|a, b| b.file_stem().cmp(&a.file_stem()));
+    logs.into_iter().filter_map(|log| RunLogReader::open(&log).ok()).flat_map(|reader| {
+        let events: Vec<_> = reader.events(0).map_while(Result::ok).collect();
+        split(&events).into_iter().rev()
+    })
+}
+
+/// Selects the newest run's lab, oldest first: the runs on its cluster since the machines were
+/// fresh, or since the cluster was last reset.
+pub fn lab(mut newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
+    let mut lab: Vec<_> = newest_first.next().into_iter().collect();
+    while lab.last().is_some_and(|oldest| !oldest.began_on_fresh_nodes()) {
+        let is_related =
+            |run: &Run| lab.first().is_some_and(|newest| run.has_same_cluster(&newest.started));
+        let Some(run) = newest_first.find(is_related).filter(|run| !run.is_reset()) else { break };
+        lab.push(run);
+    }
+    lab.reverse();
+    lab
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SETUP: &str = include_str!("../../../tests/screens/healthy.ndjson");
+    const CHECK: &str = include_str!("../../../tests/screens/agrees.ndjson");
+
+    #[test]
+    fn a_later_run_in_a_log_is_timed_from_its_own_start() {
+        let first: Vec<Record> = SETUP.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
+        let second = first.iter().map(|s| Record { ms: s.ms + 90_000, ..s.clone() });
+        let runs = split(&first.iter().cloned().chain(second).collect::<Vec<_>>());
+        assert_eq!(runs.len(), 2);
+        assert_eq!(runs[1].state.judged_ms, runs[0].state.judged_ms);
+        assert_eq!(runs[1].time(0), runs[0].time(90_000));
+    }
+
+    #[test]
+    fn a_lab_reaches_back_to_fresh_machines_or_a_reset_and_skips_other_clusters() {
+        let check = &CHECK.replace(r#""there":[]"#, r#""there":["etcd is running"]"#)[..];
+        let reset = check.replace(r#""intent":"check""#, r#""intent":"reset""#);
+        let other = check.replace("198.18.", "198.19.");
+        for (logs, expected) in [
+            (vec![SETUP, check, check], vec![Intent::Up, Intent::Check, Intent::Check]),
+            (vec![SETUP, check, SETUP, check], vec![Intent::Up, Intent::Check]),
+            (vec![SETUP, &other, "no log", check], vec![Intent::Up, Intent::Check]),
+            (vec![SETUP, &reset, check], vec![Intent::Check]),
+            (vec![SETUP, &reset], vec![Intent::Up, Intent::Reset]),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            let path = |nth: usize| dir.path().join(format!("2026112{nth}T120000Z.ndjson"));
+            for (nth, log) in logs.iter().chain([&SETUP]).enumerate() {
+                fs::write(path(nth), log).unwrap();
+            }
+            let lab = lab(newest_first(&path(logs.len() - 1)));
+            assert_eq!(lab.iter().map(|run| run.started.intent).collect::<Vec<_>>(), expected);
+        }
+    }
+}

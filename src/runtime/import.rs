@@ -1,0 +1,82 @@
+//! Finds a running cluster from one SSH login, and writes its cluster file. Changes no node.
+
+#[warn(clippy::disallowed_methods)] // pure
+mod describe;
+mod discover;
+mod error;
+mod members;
+mod save;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+pub use self::{
+    discover::{Entry, discover},
+    error::ImportError,
+    save::save,
+};
+use crate::{
+    cluster::{Cluster, Etcd, Member},
+    event::observation::KnownMember,
+    logic::survey::{Facts, facts::RunningEtcd, records::FileVersion},
+};
+
+/// A running cluster, described as its cluster file.
+pub struct Discovery {
+    /// The certificates' paths are relative to the cluster file.
+    pub cluster: Cluster,
+    pub etcd: Etcd,
+    /// The member list. Without a quorum, it comes from the members' settings and data.
+    pub running: RunningEtcd,
+    /// Why quorate cannot take the cluster over, as a clause.
+    pub obstacle: Option<String>,
+    /// Clients or peers connect without TLS.
+    pub lacks_tls: bool,
+    /// Whether another unit or configuration than quorate's starts the members.
+    pub needs_takeover: bool,
+    /// What the file leaves out or could not confirm, one sentence each.
+    pub notes: Vec<String>,
+    /// The last file with which quorate has changed the nodes, if it ever has.
+    applied: Option<FileVersion>,
+    /// PEM, by file name.
+    certificates: BTreeMap<String, Vec<u8>>,
+    /// The keys that belong to the certificates. They are still on the nodes.
+    pub keys: Vec<RemoteKey>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoteKey {
+    pub member: Member,
+    /// As etcd's settings name it.
+    pub path: String,
+    /// Where the node finds it, which differs in a container.
+    source: String,
+    /// The local file names of the certificate and the key.
+    files: [String; 2],
+}
+
+/// An entry of the member list, and its machine.
+struct Node {
+    listed: KnownMember,
+    member: Member,
+    /// The error is a clause.
+    survey: Result<NodeSurvey, String>,
+}
+
+struct NodeSurvey {
+    facts: Facts,
+    /// PEM, by the setting that names its file.
+    certificates: BTreeMap<&'static str, Vec<u8>>,
+    /// Why the member answers no consistent read, as a clause.
+    problem: Option<String>,
+}
+
+/// The settings that name a certificate and its key.
+type PairSettings = [&'static str; 2];
+
+const PEER_PAIR: PairSettings = ["ETCD_PEER_CERT_FILE", "ETCD_PEER_KEY_FILE"];
+const SERVER_PAIR: PairSettings = ["ETCD_CERT_FILE", "ETCD_KEY_FILE"];
+const CLIENT_PAIR: PairSettings = ["ETCD_CLIENT_CERT_FILE", "ETCD_CLIENT_KEY_FILE"];
+const PEER_CA: &str = "ETCD_PEER_TRUSTED_CA_FILE";
+const CLIENT_CA: &str = "ETCD_TRUSTED_CA_FILE";

@@ -1,0 +1,255 @@
+//! Derives a cluster file from the members' processes.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
+};
+
+use super::{
+    CLIENT_CA, CLIENT_PAIR, Discovery, ImportError, Node, NodeSurvey, PEER_CA, PEER_PAIR,
+    PairSettings, RemoteKey, SERVER_PAIR,
+};
+use crate::{
+    cluster::{
+        Cluster, ClusterName, Etcd, Login, MemberName, TlsPaths,
+        file::{self, flag_name},
+    },
+    event::observation::KnownMember,
+    logic::{
+        reconcile,
+        survey::{Facts, facts::RunningEtcd, settings},
+    },
+    pki::client::Client,
+};
+
+/// etcd's own default for `--initial-cluster-token`.
+const DEFAULT_TOKEN: &str = "etcd-cluster";
+/// Variables with these words are not flags of etcd: they come from startup scripts or images.
+const NOT_FLAGS: [&str; 5] = ["PASSWORD", "SECRET", "ETCD_VERSION", "IMAGE", "UNSUPPORTED_ARCH"];
+
+/// Makes a DNS label of any text; the result may be empty or too long.
+pub(super) fn label(text: &str) -> String {
+    let label = text.to_ascii_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+    label.trim_matches('-').to_owned()
+}
+
+/// A full domain name is shortened to its host, unless it is an address.
+pub(super) fn member_name(listed: &KnownMember) -> Result<MemberName, ImportError> {
+    let host = listed.name.split('.').next().filter(|host| host.parse::<u8>().is_err());
+    let name = label(host.unwrap_or(&listed.name)).parse();
+    name.map_err(|why| ImportError::Unsupported(format!("the name {:?} {why}", listed.name)))
+}
+
+pub(super) fn describe(
+    name: ClusterName,
+    login: Login,
+    running: RunningEtcd,
+    mut nodes: Vec<Node>,
+) -> Result<Discovery, ImportError> {
+    nodes.sort_by(|a, b| a.member.name.cmp(&b.member.name));
+    let surveyed: Vec<_> =
+        nodes.iter().filter_map(|node| Some((node, node.survey.as_ref().ok()?))).collect();
+    let all_facts = || surveyed.iter().map(|(_, survey)| &survey.facts);
+    let Some((_, first)) = surveyed.first() else {
+        return Err(ImportError::Unsupported("its own member list does not name it".to_owned()));
+    };
+    let token = setting(&first.facts, "ETCD_INITIAL_CLUSTER_TOKEN").and_then(|t| t.parse().ok());
+    let token = token.map_or_else(|| DEFAULT_TOKEN.parse(), Ok);
+    let cluster = Cluster {
+        name,
+        token: token.map_err(|why| ImportError::Unsupported(format!("the token {why}")))?,
+        login,
+        tls: tls_paths("kubernetes.pem", "kubernetes-key.pem"),
+        data_dir: file::DATA_DIR.into(),
+        members: nodes.iter().map(|node| node.member.clone()).collect(),
+    };
+    let is_packaged = |facts: &Facts| {
+        facts.installed.is_some() && facts.process.iter().all(|p| p.executable == "/usr/bin/etcd")
+    };
+    let newest = all_facts().filter_map(|facts| facts.running.as_ref()?.version).max();
+    let mut found = Discovery {
+        cluster,
+        etcd: Etcd { version: newest.filter(|_| !all_facts().all(is_packaged)), ..Etcd::default() },
+        obstacle: surveyed.iter().find_map(|(node, survey)| {
+            let why = reconcile::takeover_obstacle(&node.member, &survey.facts)?;
+            Some(format!("{}: {why}", node.member.name))
+        }),
+        lacks_tls: all_facts().any(Facts::lacks_tls),
+        needs_takeover: all_facts().any(Facts::is_foreign),
+        notes: member_notes(&running, &nodes),
+        running,
+        applied: all_facts()
+            .filter_map(|facts| facts.applied.clone())
+            .max_by_key(|file| file.serial),
+        certificates: BTreeMap::new(),
+        keys: Vec::new(),
+    };
+    found.validate().map_err(ImportError::Unsupported)?;
+    found.set_data_dir(&all_facts().map(data_dir).collect());
+    found.add_settings(&all_facts().collect::<Vec<_>>());
+    found.add_certificates(&nodes, &surveyed)?;
+    Ok(found)
+}
+
+fn setting<'a>(facts: &'a Facts, variable: &str) -> Option<&'a str> {
+    facts.process.as_ref()?.setting(variable)
+}
+
+fn tls_paths(cert: &str, key: &str) -> TlsPaths {
+    TlsPaths { ca: "ca.pem".into(), cert: cert.into(), key: key.into() }
+}
+
+fn data_dir(facts: &Facts) -> PathBuf {
+    let dir = facts.process.as_ref().and_then(|process| process.data_dir.as_deref());
+    dir.unwrap_or(file::DATA_DIR).trim_end_matches('/').into()
+}
+
+fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
+    let unstarted = running.members.iter().filter(|listed| listed.name.is_empty());
+    let mut notes: Vec<_> = unstarted
+        .map(|listed| format!("Member {} has never started, so it is not in the file.", listed.id))
+        .collect();
+    for Node { listed, member, survey } in members {
+        let name = &member.name;
+        if listed.name != name.as_str() {
+            notes.push(format!(
+                "{} is called {name} in the file; `up` would rename it.",
+                listed.name
+            ));
+        }
+        notes.extend(match survey {
+            Ok(survey) => {
+                survey.problem.as_ref().map(|why| format!("{name} does not serve: {why}."))
+            }
+            Err(why) => Some(format!("{name} was not checked: {why}.")),
+        });
+    }
+    notes
+}
+
+impl Discovery {
+    /// The content of `cluster.toml`.
+    pub(crate) fn text(&self) -> String {
+        file::write_all(&self.cluster, &self.etcd)
+    }
+
+    /// The values come from the nodes, so the file's own parser has to accept them.
+    fn validate(&self) -> Result<(), String> {
+        let read = file::read_all(&self.text(), Path::new("/"), None);
+        read.map(drop).map_err(|error| error.problem.to_string())
+    }
+
+    fn set_data_dir(&mut self, dirs: &BTreeSet<PathBuf>) {
+        let default = self.cluster.data_dir.clone();
+        self.cluster.data_dir = dirs.first().cloned().unwrap_or_else(|| default.clone());
+        let why = match self.validate() {
+            Err(why) => {
+                self.cluster.data_dir = default;
+                why
+            }
+            Ok(()) if dirs.len() > 1 => "its members have different data directories".to_owned(),
+            Ok(()) => return,
+        };
+        self.obstacle.get_or_insert(why);
+    }
+
+    /// Adds the settings that all members share. A path names a file that a new member would lack.
+    fn add_settings(&mut self, all_facts: &[&Facts]) {
+        let processes = all_facts.iter().filter_map(|facts| facts.process.as_ref());
+        let rejected = all_facts.iter().flat_map(|facts| facts.inspection.rejected.keys());
+        let rejected: BTreeSet<_> = rejected.cloned().collect();
+        let (mut left_out, mut ignored) = (BTreeSet::new(), BTreeSet::new());
+        for (variable, value) in processes.flat_map(|process| &process.settings) {
+            let flag = flag_name(variable);
+            if settings::is_managed(variable)
+                || CLIENT_PAIR.contains(&variable.as_str())
+                || NOT_FLAGS.iter().any(|word| variable.contains(word))
+                || self.etcd.settings.contains_key(&flag)
+            {
+                continue;
+            }
+            if rejected.contains(&flag) {
+                ignored.insert(flag);
+                continue;
+            }
+            let is_shared = all_facts.iter().all(|facts| setting(facts, variable) == Some(value));
+            let is_word = flag.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+            self.etcd.settings.insert(flag.clone(), value.clone());
+            let has_path = value.split([',', '=']).any(|part| part.starts_with('/'));
+            if !is_shared || !is_word || has_path || self.validate().is_err() {
+                self.etcd.settings.remove(&flag);
+                left_out.insert(flag);
+            }
+        }
+        for (flags, note) in [
+            (left_out, "These settings stay on the nodes, outside the file"),
+            (ignored, "This etcd does not know these settings, so they are not in the file"),
+        ] {
+            let flags = Vec::from_iter(flags).join(", ");
+            self.notes.extend((!flags.is_empty()).then(|| format!("{note}: {flags}.")));
+        }
+    }
+
+    /// The file has one pair per member, which quorate also presents as a client. So the peer pair
+    /// fits only if the client port accepts it, or if there is a pair for clients.
+    fn add_certificates(
+        &mut self,
+        nodes: &[Node],
+        surveyed: &[(&Node, &NodeSurvey)],
+    ) -> Result<(), ImportError> {
+        let Some(&(first_node, first)) = surveyed.first() else { return Ok(()) };
+        let pem = |setting| first.certificates.get(setting);
+        let (peer_ca, client_ca) = (pem(PEER_CA), pem(CLIENT_CA));
+        let has_two_cas = peer_ca.zip(client_ca).is_some_and(|(peers, clients)| peers != clients);
+        let has_client_pair = has_two_cas && pem(CLIENT_PAIR[0]).is_some();
+        let has_peer_pair = peer_ca.and(pem(PEER_PAIR[0])).is_some();
+        let (ca, pair) = if has_peer_pair && (!has_two_cas || has_client_pair) {
+            (peer_ca, PEER_PAIR)
+        } else {
+            (client_ca.or(peer_ca), SERVER_PAIR)
+        };
+        let Some(ca) = ca.filter(|_| pem(SERVER_PAIR[0]).is_some()) else {
+            self.obstacle = Some("its clients do not connect with TLS and a CA".to_owned());
+            return Ok(());
+        };
+        if pair == SERVER_PAIR {
+            self.obstacle.get_or_insert_with(|| "its peers and clients share no CA".to_owned());
+        }
+        self.certificates.insert("ca.pem".to_owned(), ca.clone());
+        let distinct: BTreeSet<_> =
+            surveyed.iter().map(|(_, s)| s.certificates.get(pair[0])).collect();
+        let is_shared = distinct.len() == 1 && (surveyed.len() > 1 || nodes.len() == 1);
+        if !is_shared {
+            self.cluster.tls = tls_paths("{member}.crt", "{member}.key");
+        }
+        for node in nodes.iter().filter(|node| !is_shared || node.member == first_node.member) {
+            let (tls, name) = (&self.cluster.tls, &node.member.name);
+            self.add_pair(node, pair, [tls.cert_of(name), tls.key_of(name)])?;
+        }
+        if let Some(client_ca) = client_ca.filter(|_| has_client_pair) {
+            self.etcd.client_ca = Some("client-ca.pem".into());
+            self.certificates.insert("client-ca.pem".to_owned(), client_ca.clone());
+            self.add_pair(first_node, CLIENT_PAIR, Client::Operator.pair(&self.cluster))?;
+        }
+        Ok(())
+    }
+
+    fn add_pair(
+        &mut self,
+        Node { member, survey, .. }: &Node,
+        [cert, key]: PairSettings,
+        files: [PathBuf; 2],
+    ) -> Result<(), ImportError> {
+        let missing = |reason| ImportError::NoCertificate { member: member.name.clone(), reason };
+        let survey = survey.as_ref().map_err(|reason| missing(reason.clone()))?;
+        let process = survey.facts.process.as_ref();
+        let key =
+            process.and_then(|process| process.setting(key).map(|key| (process.path(key), key)));
+        let (pem, (source, path)) = (survey.certificates.get(cert).zip(key))
+            .ok_or_else(|| missing(format!("it does not set {}", flag_name(cert))))?;
+        let files = files.map(|file| file.display().to_string());
+        self.certificates.insert(files[0].clone(), pem.clone());
+        self.keys.push(RemoteKey { member: member.clone(), path: path.to_owned(), source, files });
+        Ok(())
+    }
+}

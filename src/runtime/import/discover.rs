@@ -1,0 +1,203 @@
+//! Surveys the first machine, and then the machines in its etcd's member list.
+
+use std::collections::BTreeMap;
+
+use openssl::asn1::Asn1Time;
+
+use super::{
+    CLIENT_CA, CLIENT_PAIR, Discovery, ImportError, Node, NodeSurvey, PEER_CA, PEER_PAIR,
+    SERVER_PAIR,
+    describe::{describe, label, member_name},
+    members,
+};
+use crate::{
+    cluster::{Address, ClusterName, Login, Member, file::flag_name, member::check_host},
+    event::observation::KnownMember,
+    logic::{
+        script::{Script, quote},
+        survey::{
+            self, Facts,
+            inspect::{self, Inspection},
+            local_etcd, settings,
+        },
+    },
+    pki::pem,
+    runtime::{
+        engine::{Connector, etcd::discover::query_on_node, exec::root_call, observe},
+        ssh::{Cancel, Host, ssh_config::Settings},
+    },
+};
+
+/// A hostile member list must not start thousands of logins.
+const MAX_MEMBERS: usize = 15;
+
+/// The machine to start from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    pub host: String,
+    /// Applies to all members.
+    pub login: Login,
+}
+
+impl Entry {
+    /// Parses `HOST` or `USER@HOST`.
+    ///
+    /// # Errors
+    /// If either part is invalid.
+    pub fn parse(text: &str) -> Result<Self, ImportError> {
+        let (user, host) = text.trim().rsplit_once('@').unwrap_or(("", text.trim()));
+        let login = Login::of(user).map_err(|why| ImportError::Login(format!("the user {why}")))?;
+        let why = match check_host(host) {
+            _ if host.is_empty() => "is missing".to_owned(),
+            Err(error) => error.problem(),
+            Ok(()) => return Ok(Self { host: host.to_owned(), login }),
+        };
+        Err(ImportError::Login(format!("the host {why}")))
+    }
+}
+
+/// Finds the cluster of the etcd on `entry`, and names it after `folder_name`. Reads no key.
+///
+/// # Errors
+/// If that etcd does not list its members, or a cluster file cannot describe them.
+pub fn discover(
+    connector: &dyn Connector,
+    entry: &Entry,
+    folder_name: &str,
+) -> Result<Discovery, ImportError> {
+    let unsupported = |error: &dyn ToString| ImportError::Unsupported(error.to_string());
+    let name: ClusterName =
+        label(folder_name).parse().or_else(|_| "etcd".parse()).map_err(|e| unsupported(&e))?;
+    let failed = |reason: String| ImportError::Host { host: entry.host.clone(), reason };
+    let first = Member {
+        name: label(&entry.host)
+            .parse()
+            .or_else(|_| "host".parse())
+            .map_err(|e| unsupported(&e))?,
+        // Only the member list has the address, and a login by `ssh_host` needs none.
+        address: "127.0.0.1".parse().map_err(|error| unsupported(&error))?,
+        login: entry.login.clone(),
+        ssh_host: Some(entry.host.clone()),
+    };
+    let mut connection =
+        connector.connect(&first, &Cancel::default()).map_err(|failure| failed(failure.reason))?;
+    let host = connection.host.as_mut();
+    let survey = survey_node(host).map_err(failed)?;
+    if survey.facts.process.is_none() {
+        return Err(ImportError::NotRunning(entry.host.clone()));
+    }
+    let reason = survey.problem.clone().unwrap_or_default();
+    let find_etcdctl =
+        local_etcd::process_ctl(&survey.facts).line(r#"command -v "$etcdctl""#).build();
+    if survey.problem.is_some() && run(host, &find_etcdctl).map_err(failed)?.is_empty() {
+        return Err(ImportError::NoEtcdctl(entry.host.clone()));
+    }
+    let unlisted =
+        || ImportError::NoMemberList { host: entry.host.clone(), reason: reason.clone() };
+    let mut running = members::first_list(&survey.facts).ok_or_else(unlisted)?;
+    if running.members.len() > MAX_MEMBERS {
+        return Err(ImportError::TooManyMembers(running.members.len()));
+    }
+    let mut logins = Vec::new();
+    for listed in running.members.iter().filter(|listed| !listed.name.is_empty()) {
+        let own_facts = (listed.id == running.id).then_some(&survey.facts);
+        let (name, address) = (member_name(listed)?, address(host, listed, own_facts)?);
+        let ssh_host = match own_facts {
+            Some(_) => Some(entry.host.clone()).filter(|host| *host != address.to_string()),
+            None => Settings::for_alias(name.as_str()).ok().flatten().map(|_| name.to_string()),
+        };
+        // The first host's entry in ssh's configuration does not apply to the others' addresses.
+        let needs_user = ssh_host.is_none() && entry.login.user.is_none();
+        let login =
+            needs_user.then(|| Login::of(&connection.user).ok()).flatten().unwrap_or_default();
+        logins.push((listed, Member { name, address, login, ssh_host }));
+    }
+    let mut own_survey = Some(survey);
+    let logins = logins
+        .into_iter()
+        .map(|(listed, member)| (listed, member, own_survey.take_if(|_| listed.id == running.id)));
+    let nodes = observe::in_parallel(logins, |(listed, member, known)| {
+        let survey = known.map_or_else(|| log_in_and_survey(connector, entry, &member), Ok);
+        let survey = survey.and_then(|survey| match &survey.facts.process {
+            None => Err("its etcd is not running".to_owned()),
+            Some(_) if members::matches(listed, running.cluster, &survey.facts) => Ok(survey),
+            Some(_) => Err("its machine runs another member".to_owned()),
+        });
+        Node { listed: listed.clone(), member, survey }
+    });
+    let nodes: Option<Vec<_>> = nodes.into_iter().collect();
+    let mut nodes = nodes.ok_or_else(|| failed("internal error; report it".to_owned()))?;
+    members::identify(&mut running, &mut nodes).ok_or_else(unlisted)?;
+    describe(name, entry.login.clone(), running, nodes)
+}
+
+fn log_in_and_survey(
+    connector: &dyn Connector,
+    entry: &Entry,
+    member: &Member,
+) -> Result<NodeSurvey, String> {
+    let member = Member { login: member.login.or(&entry.login), ..member.clone() };
+    let connection = connector.connect(&member, &Cancel::default());
+    survey_node(connection.map_err(|failure| failure.reason)?.host.as_mut())
+}
+
+fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
+    let mut facts = observe::survey_alone(host)?;
+    let (mut certificates, mut expired) = (BTreeMap::new(), None);
+    let Some(process) = facts.process.clone() else {
+        return Ok(NodeSurvey { facts, certificates, problem: None });
+    };
+    let now = Asn1Time::days_from_now(0).map_err(|error| error.to_string())?;
+    for setting in [PEER_CA, CLIENT_CA, PEER_PAIR[0], SERVER_PAIR[0], CLIENT_PAIR[0]] {
+        let Some(path) = process.setting(setting) else { continue };
+        let text = run(host, &survey::read_pem(&process.path(path), "CERTIFICATE"))?;
+        let pem = pem::normalize(text.as_bytes());
+        let chain = pem::certificates(&pem).map_err(|error| format!("{path} {error}"))?;
+        if let Some(first) = chain.first().filter(|first| first.not_after() < now) {
+            expired
+                .get_or_insert(format!("its certificate {path} expired on {}", first.not_after()));
+        }
+        certificates.insert(setting, pem);
+    }
+    let answer = query_on_node(host, &facts, &process).map_err(|error| error.to_string())?;
+    let problem = match &answer {
+        Ok(running) if running.quorum => None,
+        _ if expired.is_some() => expired,
+        Ok(_) => Some("it has no quorum".to_owned()),
+        Err(error) => Some(format!("etcdctl fails with {error:?}")),
+    };
+    facts.running = answer.ok();
+    let own = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));
+    let own = own.map(|(key, value)| (flag_name(key), value.clone())).collect();
+    facts.inspection = Inspection::parse(&run(host, &inspect::check_flags(&process, &own))?);
+    Ok(NodeSurvey { facts, certificates, problem })
+}
+
+/// Names are resolved on the node, because this computer may have other name servers.
+fn address(
+    host: &mut dyn Host,
+    listed: &KnownMember,
+    own_facts: Option<&Facts>,
+) -> Result<Address, ImportError> {
+    let urls = || listed.peer_urls.iter();
+    let resolve = |url: &String| {
+        let (name, _) = url.split_once("://")?.1.rsplit_once(':')?;
+        let output = run(host, &Script::new(format!("getent ahosts -- {}\n", quote(name)))).ok()?;
+        let mut addresses = output.split_whitespace().filter_map(|word| word.parse().ok());
+        addresses.find(|address: &Address| !address.ip().is_loopback())
+    };
+    // A machine's own name often resolves to loopback.
+    let own = || {
+        let facts = own_facts?;
+        let listens = facts.process.as_ref()?.setting("ETCD_LISTEN_PEER_URLS").unwrap_or_default();
+        let first = || facts.addresses.first()?.to_string().parse().ok();
+        listens.split(',').find_map(Address::in_url).or_else(first)
+    };
+    let address = urls().find_map(|url| Address::in_url(url)).or_else(|| urls().find_map(resolve));
+    address.or_else(own).ok_or_else(|| ImportError::NoAddress(listed.name.clone()))
+}
+
+fn run(host: &mut dyn Host, script: &Script) -> Result<String, String> {
+    let outputs = host.run(&[root_call(script)], &mut |_, _, _| {});
+    Ok(outputs.map_err(|error| error.to_string())?.into_iter().map(|out| out.stdout).collect())
+}

@@ -1,0 +1,54 @@
+//! The members of a cluster that answers no consistent read, from its settings and its data.
+
+use super::Node;
+use crate::{
+    cluster::{ClusterId, MemberId},
+    event::observation::KnownMember,
+    logic::survey::{Facts, facts::RunningEtcd},
+};
+
+/// What the node's etcd reports. If it lists no members, those that it was first started with count,
+/// whose IDs are unknown until [`identify`].
+pub(super) fn first_list(facts: &Facts) -> Option<RunningEtcd> {
+    if let Some(running) = facts.running.as_ref().filter(|running| !running.members.is_empty()) {
+        return Some(running.clone());
+    }
+    let (process, (id, cluster)) = facts.process.as_ref().zip(facts.owner())?;
+    let own_name = process.setting("ETCD_NAME").unwrap_or("default");
+    let mut members: Vec<KnownMember> = Vec::new();
+    for (name, url) in
+        process.urls("ETCD_INITIAL_CLUSTER").filter_map(|entry| entry.split_once('='))
+    {
+        match members.iter_mut().find(|member| member.name == name) {
+            Some(member) => member.peer_urls.push(url.to_owned()),
+            None => members.push(KnownMember {
+                id: if name == own_name { id } else { MemberId::NONE },
+                name: name.to_owned(),
+                peer_urls: vec![url.to_owned()],
+                client_urls: Vec::new(),
+                learner: false,
+            }),
+        }
+    }
+    // A member that quorate has set up names only itself, whatever the size of its cluster.
+    (members.len() > 1 && members.iter().any(|member| member.id == id))
+        .then(|| RunningEtcd::without_status(cluster, id, members))
+}
+
+/// Whether a node's etcd can be the listed member.
+pub(super) fn matches(listed: &KnownMember, cluster: ClusterId, facts: &Facts) -> bool {
+    facts.owner().is_none_or(|(id, of)| of == cluster && [id, MemberId::NONE].contains(&listed.id))
+}
+
+/// Completes a list from [`first_list`]. Returns `None` if a member's ID stays unknown.
+pub(super) fn identify(running: &mut RunningEtcd, nodes: &mut [Node]) -> Option<()> {
+    for node in nodes.iter_mut().filter(|node| node.listed.client_urls.is_empty()) {
+        let facts = &node.survey.as_ref().ok()?.facts;
+        let advertised = facts.process.iter().flat_map(|p| p.urls("ETCD_ADVERTISE_CLIENT_URLS"));
+        node.listed.client_urls = advertised.map(str::to_owned).collect();
+        node.listed.id = facts.owner()?.0;
+        let entry = running.members.iter_mut().find(|entry| entry.name == node.listed.name)?;
+        entry.clone_from(&node.listed);
+    }
+    Some(())
+}

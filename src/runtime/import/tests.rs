@@ -1,0 +1,281 @@
+//! The cluster files of clusters that were built in other ways.
+
+use std::{fs, path::Path};
+
+use super::{describe::*, *};
+use crate::{
+    cluster::{ClusterId, EtcdVersion, Login, MemberId, file},
+    logic::{plan::Access, survey::process::Process},
+    runtime::history::cluster_lock,
+};
+
+const PEM: [&str; 4] = [PEER_CA, CLIENT_CA, PEER_PAIR[0], SERVER_PAIR[0]];
+
+fn running(nodes: &[Node]) -> RunningEtcd {
+    RunningEtcd {
+        cluster: ClusterId(7),
+        id: MemberId(1),
+        version: Some(EtcdVersion::new(3, 5, 36)),
+        index: 9,
+        members: nodes.iter().map(|node| node.listed.clone()).collect(),
+        leader: Some(MemberId(1)),
+        quorum: true,
+        revision: Some(5),
+        db_bytes: 0,
+        is_full: false,
+        is_corrupt: false,
+        access: Access::Open,
+        tls_error: None,
+    }
+}
+
+/// Member `n` with all flags in its unit, and the certificates that all members share.
+fn node(n: u64) -> Node {
+    let url = format!("https://10.0.0.{n}:2380");
+    let settings = [
+        ("ETCD_LISTEN_CLIENT_URLS", "https://0.0.0.0:2379"),
+        (SERVER_PAIR[0], "/tls/server.crt"),
+        ("ETCD_LISTEN_PEER_URLS", &url),
+        ("ETCD_SNAPSHOT_COUNT", "5000"),
+        (PEER_PAIR[0], "/tls/peer.crt"),
+        (PEER_PAIR[1], "/tls/peer.key"),
+        (SERVER_PAIR[1], "/tls/server.key"),
+    ];
+    let process = Process {
+        pid: 40,
+        executable: "/usr/local/bin/etcd".to_owned(),
+        unit: Some("kv.service".to_owned()),
+        settings: settings.iter().map(|&(key, value)| (key.into(), value.into())).collect(),
+        ignores_env_file: true,
+        data_dir: Some("/srv/kv".to_owned()),
+        ..Process::default()
+    };
+    let facts = Facts { process: Some(process), running: Some(running(&[])), ..Facts::default() };
+    let certificates = PEM.into_iter().zip(["ca", "ca", "peer", "server"].map(Vec::from)).collect();
+    let name = format!("n{n}");
+    let address = format!("10.0.0.{n}").parse().unwrap();
+    Node {
+        member: Member {
+            name: name.parse().unwrap(),
+            address,
+            login: Login::default(),
+            ssh_host: None,
+        },
+        listed: KnownMember {
+            id: MemberId(n),
+            name,
+            peer_urls: vec![url],
+            client_urls: vec![],
+            learner: false,
+        },
+        survey: Ok(NodeSurvey { facts, certificates, problem: None }),
+    }
+}
+
+fn import(edit: impl Fn(u64, &mut Node)) -> Result<Discovery, ImportError> {
+    let mut nodes = [2, 3, 1].map(node);
+    for node in &mut nodes {
+        edit(node.listed.id.0, node);
+    }
+    describe("prod".parse().unwrap(), Login::default(), running(&nodes), nodes.into())
+}
+
+fn process(node: &mut Node) -> &mut Process {
+    node.survey.as_mut().unwrap().facts.process.as_mut().unwrap()
+}
+
+fn set(node: &mut Node, variable: &str, value: &str) {
+    process(node).settings.insert(variable.to_owned(), value.to_owned());
+}
+
+fn set_pem(node: &mut Node, setting: &'static str, pem: &str) {
+    node.survey.as_mut().unwrap().certificates.insert(setting, pem.into());
+}
+
+fn keys(found: &Discovery) -> Vec<String> {
+    let key = |key: &RemoteKey| format!("{}:{} {}", key.member.name, key.path, key.files[1]);
+    found.keys.iter().map(key).collect()
+}
+
+#[test]
+fn the_file_has_the_members_version_data_dir_and_shared_settings() {
+    let found = import(|_, _| {}).unwrap();
+    let (read, etcd) = file::read_all(&found.text(), Path::new("/prod"), None).unwrap();
+    let members = "n1=https://10.0.0.1:2380,n2=https://10.0.0.2:2380,n3=https://10.0.0.3:2380";
+    assert_eq!(read.cluster.initial_cluster(), members);
+    assert_eq!(read.cluster.data_dir, Path::new("/srv/kv"));
+    assert_eq!(etcd.version, Some(EtcdVersion::new(3, 5, 36)));
+    assert_eq!(Vec::from_iter(etcd.settings), [("snapshot-count".into(), "5000".into())]);
+    assert_eq!(keys(&found), ["n1:/tls/peer.key kubernetes-key.pem"]);
+    assert_eq!((found.obstacle, found.needs_takeover, found.notes), (None, true, vec![]));
+
+    let packaged = import(|_, node| {
+        process(node).executable = "/usr/bin/etcd".to_owned();
+        node.survey.as_mut().unwrap().facts.installed = Some(EtcdVersion::new(3, 4, 23));
+    });
+    assert_eq!(packaged.unwrap().etcd.version, None);
+}
+
+#[test]
+fn hostile_secret_and_local_settings_stay_out_of_the_file() {
+    let found = import(|n, node| {
+        set(node, "ETCD_X = 1 #", "a");
+        set(node, "ETCD_LOG_LEVEL", "$(reboot)");
+        set(node, "ETCD_MAX_WALS", &n.to_string());
+        set(node, "ETCD_CLIENT_CRL_FILE", "/tls/crl.pem");
+        set(node, "ETCD_ROOT_PASSWORD", "hunter2");
+        set(node, "ETCD_INITIAL_CLUSTER_TOKEN", "a\"\n[ssh]");
+        set(node, "ETCD_CORS", "a # [b]");
+    });
+    let found = found.unwrap();
+    let (read, etcd) = file::read_all(&found.text(), Path::new("/prod"), None).unwrap();
+    assert_eq!(etcd.settings.values().collect::<Vec<_>>(), ["a # [b]", "5000"]);
+    assert_eq!(read.cluster.token.as_str(), "etcd-cluster");
+    let note = "These settings stay on the nodes, outside the file: client-crl-file, log-level, \
+                max-wals, x = 1 #.";
+    assert_eq!(found.notes, [note]);
+}
+
+#[test]
+fn the_pair_that_the_client_port_accepts_is_copied() {
+    let own = import(|n, node| set_pem(node, PEER_PAIR[0], &n.to_string())).unwrap();
+    assert_eq!(keys(&own), [1, 2, 3].map(|n| format!("n{n}:/tls/peer.key n{n}.key")));
+    assert_eq!(own.certificates["n2.crt"], b"2");
+
+    let two_cas = import(|_, node| set_pem(node, CLIENT_CA, "clients")).unwrap();
+    assert_eq!(keys(&two_cas), ["n1:/tls/server.key kubernetes-key.pem"]);
+    assert_eq!(two_cas.certificates["ca.pem"], b"clients");
+
+    let client_pair = import(|_, node| {
+        set_pem(node, CLIENT_CA, "clients");
+        set_pem(node, CLIENT_PAIR[0], "client");
+        set(node, CLIENT_PAIR[1], "/tls/client.key");
+    });
+    let client_pair = client_pair.unwrap();
+    let both = ["n1:/tls/peer.key kubernetes-key.pem", "n1:/tls/client.key operator-key.pem"];
+    assert_eq!((keys(&client_pair), client_pair.obstacle), (both.map(Into::into).into(), None));
+}
+
+#[test]
+fn on_arm64_only_an_etcd_that_needs_its_override_cannot_be_taken_over() {
+    for (minor, is_package, is_refused) in [(4, false, true), (4, true, false), (5, false, false)] {
+        let version = Some(EtcdVersion::new(3, minor, 23));
+        let found = import(|_, node| {
+            set(node, "ETCD_UNSUPPORTED_ARCH", "arm64");
+            let facts = &mut node.survey.as_mut().unwrap().facts;
+            facts.arch = "aarch64".to_owned();
+            facts.installed = version.filter(|_| is_package);
+            facts.running.as_mut().unwrap().version = version;
+        });
+        let obstacle = found.unwrap().obstacle.map(|why| why.contains("ETCD_UNSUPPORTED_ARCH"));
+        assert_eq!(obstacle, is_refused.then_some(true), "3.{minor}, package: {is_package}");
+    }
+}
+
+#[test]
+fn what_quorate_cannot_manage_is_imported_with_the_reason() {
+    type Edit = fn(u64, &mut Node);
+    let cases: [(Edit, &str); 6] = [
+        (|_, node| process(node).unit = None, "static pod"),
+        (|_, node| node.survey.as_mut().unwrap().certificates.clear(), "do not connect with TLS"),
+        (|_, node| set_pem(node, CLIENT_CA, "clients"), "share no CA"),
+        (
+            |n, node| process(node).data_dir = Some(format!("/srv/{n}")),
+            "different data directories",
+        ),
+        (|_, node| process(node).data_dir = Some("/srv/a;b".to_owned()), "';'"),
+        (|_, node| set(node, "ETCD_WAL_DIR", "/wal"), "ETCD_WAL_DIR"),
+    ];
+    for (edit, reason) in cases {
+        let found = import(edit).unwrap();
+        file::read(&found.text(), Path::new("/prod"), None).unwrap();
+        assert!(
+            found.obstacle.as_ref().is_some_and(|why| why.contains(reason)),
+            "{:?}",
+            found.obstacle
+        );
+    }
+}
+
+#[test]
+fn a_member_that_is_down_is_imported_only_if_the_others_share_its_certificate() {
+    let down = |n, node: &mut Node| {
+        if n == 3 {
+            node.survey = Err("no route".to_owned());
+        }
+    };
+    assert_eq!(import(down).unwrap().notes, ["n3 was not checked: no route."]);
+    let own_pairs = import(|n, node| {
+        set_pem(node, PEER_PAIR[0], &n.to_string());
+        down(n, node);
+    });
+    let message = own_pairs.err().unwrap().to_string();
+    assert_eq!(message, "the certificate of n3 cannot be read: no route");
+}
+
+#[test]
+fn any_name_becomes_a_label_and_never_a_path() {
+    for (name, expected) in [
+        ("Etcd_1.lab.example", Some("etcd-1")),
+        ("10.0.0.1", Some("10-0-0-1")),
+        ("/etc/cron.d/x", Some("etc-cron")),
+        ("../x", None),
+    ] {
+        let listed = KnownMember { name: name.to_owned(), ..node(1).listed };
+        assert_eq!(member_name(&listed).ok().map(String::from).as_deref(), expected);
+    }
+    let twice = import(|_, node| node.member.name = "n1".parse().unwrap());
+    assert!(twice.err().unwrap().to_string().contains("each member needs its own"));
+}
+
+#[test]
+fn a_login_is_a_host_with_an_optional_user() {
+    let entry = Entry::parse(" jo@n1.lab ").unwrap();
+    assert_eq!((entry.host.as_str(), entry.login.user.as_deref()), ("n1.lab", Some("jo")));
+    for (text, why) in [
+        ("", "the host is missing"),
+        ("-oProxyCommand=x", "the host starts with '-'"),
+        ("192.0.2.1:22", "the host has a port"),
+        ("n1;n2", "the host contains ';'"),
+        ("j o@n1", "the user \"j o\""),
+    ] {
+        assert!(Entry::parse(text).unwrap_err().to_string().starts_with(why), "{text}");
+    }
+}
+
+#[test]
+fn saving_writes_no_key_unasked_and_replaces_no_file() {
+    let (dir, found) = (tempfile::tempdir().unwrap(), import(|_, _| {}).unwrap());
+    let file = dir.path().join("prod/cluster.toml");
+    for _ in 0..2 {
+        save(&found, &file, None).unwrap();
+    }
+    let entries = fs::read_dir(dir.path().join("prod")).unwrap();
+    let mut names: Vec<_> = entries.map(|entry| entry.unwrap().file_name()).collect();
+    names.sort();
+    assert_eq!(names, ["ca.pem", "cluster.lock", "cluster.toml", "kubernetes.pem"]);
+    let lock = cluster_lock::read(&file).unwrap().unwrap();
+    assert_eq!((lock.cluster, lock.members.len()), (ClusterId(7), 3));
+    for name in ["ca.pem", "cluster.toml"] {
+        let path = file.with_file_name(name);
+        fs::write(&path, "mine").unwrap();
+        let message = save(&found, &file, None).unwrap_err().to_string();
+        assert!(message.contains(&format!("{name} already exists")), "{message}");
+        assert_eq!(fs::read(path).unwrap(), b"mine");
+    }
+}
+
+#[test]
+fn settings_for_discovery_and_those_that_etcd_rejects_are_left_out() {
+    let found = import(|_, node| {
+        set(node, "ETCD_DISCOVERY_ENDPOINTS", "https://10.0.0.9:2379");
+        set(node, "ETCD_PROXY", "off");
+        let rejected = &mut node.survey.as_mut().unwrap().facts.inspection.rejected;
+        rejected.insert("proxy".to_owned(), "flag provided but not defined".to_owned());
+    });
+    let found = found.unwrap();
+    assert_eq!(found.etcd.settings.keys().collect::<Vec<_>>(), ["snapshot-count"]);
+    assert!(found.notes.concat().ends_with("not in the file: proxy."), "{:?}", found.notes);
+    // A takeover keeps no managed setting.
+    assert!(crate::logic::survey::settings::is_managed("ETCD_DISCOVERY_ENDPOINTS"));
+}

@@ -1,0 +1,80 @@
+//! The program that runs a machine's init: systemd-nspawn with root, and `unshare` without.
+
+use std::{ffi::OsString, os::unix::fs::MetadataExt, path::Path};
+
+use super::Machine;
+use crate::runtime::practice::{
+    error::Error,
+    lab_dir::remove,
+    process::{BOOT_NAME, Process},
+};
+
+const BOOT_SCRIPT: &str = include_str!("boot.sh");
+const NSPAWN_DIR: &str = "/run/systemd/nspawn";
+
+pub(super) struct Runner {
+    /// The program and its arguments.
+    pub(super) args: Vec<OsString>,
+    /// The exit status after the machine has asked for a reboot.
+    pub(super) reboot_status: u8,
+}
+
+pub(super) fn of(machine: &Machine) -> Runner {
+    if machine.rootless { unshare(machine) } else { nspawn(machine) }
+}
+
+fn nspawn(machine: &Machine) -> Runner {
+    // Debian 13 boots only with the unified cgroup hierarchy. Older releases accept any.
+    let program = ["env", "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1", "systemd-nspawn", "-q", "-D"];
+    let (hostname, bridge) =
+        (format!("--hostname={}", machine.name), format!("--network-bridge={}", machine.bridge));
+    let options = [
+        "-M",
+        &machine.handle,
+        &hostname,
+        "--register=no",
+        "--keep-unit",
+        "--resolv-conf=off",
+        "--link-journal=no",
+        &bridge,
+        "-b",
+    ];
+    // systemd-nspawn(1), EXIT STATUS.
+    Runner { args: around_root(&program, machine, &options), reboot_status: 133 }
+}
+
+fn unshare(machine: &Machine) -> Runner {
+    let namespaces = ["unshare", "--mount", "--uts", "--ipc", "--net", "--cgroup", "--pid"];
+    // When `unshare` ends, init gets the signal that halts the machine (systemd(1), SIGNALS).
+    let boot = ["--kill-child=RTMIN+3", "sh", "-c", BOOT_SCRIPT, BOOT_NAME];
+    let options = [&machine.link(), machine.bridge.as_str()];
+    let args = around_root(&[&namespaces[..], &boot].concat(), machine, &options);
+    // A reboot ends init with SIGHUP (reboot(2)), and `unshare` then ends with the same signal.
+    Runner { args, reboot_status: 129 }
+}
+
+fn around_root(before: &[&str], machine: &Machine, after: &[&str]) -> Vec<OsString> {
+    let (before, after) = (before.iter().map(OsString::from), after.iter().map(OsString::from));
+    before.chain([machine.root().into()]).chain(after).collect()
+}
+
+/// Starts a graceful shutdown.
+pub(super) fn shut_down(machine: &Machine, runner: &Process) {
+    // `unshare` ignores SIGTERM.
+    if machine.rootless { runner.kill() } else { runner.terminate() }
+}
+
+/// nspawn shares mounts through these directories, and removes them only on a clean exit.
+pub(super) fn remove_shared_dirs(machine: &Machine) -> Result<(), Error> {
+    if machine.rootless {
+        return Ok(());
+    }
+    let dir = |kind| Path::new(NSPAWN_DIR).join(kind).join(&machine.handle);
+    ["propagate", "unix-export"].into_iter().try_for_each(|kind| remove(&dir(kind)))
+}
+
+/// Removes nspawn's stale lock on `root`, which is named by device and inode.
+pub(super) fn remove_lock(machine: &Machine, root: &Path) -> Result<(), Error> {
+    let Some(root) = root.metadata().ok().filter(|_| !machine.rootless) else { return Ok(()) };
+    remove(&Path::new(NSPAWN_DIR).join(format!("locks/inode-{}:{}", root.dev(), root.ino())))
+}

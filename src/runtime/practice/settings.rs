@@ -1,0 +1,114 @@
+//! Resolves options against saved settings. Existing machines keep their original settings.
+
+use std::net::Ipv4Addr;
+
+use super::{
+    DEFAULT_MACHINES, DEFAULT_SUBNET, Options,
+    error::Error,
+    lab_dir::{LabDir, Settings},
+};
+use crate::{cluster::Release, logic::student::Student};
+
+/// The cluster token that the lab uses.
+const DEFAULT_TOKEN: &str = "etcd-cluster-0";
+
+/// Returns the saved settings, or the defaults if there are none.
+pub(super) fn settings(lab_dir: &LabDir) -> Result<Settings, Error> {
+    let defaults = Settings {
+        release: Release::default(),
+        machines: DEFAULT_MACHINES,
+        subnet: DEFAULT_SUBNET,
+        token: DEFAULT_TOKEN.parse()?,
+        student: None,
+    };
+    Ok(lab_dir.settings().unwrap_or(defaults))
+}
+
+/// Rejects an invalid machine count or subnet before anything is created.
+pub(super) fn validate(options: &Options) -> Result<(), Error> {
+    if let Some(count) = options.machines.filter(|count| ![3, 5, 7].contains(count)) {
+        return Err(Error::InvalidCount(count));
+    }
+    let is_valid = |subnet: &Ipv4Addr| {
+        subnet.octets()[3] == 0 && !subnet.is_loopback() && !subnet.is_multicast()
+    };
+    match options.subnet.filter(|subnet| !is_valid(subnet)) {
+        Some(subnet) => Err(Error::InvalidSubnet(subnet)),
+        None => Ok(()),
+    }
+}
+
+/// Fills in unset options, and fails if an option conflicts with the existing machines.
+pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Settings, Error> {
+    let existing = lab_dir.settings();
+    let base = settings(lab_dir)?;
+    let token = options.student.as_ref().map(Student::token).or(options.token.as_ref());
+    let requested = Settings {
+        release: options.release.unwrap_or(base.release),
+        machines: options.machines.unwrap_or(base.machines),
+        subnet: options.subnet.unwrap_or(base.subnet),
+        token: token.cloned().unwrap_or(base.token),
+        student: options.student.clone().or(base.student),
+    };
+    if let Some(existing) = existing {
+        let ensure_same = |setting, existing: String, requested: String| {
+            let same = existing == requested;
+            if same { Ok(()) } else { Err(Error::SettingConflict { setting, existing, requested }) }
+        };
+        ensure_same("the release", existing.release.to_string(), requested.release.to_string())?;
+        ensure_same("the number", existing.machines.to_string(), requested.machines.to_string())?;
+        ensure_same("the network", existing.subnet.to_string(), requested.subnet.to_string())?;
+        ensure_same("the token", existing.token.to_string(), requested.token.to_string())?;
+    }
+    Ok(requested)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn resolve_in(dir: &std::path::Path, options: &Options) -> Result<Settings, String> {
+        let lab_dir = LabDir::acquire(dir, true).unwrap().unwrap();
+        resolve_settings(&lab_dir, options).map_err(|e| e.to_string())
+    }
+
+    #[test]
+    fn unset_options_use_saved_settings_then_defaults() {
+        let dir = tempfile::tempdir().unwrap();
+        let first = resolve_in(dir.path(), &Options::default()).unwrap();
+        assert_eq!(first.token.as_str(), "etcd-cluster-0");
+        assert_eq!((first.machines, first.release), (5, Release::Bookworm));
+        let seven = Options { machines: Some(7), ..Options::default() };
+        let seven = resolve_in(dir.path(), &seven).unwrap();
+        LabDir::acquire(dir.path(), true).unwrap().unwrap().save_settings(&seven).unwrap();
+        assert_eq!(resolve_in(dir.path(), &Options::default()), Ok(seven));
+        let three = Options { machines: Some(3), ..Options::default() };
+        let error = resolve_in(dir.path(), &three).unwrap_err();
+        assert!(error.starts_with("the number of the existing machines is 7, not 3;"));
+    }
+
+    #[test]
+    fn a_students_name_determines_the_token_and_stays_with_the_machines() {
+        let dir = tempfile::tempdir().unwrap();
+        let named = |name: &str| Options { student: name.parse().ok(), ..Options::default() };
+        let ada = resolve_in(dir.path(), &named("Ada")).unwrap();
+        assert_eq!(Some(&ada.token), named("Ada").student.as_ref().map(Student::token));
+        LabDir::acquire(dir.path(), true).unwrap().unwrap().save_settings(&ada).unwrap();
+        assert_eq!(resolve_in(dir.path(), &Options::default()), Ok(ada));
+        assert!(resolve_in(dir.path(), &named("Bob")).unwrap_err().starts_with("the token"));
+    }
+
+    #[test]
+    fn invalid_counts_and_subnets_are_rejected() {
+        let error_for = |options: &Options| validate(options).unwrap_err().to_string();
+        for machines in [0, 1, 4, 9] {
+            let options = Options { machines: Some(machines), ..Options::default() };
+            assert!(error_for(&options).ends_with("choose 3, 5 or 7"));
+        }
+        for subnet in ["198.18.30.1", "127.0.0.0", "224.0.0.0"] {
+            let options = Options { subnet: subnet.parse().ok(), ..Options::default() };
+            assert!(error_for(&options).contains("is not a /24 network"));
+        }
+        assert!(validate(&Options::default()).is_ok());
+    }
+}

@@ -1,0 +1,528 @@
+//! SSH authentication. Tries the configured key, the agent's keys and the default keys, then
+//! prompts the user.
+//!
+//! Every rejected key counts against `MaxAuthTries` (6), so the most likely key goes first.
+//! Decrypted keys are cached for the other hosts ([`super::keys`]).
+
+mod certificate_agent;
+mod responder;
+
+use std::{
+    io::{self, Read, Write},
+    os::unix::net::UnixStream,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use ssh2::{Agent, ErrorCode};
+use zeroize::Zeroizing;
+
+use self::{
+    certificate_agent::CertificateAgent,
+    responder::{AbortReason, PromptKind, Responder},
+};
+use super::{
+    connect::{AuthMethod, ConnectError},
+    keys::{KeyCache, KeyFile, wire_format},
+    prompt::{Prompt, Prompter, Reply},
+    script_runner::REQUEST_TIMEOUT,
+    session::{SshSession, WaitError, reason},
+    ssh_config::Settings,
+};
+use crate::{base::sanitize, cluster::Secret};
+
+const MAX_PASSWORD_ATTEMPTS: usize = 3;
+/// The time an agent has to list its keys.
+const AGENT_TIMEOUT: Duration = Duration::from_secs(4);
+/// Generous, because the user may have to confirm the signature or touch a token.
+const SIGNING_TIMEOUT: Duration = Duration::from_mins(2);
+/// The limit on authentication methods that a server can require in sequence.
+const MAX_AUTH_ROUNDS: usize = 8;
+
+/// The state of authentication on one session.
+pub(super) struct Authenticator<'a> {
+    pub(super) session: &'a SshSession,
+    pub(super) settings: &'a Settings,
+    /// Whether the server is a jump host.
+    pub(super) is_jump_host: bool,
+    /// The key that the user configured, if any; it must be usable.
+    pub(super) configured_key: Option<&'a Path>,
+    pub(super) keys: &'a KeyCache,
+    pub(super) prompter: &'a dyn Prompter,
+    /// A password that worked before, or was entered for a connection that has since closed.
+    pub(super) password: &'a mut Option<Secret>,
+    pub(super) tried: Vec<String>,
+    /// The method that has succeeded so far.
+    pub(super) auth_method: AuthMethod,
+}
+
+/// A key to offer.
+enum Offer {
+    File(KeyFile),
+    /// An agent key, with its path if it matches an identity file.
+    Agent(Arc<ssh2::PublicKey>, Option<PathBuf>),
+    /// A certificate, in wire format, for the agent's copy of the identity `file`.
+    Certificate {
+        certificate: Vec<u8>,
+        key: Arc<ssh2::PublicKey>,
+        file: PathBuf,
+    },
+}
+
+impl Offer {
+    fn method(&self) -> AuthMethod {
+        match self {
+            Self::File(key) => {
+                AuthMethod::Key { file: key.path.clone(), passphrase: key.encrypted }
+            }
+            Self::Agent(key, file) => {
+                let comment = sanitize::line(key.comment().as_bytes());
+                AuthMethod::Agent { file: file.clone(), comment }
+            }
+            Self::Certificate { key, file, .. } => {
+                Self::Agent(Arc::clone(key), Some(file.clone())).method()
+            }
+        }
+    }
+}
+
+/// The result of one authentication attempt.
+enum AuthResult {
+    Success,
+    /// The credential was accepted, but the server requires another one.
+    Partial,
+    Refused,
+}
+
+impl Authenticator<'_> {
+    /// Logs in, and returns the method.
+    pub(super) fn run(mut self) -> Result<AuthMethod, ConnectError> {
+        let Some(mut methods) = self.methods()? else { return Ok(self.auth_method) };
+        if methods.contains("publickey") {
+            let agent = self.agent()?.map(Arc::new);
+            for offer in self.offers(agent.as_deref())? {
+                match self.offer(agent.as_ref(), &offer)? {
+                    AuthResult::Success => return Ok(offer.method()),
+                    AuthResult::Refused => {}
+                    AuthResult::Partial => {
+                        self.auth_method = offer.method();
+                        let Some(rest) = self.methods()? else { return Ok(self.auth_method) };
+                        methods = rest;
+                        if !methods.contains("publickey") {
+                            break;
+                        }
+                    }
+                }
+            }
+        }
+        for _ in 0..MAX_AUTH_ROUNDS {
+            let (outcome, with) = self.try_prompts(&methods)?;
+            if self.auth_method == AuthMethod::NotRequired
+                && !matches!(outcome, AuthResult::Refused)
+            {
+                self.auth_method = with;
+            }
+            match outcome {
+                AuthResult::Success => return Ok(self.auth_method),
+                AuthResult::Refused => return Err(self.refused(&methods)),
+                AuthResult::Partial => match self.methods()? {
+                    None => return Ok(self.auth_method),
+                    Some(same) if same == methods => return Err(self.refused(&methods)),
+                    Some(rest) => methods = rest,
+                },
+            }
+        }
+        Err(self.refused(&methods))
+    }
+
+    fn refused(&self, wants: &str) -> ConnectError {
+        let tried =
+            if self.tried.is_empty() { "nothing".to_owned() } else { self.tried.join(", ") };
+        let (user, host) = (self.settings.user.clone(), self.settings.host.clone());
+        ConnectError::LoginRefused {
+            user,
+            host,
+            tried,
+            accepted_methods: sanitize::line(wants.as_bytes()),
+        }
+    }
+
+    /// The methods that the server accepts next; `None` if already authenticated.
+    fn methods(&self) -> Result<Option<String>, ConnectError> {
+        let user = &self.settings.user;
+        let result = self.session.with_retry(REQUEST_TIMEOUT, |s| {
+            let methods = s.auth_methods(user).map(str::to_owned);
+            if s.authenticated() { Ok(None) } else { methods.map(Some) }
+        });
+        result.map_err(|stop| self.connect_error(stop))
+    }
+
+    /// Lists the keys in the order to try them. If the agent has a file's key, the agent is used.
+    fn offers(&self, agent: Option<&Agent>) -> Result<Vec<Offer>, ConnectError> {
+        let agent_keys = agent.and_then(|a| a.identities().ok()).unwrap_or_default();
+        let mut agent_keys: Vec<_> = agent_keys.into_iter().map(Arc::new).collect();
+        // Certificates come before their key, as in ssh.
+        let mut take = |file: &KeyFile| {
+            let own = agent_keys.extract_if(.., |key| file.is_in(key.blob()));
+            let (keys, certified): (Vec<_>, Vec<_>) =
+                own.partition(|key| Some(key.blob()) == file.public.as_deref());
+            let on_disk = file.certificates(&self.settings.certificates).into_iter();
+            let on_disk = on_disk.filter_map(|line| {
+                let (key, file) = (Arc::clone(keys.first()?), file.path.clone());
+                let is_new = |blob: &Vec<u8>| certified.iter().all(|known| known.blob() != blob);
+                Some(Offer::Certificate {
+                    certificate: wire_format(&line).filter(is_new)?,
+                    key,
+                    file,
+                })
+            });
+            let offer = |key: &Arc<_>| Offer::Agent(Arc::clone(key), Some(file.path.clone()));
+            let in_agent = certified.iter().map(|key| Offer::Certificate {
+                certificate: key.blob().to_vec(),
+                key: Arc::clone(key),
+                file: file.path.clone(),
+            });
+            let offers = in_agent.chain(on_disk).chain(keys.iter().map(offer));
+            (offers.collect::<Vec<_>>(), !keys.is_empty())
+        };
+        let mut first = Vec::new();
+        if let Some(path) = self.configured_key {
+            let unusable = |reason| ConnectError::Key { file: path.to_owned(), reason };
+            let file = KeyFile::read(path).map_err(|e| unusable(e.to_string()))?;
+            let (offers, is_in_agent) = take(&file);
+            first.extend(offers.into_iter().chain((!is_in_agent).then_some(Offer::File(file))));
+        }
+        let others = self
+            .settings
+            .identities
+            .iter()
+            .filter(|path| Some(path.as_path()) != self.configured_key);
+        let (mut plain, mut locked) = (Vec::new(), Vec::new());
+        for file in others.filter_map(|path| KeyFile::read(path).ok()) {
+            let (offers, is_in_agent) = take(&file);
+            first.extend(offers);
+            // Try keys that need a passphrase last.
+            let later = if file.encrypted { &mut locked } else { &mut plain };
+            later.extend((!is_in_agent).then_some(Offer::File(file)));
+        }
+        if !self.settings.identities_only {
+            first.extend(agent_keys.into_iter().map(|key| Offer::Agent(key, None)));
+        }
+        Ok(first.into_iter().chain(plain).chain(locked).collect())
+    }
+
+    /// Connects to the agent, if one is configured and responds.
+    fn agent(&mut self) -> Result<Option<Agent>, ConnectError> {
+        let Some(socket) = self.settings.agent.clone() else { return Ok(None) };
+        let (cancel, path) = (&self.session.cancel, socket.clone());
+        let no_response = format!("the agent at {} (does not answer)", socket.display());
+        if !matches!(
+            cancel.run_detached("agent", AGENT_TIMEOUT, move || ping_agent(&path)),
+            Some(Ok(()))
+        ) {
+            self.tried.push(no_response);
+            return if cancel.is_cancelled() { Err(ConnectError::Cancelled) } else { Ok(None) };
+        }
+        let Ok(mut agent) = self.session.inner.agent() else { return Ok(None) };
+        if agent.set_identity_path(&socket).is_err() {
+            return Ok(None);
+        }
+        let listed = cancel.run_detached("agent", AGENT_TIMEOUT, move || {
+            let listed = agent.connect().and_then(|()| agent.list_identities());
+            listed.map(|()| agent)
+        });
+        match listed {
+            Some(Ok(agent)) => Ok(Some(agent)),
+            Some(Err(_)) => {
+                self.tried.push(no_response);
+                Ok(None)
+            }
+            None => Err(self.agent_stalled_error()),
+        }
+    }
+
+    /// An agent that lists only `certificate`, and that entry.
+    fn certificate_agent(
+        &self,
+        certificate: &[u8],
+        key: &ssh2::PublicKey,
+    ) -> Option<(Agent, ssh2::PublicKey)> {
+        let socket = self.settings.agent.as_ref()?;
+        let relay =
+            CertificateAgent::start(socket, certificate.to_vec(), key.blob().to_vec()).ok()?;
+        let mut agent = self.session.inner.agent().ok()?;
+        agent.set_identity_path(&relay.socket()).ok()?;
+        agent.connect().and_then(|()| agent.list_identities()).ok()?;
+        let listed = agent.identities().ok()?.pop()?;
+        Some((agent, listed))
+    }
+
+    /// The error after abandoning an agent call. The thread that still waits for the agent blocks
+    /// the session.
+    fn agent_stalled_error(&self) -> ConnectError {
+        if self.session.cancel.is_cancelled() {
+            return ConnectError::Cancelled;
+        }
+        ConnectError::Local("get a signature: the SSH agent does not answer".to_owned())
+    }
+
+    /// Signs on another thread, because libssh2 waits for the agent without a timeout.
+    fn try_agent_key(
+        &self,
+        agent: &Arc<Agent>,
+        key: &Arc<ssh2::PublicKey>,
+    ) -> Result<Result<(), WaitError>, ConnectError> {
+        let mut abandoned = false;
+        let result = self.session.with_retry(REQUEST_TIMEOUT, |_| {
+            let (agent, key) = (Arc::clone(agent), Arc::clone(key));
+            let user = self.settings.user.clone();
+            let sign = move || agent.userauth(&user, &key);
+            self.session.cancel.run_detached("agent", SIGNING_TIMEOUT, sign).unwrap_or_else(|| {
+                abandoned = true;
+                Err(ssh2::Error::unknown())
+            })
+        });
+        if abandoned { Err(self.agent_stalled_error()) } else { Ok(result) }
+    }
+
+    fn offer(
+        &mut self,
+        agent: Option<&Arc<Agent>>,
+        offer: &Offer,
+    ) -> Result<AuthResult, ConnectError> {
+        let settings = self.settings;
+        let user = &settings.user;
+        let (name, result) = match (offer, agent) {
+            (Offer::Agent(key, _), Some(agent)) => (
+                format!("the agent's key {}", sanitize::line(key.comment().as_bytes())),
+                self.try_agent_key(agent, key)?,
+            ),
+            (Offer::Agent(..), None) => return Ok(AuthResult::Refused),
+            (Offer::Certificate { certificate, key, file }, _) => {
+                let name = format!("the certificate of the key {}", file.display());
+                let Some((agent, listed)) = self.certificate_agent(certificate, key) else {
+                    self.tried.push(format!("{name} (the agent cannot sign for it)"));
+                    return Ok(AuthResult::Refused);
+                };
+                (name, self.try_agent_key(&Arc::new(agent), &Arc::new(listed))?)
+            }
+            (Offer::File(file), _) => {
+                let name = format!("the key {}", file.path.display());
+                if file.is_public_only {
+                    self.tried.push(format!("{name} (only its public half: load it with ssh-add)"));
+                    return Ok(AuthResult::Refused);
+                }
+                if file.is_security_key() {
+                    self.tried.push(format!("{name} (a security key: load it with ssh-add)"));
+                    return Ok(AuthResult::Refused);
+                }
+                let Some(pem) = self.keys.open(file, self.prompter) else {
+                    self.tried.push(format!("{name} (its passphrase was not given)"));
+                    return Ok(AuthResult::Refused);
+                };
+                let Ok(pem) = std::str::from_utf8(pem.reveal()) else {
+                    self.tried.push(format!("{name} (not a key)"));
+                    return Ok(AuthResult::Refused);
+                };
+                let session = self.session;
+                let sign = |certificate: Option<&str>| {
+                    session.with_retry(REQUEST_TIMEOUT, |s| {
+                        s.userauth_pubkey_memory(user, certificate, pem, None)
+                    })
+                };
+                for certificate in file.certificates(&settings.certificates) {
+                    let name = format!("the certificate of {name}");
+                    match self.classify_key_result(name, sign(Some(&certificate)))? {
+                        AuthResult::Refused => {}
+                        accepted => return Ok(accepted),
+                    }
+                }
+                (name, sign(None))
+            }
+        };
+        self.classify_key_result(name, result)
+    }
+
+    /// After a valid credential, checks whether the server requires another one.
+    fn success_or_partial(&self) -> AuthResult {
+        if self.session.inner.authenticated() { AuthResult::Success } else { AuthResult::Partial }
+    }
+
+    /// libssh2 first asks whether the server accepts the key, so an "unverified" signature means
+    /// partial success.
+    fn classify_key_result(
+        &mut self,
+        name: String,
+        result: Result<(), WaitError>,
+    ) -> Result<AuthResult, ConnectError> {
+        let further = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_PUBLICKEY_UNVERIFIED);
+        match result {
+            Ok(()) => return Ok(self.success_or_partial()),
+            Err(WaitError::Failed(e)) if e.code() == further => {
+                self.tried.push(name);
+                return Ok(AuthResult::Partial);
+            }
+            Err(WaitError::Failed(e)) if !is_disconnected(&e) => self.tried.push(name),
+            Err(stop) => {
+                self.tried.push(name);
+                return Err(self.connect_error(stop));
+            }
+        }
+        Ok(AuthResult::Refused)
+    }
+
+    /// Tries keyboard-interactive before password authentication, as ssh does. Both can use PAM,
+    /// but only the former can answer a second PAM prompt.
+    fn try_prompts(&mut self, methods: &str) -> Result<(AuthResult, AuthMethod), ConnectError> {
+        let accepts = |method: &str| methods.split(',').any(|m| m == method);
+        if accepts("keyboard-interactive") {
+            let (outcome, prompted) = self.try_keyboard_interactive()?;
+            let with = if prompted == PromptKind::Password {
+                AuthMethod::Password
+            } else {
+                AuthMethod::KeyboardInteractive
+            };
+            // If the server sent no prompts, password authentication may still work.
+            if prompted != PromptKind::Nothing || !matches!(outcome, AuthResult::Refused) {
+                return Ok((outcome, with));
+            }
+        }
+        if accepts("password") {
+            return Ok((self.try_password()?, AuthMethod::Password));
+        }
+        Ok((AuthResult::Refused, AuthMethod::NotRequired))
+    }
+
+    fn try_password(&mut self) -> Result<AuthResult, ConnectError> {
+        let (user, host) = (self.settings.user.clone(), self.settings.host.clone());
+        for attempt in 0..MAX_PASSWORD_ATTEMPTS {
+            let secret = if let Some(secret) = self.password.take() {
+                secret
+            } else {
+                let (user, host) = (user.clone(), host.clone());
+                let prompt = Prompt::Password {
+                    user,
+                    host,
+                    is_jump_host: self.is_jump_host,
+                    is_retry: attempt > 0,
+                };
+                match self.prompter.ask(&prompt) {
+                    Some(Reply::Secret(secret)) => secret,
+                    Some(_) => return Err(ConnectError::Declined),
+                    None => return Ok(AuthResult::Refused),
+                }
+            };
+            let text = Zeroizing::new(String::from_utf8_lossy(secret.reveal()).into_owned());
+            if self.session.is_closed() {
+                *self.password = Some(secret);
+                return Err(closed_during_prompt());
+            }
+            let result =
+                self.session.with_retry(REQUEST_TIMEOUT, |s| s.userauth_password(&user, &text));
+            match result {
+                Ok(()) => *self.password = Some(secret),
+                Err(WaitError::Failed(e)) if !is_disconnected(&e) => continue,
+                Err(stop) => {
+                    self.tried.push("a password".to_owned());
+                    return Err(self.connect_error(stop));
+                }
+            }
+            return Ok(self.success_or_partial());
+        }
+        self.tried.push("a password".to_owned());
+        Ok(AuthResult::Refused)
+    }
+
+    fn try_keyboard_interactive(&mut self) -> Result<(AuthResult, PromptKind), ConnectError> {
+        let user = self.settings.user.clone();
+        let mut prompted = PromptKind::Nothing;
+        for attempt in 0..MAX_PASSWORD_ATTEMPTS {
+            let mut responder = Responder {
+                settings: self.settings,
+                is_jump_host: self.is_jump_host,
+                prompter: self.prompter,
+                password: self.password.take(),
+                password_reused: false,
+                prompted,
+                is_retry: attempt > 0,
+                session: self.session,
+                aborted: None,
+            };
+            let result = self.session.with_retry(REQUEST_TIMEOUT, |s| {
+                s.userauth_keyboard_interactive(&user, &mut responder)
+            });
+            let (aborted, entered) = (responder.aborted, responder.password);
+            prompted = responder.prompted;
+            match (result, aborted) {
+                (_, Some(AbortReason::Declined)) => return Err(ConnectError::Declined),
+                (_, Some(AbortReason::NoPrompter)) => return Ok((AuthResult::Refused, prompted)),
+                (_, Some(AbortReason::Disconnected)) => {
+                    *self.password = entered;
+                    return Err(closed_during_prompt());
+                }
+                (Ok(()), None) => {
+                    *self.password = entered;
+                    return Ok((self.success_or_partial(), prompted));
+                }
+                // The server sent no prompts.
+                (Err(WaitError::Failed(e)), None)
+                    if !is_disconnected(&e) && prompted == PromptKind::Nothing =>
+                {
+                    return Ok((AuthResult::Refused, prompted));
+                }
+                // libssh2 also reports a missing response as a rejection.
+                (Err(WaitError::Failed(e)), None) if e.message().starts_with("Waiting") => {
+                    self.tried.push("the server's questions".to_owned());
+                    self.methods()?;
+                    return Ok((AuthResult::Refused, prompted));
+                }
+                (Err(WaitError::Failed(e)), None) if !is_disconnected(&e) => {}
+                (Err(stop), None) => return Err(self.connect_error(stop)),
+            }
+        }
+        self.tried.push("the server's questions".to_owned());
+        Ok((AuthResult::Refused, prompted))
+    }
+
+    /// Explains why a session ended during authentication. After too many attempts, the server
+    /// sends a disconnect message (RFC 4253, 11.1). After `LoginGraceTime`, it just closes the
+    /// connection.
+    fn connect_error(&self, stop: WaitError) -> ConnectError {
+        match stop {
+            WaitError::Cancelled => ConnectError::Cancelled,
+            WaitError::TimedOut(after) => {
+                ConnectError::TimedOut { endpoint: self.settings.host.clone(), after }
+            }
+            WaitError::Flooded => ConnectError::Flooded { endpoint: self.settings.host.clone() },
+            WaitError::Failed(e) if e.code() == DISCONNECTED && !self.tried.is_empty() => {
+                self.refused("no more attempts (MaxAuthTries); set the right key as identity")
+            }
+            WaitError::Failed(e) => ConnectError::Lost { reason: reason(&e) },
+        }
+    }
+}
+
+/// The server closed the connection during a prompt. The user's answer is kept for the next one.
+fn closed_during_prompt() -> ConnectError {
+    ConnectError::Lost { reason: "the server closed the connection before answering".to_owned() }
+}
+
+/// Requests the agent's keys to check that it responds, because libssh2 would wait forever for a
+/// frozen agent. `SSH_AGENTC_REQUEST_IDENTITIES` is 11 (draft-miller-ssh-agent, 6.1).
+fn ping_agent(socket: &Path) -> io::Result<()> {
+    let mut agent = UnixStream::connect(socket)?;
+    agent.set_read_timeout(Some(AGENT_TIMEOUT))?;
+    agent.set_write_timeout(Some(AGENT_TIMEOUT))?;
+    agent.write_all(&[0, 0, 0, 1, 11])?;
+    agent.read_exact(&mut [0; 5])
+}
+
+/// The server sent `SSH_MSG_DISCONNECT`.
+const DISCONNECTED: ErrorCode = ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_SOCKET_DISCONNECT);
+
+/// Whether the session is dead, so that no further attempt can succeed.
+fn is_disconnected(error: &ssh2::Error) -> bool {
+    use libssh2_sys::{LIBSSH2_ERROR_SOCKET_RECV as RECV, LIBSSH2_ERROR_SOCKET_SEND as SEND};
+    error.code() == DISCONNECTED || matches!(error.code(), ErrorCode::Session(RECV | SEND))
+}

@@ -1,0 +1,172 @@
+//! Multiplexes a channel's stdin, stdout and stderr, so that none blocks the others.
+//!
+//! The channel must be non-blocking: a blocking read of stdout hangs once the peer has filled the
+//! window with stderr. Line length and captured output are bounded, whatever the peer sends.
+
+use std::{
+    io::{ErrorKind, Read, Write},
+    time::Instant,
+};
+
+use ssh2::{BlockDirections, Channel};
+
+use super::{
+    HostError, ScriptOutput, Stream,
+    session::{SshSession, WaitError},
+};
+use crate::base::sanitize;
+
+/// A binary dumped to stdout must not become one huge string.
+const MAX_LINE_BYTES: usize = 4 * 1024;
+/// Keeps a busy stream from starving the other stream or the timeout check.
+const MAX_READS_PER_STREAM: usize = 16;
+
+/// Writes as much of `input` as possible, and passes available output to `sink`. If no data moved,
+/// waits briefly, until `deadline` at the latest. Returns `true` at EOF.
+pub(super) fn pump(
+    session: &SshSession,
+    channel: &mut Channel,
+    input: &mut &[u8],
+    deadline: Instant,
+    sink: &mut dyn FnMut(Stream, &[u8]),
+) -> Result<bool, HostError> {
+    let lost = || HostError::Lost { reason: session.last_error() };
+    let mut moved = false;
+    if !input.is_empty() {
+        session.half_sent.set(false);
+        match channel.write(input) {
+            Ok(n) => {
+                moved |= n > 0;
+                *input = input.get(n..).unwrap_or_default();
+            }
+            Err(e) if e.kind() == ErrorKind::WouldBlock => {
+                // With a full window, libssh2 waits only for inbound data, and no packet is half
+                // sent.
+                let waits_for = session.inner.block_directions();
+                session.half_sent.set(!matches!(waits_for, BlockDirections::Inbound));
+            }
+            // A shell that has ended reads nothing, but its output still has to be read.
+            Err(_) if channel.eof() => *input = &[],
+            Err(_) => return Err(lost()),
+        }
+    }
+    let mut buffer = [0; 16 * 1024];
+    for (id, stream) in [(0, Stream::Out), (1, Stream::Err)] {
+        for _ in 0..MAX_READS_PER_STREAM {
+            match channel.stream(id).read(&mut buffer) {
+                Ok(0) => break,
+                Ok(n) => {
+                    moved = true;
+                    session.mark_consumed(n);
+                    sink(stream, buffer.get(..n).unwrap_or_default());
+                }
+                Err(e) if e.kind() == ErrorKind::WouldBlock => break,
+                Err(_) => return Err(lost()),
+            }
+        }
+    }
+    if moved {
+        return if session.cancel.is_cancelled() { Err(HostError::Cancelled) } else { Ok(false) };
+    }
+    if session.half_sent.get() {
+        session.wait(deadline)?;
+        return Ok(false);
+    }
+    if channel.eof() {
+        return Ok(true);
+    }
+    match session.inner.keepalive_send() {
+        Err(e) if e.code() != ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_EAGAIN) => {
+            return Err(WaitError::Failed(e).into());
+        }
+        _ => session.wait(deadline)?,
+    }
+    Ok(false)
+}
+
+/// Splits a chunked byte stream into sanitized lines, and captures them up to a limit.
+#[derive(Debug, Default)]
+pub(super) struct Lines {
+    partial: Vec<u8>,
+    /// Whether the current line exceeded the length limit.
+    truncated: bool,
+    /// The last byte was a CR, possibly the start of a CRLF.
+    pending_cr: bool,
+    captured: String,
+}
+
+impl Lines {
+    pub(super) fn feed(&mut self, bytes: &[u8], on_line: &mut dyn FnMut(&str)) {
+        for &byte in bytes {
+            // A lone CR also ends a line, so that output cannot hide text by overwriting it.
+            if std::mem::take(&mut self.pending_cr) && byte != b'\n' && !self.partial.is_empty() {
+                self.flush(on_line);
+            }
+            match byte {
+                b'\n' => self.flush(on_line),
+                b'\r' => self.pending_cr = true,
+                _ if self.partial.len() < MAX_LINE_BYTES => self.partial.push(byte),
+                _ => self.truncated = true,
+            }
+        }
+    }
+
+    fn flush(&mut self, on_line: &mut dyn FnMut(&str)) {
+        let mut text = sanitize::line(&self.partial);
+        if std::mem::take(&mut self.truncated) {
+            text.push_str(" [cut]");
+        }
+        self.partial.clear();
+        on_line(&text);
+        if self.captured.len() + text.len() < ScriptOutput::MAX_CAPTURED_BYTES {
+            self.captured.push_str(&text);
+            self.captured.push('\n');
+        }
+    }
+
+    /// Flushes an unterminated last line at the end of the stream.
+    pub(super) fn finish(&mut self, on_line: &mut dyn FnMut(&str)) {
+        if !self.partial.is_empty() {
+            let before = self.captured.len();
+            self.flush(on_line);
+            if self.captured.len() > before {
+                self.captured.pop();
+            }
+        }
+    }
+
+    pub(super) fn into_captured(self) -> String {
+        self.captured
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lines(pieces: &[&[u8]]) -> (Vec<String>, String) {
+        let (mut seen, mut lines) = (Vec::new(), Lines::default());
+        let mut sink = |line: &str| seen.push(line.to_owned());
+        for piece in pieces {
+            lines.feed(piece, &mut sink);
+        }
+        lines.finish(&mut sink);
+        let captured = lines.into_captured();
+        (seen, captured)
+    }
+
+    #[test]
+    fn lines_survive_being_cut_anywhere() {
+        let (seen, captured) = lines(&[b"caf\xc3", b"", b"\xa9\r", b"\n\n5%\r6%\r\nlast"]);
+        assert_eq!(seen, ["caf\u{e9}", "", "5%", "6%", "last"]);
+        assert_eq!(captured, "caf\u{e9}\n\n5%\n6%\nlast");
+    }
+
+    #[test]
+    fn line_length_and_total_output_are_bounded() {
+        let (seen, _) = lines(&[&vec![b'x'; 100_000], b"\nnext\n"]);
+        assert_eq!(seen.iter().map(String::len).collect::<Vec<_>>(), [MAX_LINE_BYTES + 6, 4]);
+        let (seen, captured) = lines(&[b"0123456789abcde\n".repeat(20_000).as_slice()]);
+        assert_eq!((seen.len(), captured.len()), (20_000, ScriptOutput::MAX_CAPTURED_BYTES));
+    }
+}

@@ -1,0 +1,420 @@
+//! The login sequence for nodes and jump hosts: connect, handshake, verify the host key,
+//! authenticate.
+
+use std::{
+    net::SocketAddr,
+    os::fd::OwnedFd,
+    path::{Path, PathBuf},
+    sync::atomic::{AtomicBool, Ordering},
+    time::Duration,
+};
+
+use ssh_key::PublicKey;
+use ssh2::{MethodType, Session};
+
+use super::{
+    Cancel,
+    auth::Authenticator,
+    connect::{AuthMethod, ConnectError, HostSpec},
+    host_keys::{self, KnownHosts, Verdict},
+    keys::KeyCache,
+    metered::MeteredSocket,
+    network::Network,
+    prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
+    script_runner::REQUEST_TIMEOUT,
+    session::{SshSession, WaitError, reason},
+    socket::{self, Proxy},
+    ssh_config::{self, Settings, UserSource},
+    tunnel,
+};
+use crate::{base::sanitize, cluster::Secret};
+
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(15);
+/// The limit on chained jump hosts; a longer chain is treated as a loop.
+const MAX_JUMP_HOSTS: usize = 8;
+/// The limit on reconnects after a connection was lost during a prompt.
+const MAX_RECONNECTS: usize = 4;
+/// Delays before retrying a busy server, which limits concurrent logins.
+const BUSY_BACKOFF_SECS: [u64; 3] = [1, 2, 4];
+/// sshd's messages when it accepts no more logins, or none from this computer (OpenSSH `sshd.c`).
+const BUSY_MESSAGES: [&str; 2] = ["Exceeded MaxStartups", "Not allowed at this time"];
+
+pub(super) struct AuthenticatedSession {
+    pub(super) session: SshSession,
+    pub(super) proxy: Option<Proxy>,
+    pub(super) user: String,
+    pub(super) auth_method: AuthMethod,
+    pub(super) address: Option<SocketAddr>,
+    pub(super) key: PublicKey,
+}
+
+/// Logs in to a node.
+pub(super) fn log_in(
+    spec: &HostSpec,
+    keys: &KeyCache,
+    prompter: &dyn Prompter,
+    cancel: &Cancel,
+) -> Result<AuthenticatedSession, ConnectError> {
+    let known_hosts = spec.known_hosts.as_deref();
+    let (accept_new, replaced) = (spec.accept_new_host_keys, spec.replaced);
+    let network = &spec.network;
+    let route = SshRoute { keys, prompter, cancel, network, known_hosts, accept_new, replaced };
+    route.log_in(&resolve_settings(spec, cancel)?, spec.identity.as_deref(), 0)
+}
+
+/// The settings from the cluster file, completed by `~/.ssh/config`.
+fn resolve_settings(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, ConnectError> {
+    let complete = spec.port.is_some()
+        && spec.user.is_some()
+        && spec.identity.is_some()
+        && spec.known_hosts.is_some();
+    let mut settings = if complete {
+        Settings::defaults(&spec.host)
+    } else {
+        Settings::resolve(&spec.host, spec.user.as_deref(), spec.port, cancel)?
+    };
+    if let Some(user) = &spec.user {
+        settings.user.clone_from(user);
+        settings.user_source = UserSource::Cluster;
+    }
+    settings.port = spec.port.unwrap_or(settings.port);
+    if let Some(file) = &spec.known_hosts {
+        settings.known_hosts = vec![file.clone()];
+    }
+    // No jump host or proxy has a route into a namespace on this computer.
+    if spec.network != Network::Host {
+        (settings.jump, settings.proxy_command) = (Vec::new(), None);
+    }
+    Ok(settings)
+}
+
+/// The settings shared by every connection on the route to a node.
+struct SshRoute<'a> {
+    keys: &'a KeyCache,
+    prompter: &'a dyn Prompter,
+    cancel: &'a Cancel,
+    network: &'a Network,
+    /// The `known_hosts` path from the cluster file.
+    known_hosts: Option<&'a Path>,
+    accept_new: bool,
+    /// The node's machine was replaced. This does not apply to jump hosts.
+    replaced: bool,
+}
+
+/// Records whether the user was prompted, since the server may time out during a prompt.
+struct PromptTracker<'a> {
+    prompter: &'a dyn Prompter,
+    prompted: AtomicBool,
+}
+
+impl Prompter for PromptTracker<'_> {
+    fn ask(&self, prompt: &Prompt) -> Option<Reply> {
+        self.prompted.store(true, Ordering::Relaxed);
+        self.prompter.ask(prompt)
+    }
+
+    fn report_host_key(&self, key: &PresentedHostKey) {
+        self.prompter.report_host_key(key);
+    }
+}
+
+impl SshRoute<'_> {
+    /// Logs in, retrying if the server is busy or timed out during a prompt.
+    fn log_in(
+        &self,
+        settings: &Settings,
+        identity: Option<&Path>,
+        depth: usize,
+    ) -> Result<AuthenticatedSession, ConnectError> {
+        let mut password = None;
+        let mut reconnects = 0;
+        let mut backoff = BUSY_BACKOFF_SECS.into_iter();
+        loop {
+            let tracker =
+                PromptTracker { prompter: self.prompter, prompted: AtomicBool::new(false) };
+            let route = SshRoute { prompter: &tracker, ..*self };
+            match route.attempt(settings, identity, &mut password, depth) {
+                Err(ConnectError::Lost { .. })
+                    if tracker.prompted.load(Ordering::Relaxed) && reconnects < MAX_RECONNECTS =>
+                {
+                    reconnects += 1;
+                }
+                Err(busy @ ConnectError::Busy { .. }) => match backoff.next() {
+                    None => return Err(busy),
+                    Some(s) if self.cancel.sleep(Duration::from_secs(s)) => {
+                        return Err(ConnectError::Cancelled);
+                    }
+                    Some(_) => {}
+                },
+                other => return other,
+            }
+        }
+    }
+
+    fn attempt(
+        &self,
+        settings: &Settings,
+        identity: Option<&Path>,
+        password: &mut Option<Secret>,
+        depth: usize,
+    ) -> Result<AuthenticatedSession, ConnectError> {
+        let (socket, address, proxy) = self.open_transport(settings, depth)?;
+        let name = settings.alias.clone().map_or_else(
+            || host_keys::name(&settings.host, settings.port),
+            |alias| alias.to_ascii_lowercase(),
+        );
+        let unreadable = |e: host_keys::ReadError| ConnectError::KnownHosts {
+            host: name.clone(),
+            reason: e.to_string(),
+        };
+        let files: Vec<PathBuf> =
+            settings.known_hosts.iter().chain(&settings.global_known_hosts).cloned().collect();
+        let known = KnownHosts::read(&files).map_err(unreadable)?;
+        let at = address.map_or_else(|| settings.host.clone(), |a| a.to_string());
+        let link = self.handshake(socket, &known.preference(&name), &at)?;
+        let key = link.inner.host_key().and_then(|(blob, _)| PublicKey::from_bytes(blob).ok());
+        let key = key.ok_or_else(|| ConnectError::Handshake {
+            endpoint: at,
+            reason: "its host key cannot be read".to_owned(),
+        })?;
+        self.check_host_key(&known, &name, address, &key, settings)?;
+        let login = Authenticator {
+            session: &link,
+            settings,
+            is_jump_host: depth > 0,
+            configured_key: identity,
+            keys: self.keys,
+            prompter: self.prompter,
+            password,
+            tried: Vec::new(),
+            auth_method: AuthMethod::NotRequired,
+        };
+        let with = login.run()?;
+        Ok(AuthenticatedSession {
+            session: link,
+            proxy,
+            user: settings.user.clone(),
+            auth_method: with,
+            address,
+            key,
+        })
+    }
+
+    /// Opens the transport: direct TCP, a proxy command, or a tunnel through a jump host.
+    fn open_transport(
+        &self,
+        settings: &Settings,
+        depth: usize,
+    ) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
+        if let Some(hop) = settings.jump.last() {
+            let jump_error =
+                |error| ConnectError::Jump { hop: hop.clone(), error: Box::new(error) };
+            let earlier_hops = settings.jump.get(..settings.jump.len() - 1).unwrap_or_default();
+            return self.jump(settings, hop, earlier_hops, depth).map_err(jump_error);
+        }
+        if let Some(command) = &settings.proxy_command {
+            let (socket, proxy) = socket::proxy(command)?;
+            return Ok((socket, None, Some(proxy)));
+        }
+        let (socket, address) =
+            socket::connect_host(self.network, &settings.host, settings.port, self.cancel)?;
+        Ok((socket, Some(address), None))
+    }
+
+    fn jump(
+        &self,
+        settings: &Settings,
+        hop: &str,
+        earlier_hops: &[String],
+        depth: usize,
+    ) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
+        if depth >= MAX_JUMP_HOSTS {
+            return Err(ConnectError::Local(format!(
+                "go through more than {MAX_JUMP_HOSTS} jump hosts"
+            )));
+        }
+        let (user, host, port) = parse_hop(hop);
+        let mut hop_settings = Settings::resolve(host, user, port, self.cancel)?;
+        if !earlier_hops.is_empty() {
+            earlier_hops.clone_into(&mut hop_settings.jump);
+        }
+        // A jump host has its own settings, independent of the destination's (ssh_config(5),
+        // ProxyJump). The cluster's `known_hosts` file applies in addition.
+        hop_settings.known_hosts.splice(0..0, self.known_hosts.map(Path::to_owned));
+        let jump_host =
+            SshRoute { replaced: false, ..*self }.log_in(&hop_settings, None, depth + 1)?;
+        let to = (settings.host.as_str(), settings.port);
+        let channel = tunnel::open(&jump_host.session, to.0, to.1, REQUEST_TIMEOUT).map_err(
+            |stop| match stop {
+                WaitError::Cancelled => ConnectError::Cancelled,
+                WaitError::TimedOut(after) => {
+                    ConnectError::TimedOut { endpoint: to.0.to_owned(), after }
+                }
+                WaitError::Flooded => ConnectError::Flooded { endpoint: hop.to_owned() },
+                WaitError::Failed(e) => {
+                    ConnectError::Lost { reason: format!("no way to {}: {}", to.0, reason(&e)) }
+                }
+            },
+        )?;
+        let local = |e: std::io::Error| ConnectError::Local(e.to_string());
+        Ok((tunnel::relay(jump_host.session, channel).map_err(local)?, None, jump_host.proxy))
+    }
+
+    fn handshake(
+        &self,
+        socket: OwnedFd,
+        host_key_algorithms: &str,
+        at: &str,
+    ) -> Result<SshSession, ConnectError> {
+        let failed = |e: &ssh2::Error| ConnectError::Handshake {
+            endpoint: at.to_owned(),
+            reason: reason(e),
+        };
+        let mut session = Session::new().map_err(|e| failed(&e))?;
+        session.method_pref(MethodType::HostKey, host_key_algorithms).map_err(|e| failed(&e))?;
+        for direction in [MethodType::CryptCs, MethodType::CryptSc] {
+            let mut ciphers = session.supported_algs(direction).map_err(|e| failed(&e))?;
+            // CPUs accelerate AES, while libssh2 implements ChaCha20 only in plain C.
+            // It passes AES to OpenSSL in single blocks, which slows GCM down more than CTR.
+            ciphers.sort_by_key(|cipher| (cipher != &"aes128-ctr", !cipher.contains("-gcm@")));
+            session.method_pref(direction, &ciphers.join(",")).map_err(|e| failed(&e))?;
+        }
+        let local = |e: std::io::Error| ConnectError::Local(e.to_string());
+        let (ours, theirs) = MeteredSocket::new(socket).map_err(local)?;
+        session.set_tcp_stream(theirs);
+        let link = SshSession::new(session.clone(), ours, self.cancel.clone());
+        let mut banner = Vec::new();
+        let result = link.with_retry(HANDSHAKE_TIMEOUT, |_| {
+            if banner.is_empty() {
+                let mut buffer = [0; 256];
+                let n = link.peek(&mut buffer);
+                banner.extend_from_slice(buffer.get(..n).unwrap_or_default());
+            }
+            session.handshake()
+        });
+        result.map_err(|stop| match stop {
+            WaitError::Cancelled => ConnectError::Cancelled,
+            _ if !banner.is_empty() && !banner.starts_with(b"SSH-") => {
+                let said = sanitize::line(banner.split(|&b| b == b'\n').next().unwrap_or_default());
+                let at = at.to_owned();
+                if BUSY_MESSAGES.iter().any(|busy| said.contains(busy)) {
+                    ConnectError::Busy { endpoint: at, message: said }
+                } else {
+                    ConnectError::NotSsh { endpoint: at, banner: said }
+                }
+            }
+            WaitError::Flooded => ConnectError::Flooded { endpoint: at.to_owned() },
+            WaitError::TimedOut(after) => ConnectError::TimedOut { endpoint: at.to_owned(), after },
+            WaitError::Failed(e) => failed(&e),
+        })?;
+        Ok(link)
+    }
+
+    /// Verifies the host key. An unknown key is confirmed with the user and then saved.
+    fn check_host_key(
+        &self,
+        known: &KnownHosts,
+        name: &str,
+        address: Option<SocketAddr>,
+        key: &PublicKey,
+        settings: &Settings,
+    ) -> Result<(), ConnectError> {
+        let (host, key_type) = (name.to_owned(), key.algorithm().to_string());
+        let fingerprint = host_keys::fingerprint(key);
+        let address = address.map(|a| a.ip());
+        let report_key = |standing| {
+            let (key_type, fingerprint) = (key_type.clone(), fingerprint.clone());
+            let host = host.clone();
+            let user = Some((settings.user.clone(), settings.user_source.clone()));
+            self.prompter.report_host_key(&PresentedHostKey {
+                host,
+                address,
+                key_type,
+                fingerprint,
+                status: standing,
+                user,
+            });
+        };
+        let replaces = match known.verdict(name, key) {
+            Verdict::Known(at) => {
+                report_key(HostKeyStatus::Known(at));
+                return Ok(());
+            }
+            Verdict::Changed(_, known) if self.replaced => Some(known),
+            Verdict::Changed(at, known) => {
+                report_key(HostKeyStatus::Changed { location: at.clone(), known: known.clone() });
+                return Err(ConnectError::HostKeyChanged {
+                    host,
+                    location: at,
+                    known: known.into(),
+                    key_type,
+                    fingerprint,
+                });
+            }
+            Verdict::Revoked(at) => {
+                report_key(HostKeyStatus::Revoked(at.clone()));
+                return Err(ConnectError::HostKeyRevoked { host, location: at });
+            }
+            Verdict::Unknown => None,
+        };
+        report_key(HostKeyStatus::New);
+        if !self.accept_new {
+            let prompt = Prompt::HostKey {
+                host: host.clone(),
+                address,
+                key_type: key_type.clone(),
+                fingerprint: fingerprint.clone(),
+                replaces: replaces.clone(),
+            };
+            if !matches!(self.prompter.ask(&prompt), Some(Reply::Yes)) {
+                let authority = known.authority(name).cloned();
+                return Err(ConnectError::HostKeyUnknown {
+                    host,
+                    key_type,
+                    fingerprint,
+                    authority,
+                });
+            }
+        }
+        let Some(file) = settings.known_hosts.first() else { return Ok(()) };
+        // Do not hash the cluster's own file: users read it, and may share it.
+        let hash = self.known_hosts != Some(file) && ssh_config::hashes_names(&settings.host);
+        let forgotten = replaces.map_or(Ok(()), |_| host_keys::forget(file, name));
+        let added = forgotten.and_then(|()| host_keys::add(file, name, key, hash));
+        added.map_err(|e| ConnectError::KnownHosts {
+            host,
+            reason: format!("{} cannot be written: {e}", file.display()),
+        })
+    }
+}
+
+/// Parses a `ProxyJump` hop, `[user@]host[:port]`. An IPv6 address with a port is in brackets.
+fn parse_hop(hop: &str) -> (Option<&str>, &str, Option<u16>) {
+    let hop = hop.strip_prefix("ssh://").unwrap_or(hop);
+    let (user, rest) = hop.rsplit_once('@').map_or((None, hop), |(user, rest)| (Some(user), rest));
+    let with_port = rest.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
+    match with_port {
+        Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
+            (user, host.trim_matches(['[', ']']), Some(port))
+        }
+        _ => (user, rest.trim_matches(['[', ']']), None),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_proxy_jump_hops() {
+        for (hop, want) in [
+            ("j1", (None, "j1", None)),
+            ("me@j1:2201", (Some("me"), "j1", Some(2201))),
+            ("ssh://me@j1:22", (Some("me"), "j1", Some(22))),
+            ("[fe80::1]:22", (None, "fe80::1", Some(22))),
+            ("fe80::1", (None, "fe80::1", None)),
+        ] {
+            assert_eq!(parse_hop(hop), want, "{hop}");
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! A long-lived `sh -s` on a node that runs framed scripts in sequence.
+//!
+//! The scripts of a batch are pipelined, so a batch costs one round trip. After any failure, the
+//! shell is discarded.
+
+use std::time::{Duration, Instant};
+
+use ssh2::Channel;
+use zeroize::Zeroizing;
+
+use super::{
+    Call, HostError, ScriptOutput, Stream,
+    channel_io::{self, Lines},
+    frame::{self, Delimiter, Piece, Reader},
+    session::SshSession,
+};
+use crate::base::sanitize;
+
+/// A remote shell that reads scripts from its standard input.
+pub(super) struct ScriptRunner {
+    channel: Channel,
+    nonce: String,
+    readers: [Reader; 2],
+    /// Output before the first delimiter: a login banner, or output from a program that is not a
+    /// shell.
+    preamble: Vec<u8>,
+    saw_delimiter: bool,
+}
+
+/// The timeout for one SSH request, such as opening a channel or starting a program.
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+/// The limit on unexpected output kept for an error message.
+const MAX_PREAMBLE_BYTES: usize = 400;
+/// A script's base output limit, which grows with each second of its timeout. Package transfers and
+/// apt's progress fit; only runaway output exceeds it.
+const MAX_OUTPUT_BYTES: usize = 16 * 1024 * 1024;
+const MAX_OUTPUT_BYTES_PER_SEC: usize = 1024 * 1024;
+
+#[derive(Default)]
+struct CallState {
+    lines: [Lines; 2],
+    status: [Option<i32>; 2],
+    started_at: Option<Instant>,
+    ended_at: Option<Instant>,
+}
+
+/// Returns an unguessable token: 128 random bits in hexadecimal.
+pub(super) fn nonce() -> Result<String, HostError> {
+    let mut bytes = [0; 16];
+    openssl::rand::rand_bytes(&mut bytes)
+        .map_err(|e| HostError::Lost { reason: format!("no random numbers here: {e}") })?;
+    Ok(format!("{:032x}", u128::from_ne_bytes(bytes)))
+}
+
+/// Starts `command` on a new channel.
+pub(super) fn exec(session: &SshSession, command: &str) -> Result<Channel, HostError> {
+    let mut channel = session.with_retry(REQUEST_TIMEOUT, ssh2::Session::channel_session)?;
+    session.with_retry(REQUEST_TIMEOUT, |_| channel.exec(command))?;
+    Ok(channel)
+}
+
+impl ScriptRunner {
+    /// Starts a shell as the user who logged in, whatever their login shell is.
+    pub(super) fn open(session: &SshSession) -> Result<Self, HostError> {
+        Self::from_channel(exec(session, "exec sh -s")?)
+    }
+
+    /// Wraps a channel that is already running `sh -s`.
+    pub(super) fn from_channel(channel: Channel) -> Result<Self, HostError> {
+        let nonce = nonce()?;
+        let readers = [Reader::new(&nonce, 0), Reader::new(&nonce, 0)];
+        Ok(Self { channel, nonce, readers, preamble: Vec::new(), saw_delimiter: false })
+    }
+
+    /// Returns the channel, with `sh -s` still running on it.
+    pub(super) fn into_channel(self) -> Channel {
+        self.channel
+    }
+
+    /// Runs `calls`, numbering them from `first_index` for `sink`.
+    pub(super) fn run(
+        &mut self,
+        session: &SshSession,
+        calls: &[Call<'_>],
+        first_index: usize,
+        sink: &mut dyn FnMut(usize, Stream, &str),
+    ) -> Result<Vec<ScriptOutput>, HostError> {
+        let base = self.readers[0].index();
+        let frames: Vec<Zeroizing<Vec<u8>>> = (base..)
+            .zip(calls)
+            .map(|(index, call)| frame::wrap(call.script, &Delimiter::new(&self.nonce, index)))
+            .collect();
+        let mut unsent = frames.iter();
+        let mut input: &[u8] = &[];
+        let mut states: Vec<CallState> = calls.iter().map(|_| CallState::default()).collect();
+        let mut done = 0;
+        let mut call_start = Instant::now();
+        let mut output_bytes = 0;
+        while let Some(call) = calls.get(done) {
+            while input.is_empty() {
+                let Some(frame) = unsent.next() else { break };
+                input = frame;
+            }
+            let deadline = call_start + call.timeout;
+            let eof = channel_io::pump(
+                session,
+                &mut self.channel,
+                &mut input,
+                deadline,
+                &mut |stream, bytes| {
+                    output_bytes += bytes.len();
+                    if !self.saw_delimiter && self.preamble.len() < MAX_PREAMBLE_BYTES {
+                        self.preamble.extend(bytes.iter().take(MAX_PREAMBLE_BYTES));
+                    }
+                    let stream_index = usize::from(stream == Stream::Err);
+                    let Some(reader) = self.readers.get_mut(stream_index) else { return };
+                    reader.feed(bytes, &mut |index, piece| {
+                        self.saw_delimiter = true;
+                        let offset = usize::try_from(index - base).unwrap_or(usize::MAX);
+                        if let Some(state) = states.get_mut(offset) {
+                            state.record(stream_index, piece, &mut |line| {
+                                sink(first_index + offset, stream, line);
+                            });
+                        }
+                    });
+                },
+            )?;
+            while states.get(done).is_some_and(|state| state.ended_at.is_some()) {
+                done += 1;
+                (call_start, output_bytes) = (Instant::now(), 0);
+            }
+            if done < calls.len() && eof {
+                return Err(HostError::Lost {
+                    reason: self.exit_reason(states.into_iter().nth(done)),
+                });
+            }
+            let seconds = usize::try_from(call.timeout.as_secs()).unwrap_or(usize::MAX);
+            if output_bytes
+                > MAX_OUTPUT_BYTES.saturating_add(MAX_OUTPUT_BYTES_PER_SEC.saturating_mul(seconds))
+            {
+                return Err(HostError::Flooded);
+            }
+            if let Some(late) = calls.get(done).filter(|call| call_start.elapsed() >= call.timeout)
+            {
+                return Err(HostError::TimedOut { after: late.timeout });
+            }
+        }
+        Ok(states.into_iter().map(CallState::into_output).collect())
+    }
+
+    /// Explains why the shell exited, quoting its output if there is any.
+    fn exit_reason(&self, state: Option<CallState>) -> String {
+        if !self.saw_delimiter {
+            let said =
+                sanitize::line(self.preamble.split(|&b| b == b'\n').next().unwrap_or_default());
+            return format!("no shell answers there; it says {said:?} and closes the connection");
+        }
+        let said = state.map(|state| state.lines).and_then(|[_, mut stderr]| {
+            stderr.finish(&mut |_| {});
+            stderr.into_captured().lines().last().map(|line| format!(": {line}"))
+        });
+        format!("the shell there stopped halfway{}", said.unwrap_or_default())
+    }
+
+    /// Closes the channel without waiting for the server.
+    pub(super) fn close(mut self, session: &SshSession) {
+        session.close(&mut self.channel);
+    }
+}
+
+impl CallState {
+    fn record(&mut self, stream_index: usize, piece: Piece<'_>, on_line: &mut dyn FnMut(&str)) {
+        match piece {
+            Piece::Begin => {
+                self.started_at.get_or_insert_with(Instant::now);
+            }
+            Piece::Bytes(bytes) => {
+                if let Some(lines) = self.lines.get_mut(stream_index) {
+                    lines.feed(bytes, on_line);
+                }
+            }
+            Piece::End(status) => {
+                if let Some(lines) = self.lines.get_mut(stream_index) {
+                    lines.finish(on_line);
+                }
+                if let Some(slot) = self.status.get_mut(stream_index) {
+                    *slot = Some(status);
+                }
+                if self.status.iter().all(Option::is_some) {
+                    self.ended_at = Some(Instant::now());
+                }
+            }
+        }
+    }
+
+    fn into_output(self) -> ScriptOutput {
+        let [stdout, stderr] = self.lines.map(Lines::into_captured);
+        let took =
+            self.started_at.zip(self.ended_at).map(|(started_at, ended_at)| ended_at - started_at);
+        let status = self.status.into_iter().flatten().next().unwrap_or(-1);
+        ScriptOutput { status, stdout, stderr, duration: took.unwrap_or_default() }
+    }
+}

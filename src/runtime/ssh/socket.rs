@@ -1,0 +1,105 @@
+//! The transport under SSH: a TCP connection with timeouts, or a proxy command's stdin and stdout.
+
+use std::{
+    io::{self, ErrorKind},
+    net::{SocketAddr, TcpStream, ToSocketAddrs},
+    os::fd::OwnedFd,
+    process::{Child, Command, Stdio},
+    time::Duration,
+};
+
+use rustix::net::sockopt;
+
+use super::{Cancel, connect::ConnectError, network::Network};
+use crate::base::platform;
+
+/// Allows for three name servers, each tried twice for 5 s (resolv.conf(5)).
+const DNS_TIMEOUT: Duration = Duration::from_secs(30);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Connects to a host by name or address. The first address that answers is used.
+pub(super) fn connect_host(
+    network: &Network,
+    host: &str,
+    port: u16,
+    cancel: &Cancel,
+) -> Result<(OwnedFd, SocketAddr), ConnectError> {
+    let not_resolved =
+        |reason: String| ConnectError::NameNotResolved { host: host.to_owned(), reason };
+    let bare = host.trim_matches(['[', ']']);
+    let addresses = if let Ok(ip) = bare.parse() {
+        vec![SocketAddr::new(ip, port)]
+    } else {
+        let name = (bare.to_owned(), port);
+        let look_up = move || name.to_socket_addrs().map(Vec::from_iter);
+        match cancel.run_detached("name", DNS_TIMEOUT, look_up) {
+            Some(found) => found.map_err(|e| not_resolved(e.to_string()))?,
+            None if cancel.is_cancelled() => return Err(ConnectError::Cancelled),
+            None => return Err(not_resolved("the name service does not answer".to_owned())),
+        }
+    };
+    let mut last_error = not_resolved("the name has none".to_owned());
+    for address in addresses {
+        match connect(network, address, cancel) {
+            Ok(socket) => return Ok((socket, address)),
+            Err(error @ ConnectError::Cancelled) => return Err(error),
+            Err(error) => last_error = error,
+        }
+    }
+    Err(last_error)
+}
+
+fn connect(
+    network: &Network,
+    address: SocketAddr,
+    cancel: &Cancel,
+) -> Result<OwnedFd, ConnectError> {
+    let connect_error = |e: io::Error| match e.kind() {
+        ErrorKind::Interrupted => ConnectError::Cancelled,
+        ErrorKind::ConnectionRefused => ConnectError::Refused { address },
+        ErrorKind::TimedOut => {
+            ConnectError::TimedOut { endpoint: address.to_string(), after: CONNECT_TIMEOUT }
+        }
+        _ => ConnectError::Unreachable { address, reason: e.to_string() },
+    };
+    let socket = network.connect(address, CONNECT_TIMEOUT, cancel).map_err(connect_error)?;
+    set_tcp_options(&socket).map_err(connect_error)?;
+    Ok(socket.into())
+}
+
+/// Disables Nagle's algorithm (12 times faster), and enables keepalives. They detect a dead peer in
+/// about 9 s, but tolerate a 5 s outage (tcp(7)).
+fn set_tcp_options(socket: &TcpStream) -> io::Result<()> {
+    sockopt::set_tcp_nodelay(socket, true)?;
+    sockopt::set_socket_keepalive(socket, true)?;
+    sockopt::set_tcp_keepidle(socket, Duration::from_secs(3))?;
+    sockopt::set_tcp_keepintvl(socket, Duration::from_secs(2))?;
+    sockopt::set_tcp_keepcnt(socket, 3)?;
+    platform::CURRENT.set_tcp_user_timeout(socket, Duration::from_secs(8))
+}
+
+/// A running proxy command, killed and reaped when dropped.
+pub(super) struct Proxy(Child);
+
+impl Drop for Proxy {
+    fn drop(&mut self) {
+        // The process may have exited already.
+        drop(self.0.kill());
+        drop(self.0.wait());
+    }
+}
+
+/// Starts the user's `ProxyCommand` as ssh does: a shell runs it with `exec`.
+pub(super) fn proxy(command: &str) -> Result<(OwnedFd, Proxy), ConnectError> {
+    let local = |e: io::Error| ConnectError::Local(format!("start the proxy command: {e}"));
+    let (ours, theirs) = platform::CURRENT.socket_pair().map_err(local)?;
+    let child = Command::new("sh")
+        .arg("-c")
+        .arg(format!("exec {command}"))
+        .stdin(Stdio::from(OwnedFd::from(theirs.try_clone().map_err(local)?)))
+        .stdout(Stdio::from(OwnedFd::from(theirs)))
+        .stderr(Stdio::null())
+        .spawn()
+        .map_err(local)?;
+    Ok((ours.into(), Proxy(child)))
+}

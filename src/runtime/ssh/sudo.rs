@@ -1,0 +1,252 @@
+//! Becomes root through sudo, sending the password only if sudo prompts for it.
+//!
+//! `sudo -S` reads the password from the same stdin as the scripts. If sudo needed no password, the
+//! shell would read it instead. So sudo gets an unguessable prompt, and the password is sent only
+//! after that prompt appears. Scripts are sent only after the shell reports that it is ready.
+
+use std::time::{Duration, Instant};
+
+use zeroize::Zeroizing;
+
+use super::{
+    HostError, Stream, channel_io,
+    prompt::{Prompt, Prompter, Reply},
+    script_runner::{self, ScriptRunner},
+    session::SshSession,
+};
+use crate::{base::sanitize, cluster::Secret};
+
+/// A failure to get root access through sudo.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SudoError {
+    /// sudo is not installed.
+    #[error("sudo is not installed there; log in as root, or install sudo")]
+    Missing,
+    /// `requiretty` is set.
+    #[error("sudo needs a terminal (requiretty); log in as root, or turn that off in sudoers")]
+    NeedsTty,
+    #[error("sudo refuses {user}: {message}")]
+    Refused {
+        user: String,
+        /// sudo's error message.
+        message: String,
+    },
+    /// A password is needed, but prompting is unavailable.
+    #[error(
+        "sudo needs {user}'s password, and there is no terminal to ask for it; log in as root, or \
+         give {user} NOPASSWD"
+    )]
+    PasswordRequired { user: String },
+    /// Three different wrong passwords.
+    #[error("sudo rejected {user}'s password")]
+    WrongPassword { user: String },
+    /// The server ran another program instead of the requested command (`ForceCommand`).
+    #[error("neither sudo nor a shell answers there; it says {output:?} and closes the connection")]
+    NoShell {
+        /// The program's first output line, sanitized.
+        output: String,
+    },
+    /// The user declined to answer.
+    #[error("no password was given for sudo")]
+    Declined,
+    #[error(transparent)]
+    Host(#[from] HostError),
+}
+
+/// The time sudo has to respond. PAM waits two seconds after a wrong password.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
+/// Every wrong password counts against the account (`pam_faillock`).
+const MAX_PASSWORD_ATTEMPTS: usize = 3;
+/// The limit on restarting sudo after its prompt timed out (`passwd_timeout`).
+const MAX_RESTARTS: usize = 4;
+/// sudo-rs prints only this (its `pam/error.rs`); sudo adds "reading password".
+const PROMPT_TIMEOUT_MESSAGE: &str = "timed out";
+
+/// Opens a root shell. `password` is tried first, and is updated to the password that worked. It
+/// stays `None` if sudo needs none.
+pub(super) fn open(
+    session: &SshSession,
+    user: &str,
+    host: &str,
+    password: &mut Option<Secret>,
+    prompter: &dyn Prompter,
+) -> Result<ScriptRunner, SudoError> {
+    let (mut failures, mut restarts) = (0, 0);
+    while failures < MAX_PASSWORD_ATTEMPTS {
+        match try_sudo(session, user, host, password, failures > 0, prompter)? {
+            Attempt::Root(shell) => return Ok(shell),
+            // Keep the password for the next attempt.
+            Attempt::PromptTimedOut if restarts < MAX_RESTARTS => restarts += 1,
+            Attempt::PromptTimedOut => {
+                return Err(classify_failure(user, None, PROMPT_TIMEOUT_MESSAGE.as_bytes(), &[]));
+            }
+            Attempt::WrongPassword => {
+                failures += 1;
+                *password = None;
+            }
+        }
+    }
+    Err(SudoError::WrongPassword { user: user.to_owned() })
+}
+
+/// The result of one sudo invocation.
+enum Attempt {
+    /// The root shell is ready.
+    Root(ScriptRunner),
+    WrongPassword,
+    /// sudo timed out before the user answered.
+    PromptTimedOut,
+}
+
+/// Runs sudo once, sending at most one password.
+fn try_sudo(
+    session: &SshSession,
+    user: &str,
+    host: &str,
+    password: &mut Option<Secret>,
+    again: bool,
+    prompter: &dyn Prompter,
+) -> Result<Attempt, SudoError> {
+    let nonce = script_runner::nonce()?;
+    let (prompt, go) = (format!("[[password-{nonce}]]"), format!("[[go-{nonce}]]"));
+    // `LC_ALL=C` keeps sudo's messages in English.
+    let command = format!(
+        "exec env LC_ALL=C sudo -S -p '{prompt}' sh -c 'printf %s \"{go}\" >&2; exec sh -s'"
+    );
+    let mut channel = script_runner::exec(session, &command)?;
+    let (mut stderr, mut stdout) = (Vec::new(), Vec::new());
+    let mut answer: Zeroizing<Vec<u8>>;
+    let mut sent = false;
+    let mut input: &[u8] = &[];
+    let mut deadline = Instant::now() + RESPONSE_TIMEOUT;
+    loop {
+        let eof =
+            channel_io::pump(session, &mut channel, &mut input, deadline, &mut |stream, bytes| {
+                let output = if stream == Stream::Err { &mut stderr } else { &mut stdout };
+                if output.len() < SudoState::MAX_OUTPUT_BYTES {
+                    output.extend_from_slice(bytes);
+                }
+            })?;
+        match SudoState::parse(&stderr, &prompt, &go) {
+            SudoState::Ready => return Ok(Attempt::Root(ScriptRunner::from_channel(channel)?)),
+            SudoState::Prompts(n) if n > usize::from(sent) => {
+                if sent {
+                    session.close(&mut channel);
+                    return Ok(Attempt::WrongPassword);
+                }
+                answer =
+                    password_line(user, host, password, again, prompter).inspect_err(|_| {
+                        session.close(&mut channel);
+                    })?;
+                (sent, input) = (true, &answer);
+                deadline = Instant::now() + RESPONSE_TIMEOUT;
+            }
+            SudoState::Prompts(_) if eof => {
+                if sent && String::from_utf8_lossy(&stderr).contains(PROMPT_TIMEOUT_MESSAGE) {
+                    return Ok(Attempt::PromptTimedOut);
+                }
+                let status =
+                    session.with_retry(script_runner::REQUEST_TIMEOUT, |_| channel.wait_close());
+                let status = status.ok().and_then(|()| channel.exit_status().ok());
+                return Err(classify_failure(user, status, &stderr, &stdout));
+            }
+            SudoState::Prompts(_)
+                if Instant::now() >= deadline || is_flooding(&stderr, &stdout) =>
+            {
+                session.close(&mut channel);
+                return Err(classify_failure(user, None, &stderr, &stdout));
+            }
+            SudoState::Prompts(_) => {}
+        }
+    }
+}
+
+/// Whether the output is longer than any sudo lecture, and so comes from another program.
+fn is_flooding(stderr: &[u8], stdout: &[u8]) -> bool {
+    stderr.len().max(stdout.len()) >= SudoState::MAX_OUTPUT_BYTES
+}
+
+/// sudo's progress, parsed from its stderr.
+enum SudoState {
+    /// The root shell is ready.
+    Ready,
+    /// The number of password prompts so far.
+    Prompts(usize),
+}
+
+impl SudoState {
+    /// Larger than any sudo lecture.
+    const MAX_OUTPUT_BYTES: usize = 64 * 1024;
+
+    fn parse(stderr: &[u8], prompt: &str, go: &str) -> Self {
+        let text = String::from_utf8_lossy(stderr);
+        if text.contains(go) { Self::Ready } else { Self::Prompts(text.matches(prompt).count()) }
+    }
+}
+
+/// Returns the password followed by a newline, prompting the user if necessary.
+fn password_line(
+    user: &str,
+    host: &str,
+    password: &mut Option<Secret>,
+    again: bool,
+    prompter: &dyn Prompter,
+) -> Result<Zeroizing<Vec<u8>>, SudoError> {
+    let secret = if let Some(secret) = password.take() {
+        secret
+    } else {
+        let (user, host) = (user.to_owned(), host.to_owned());
+        match prompter.ask(&Prompt::SudoPassword { user: user.clone(), host, is_retry: again }) {
+            Some(Reply::Secret(secret)) => secret,
+            Some(_) => return Err(SudoError::Declined),
+            None => return Err(SudoError::PasswordRequired { user }),
+        }
+    };
+    let mut answer = Zeroizing::new(Vec::with_capacity(secret.reveal().len() + 1));
+    answer.extend_from_slice(secret.reveal());
+    answer.push(b'\n');
+    *password = Some(secret);
+    Ok(answer)
+}
+
+/// Classifies a sudo failure by its exit status and output.
+fn classify_failure(user: &str, status: Option<i32>, stderr: &[u8], stdout: &[u8]) -> SudoError {
+    let mut lines = stderr.split(|&b| b == b'\n').map(sanitize::line);
+    let last = lines.rfind(|line| !line.trim().is_empty()).unwrap_or_default();
+    if status == Some(127) {
+        return SudoError::Missing;
+    }
+    if last.contains("must have a tty") {
+        return SudoError::NeedsTty;
+    }
+    if status == Some(0) {
+        let first = stdout.split(|&b| b == b'\n').next().unwrap_or_default();
+        return SudoError::NoShell { output: sanitize::line(first) };
+    }
+    let said = if last.is_empty() { "it says nothing".to_owned() } else { last };
+    SudoError::Refused { user: user.to_owned(), message: said }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn classifies_sudo_failures() {
+        let refused =
+            |said: &str| SudoError::Refused { user: "eve".to_owned(), message: said.to_owned() };
+        for (status, said, want) in [
+            (Some(127), "env: 'sudo': No such file or directory\n", SudoError::Missing),
+            (Some(1), "sudo: sorry, you must have a tty to run sudo\n", SudoError::NeedsTty),
+            (
+                Some(1),
+                "lecture\neve is not in the sudoers file.\n",
+                refused("eve is not in the sudoers file."),
+            ),
+            (None, "", refused("it says nothing")),
+            (Some(0), "", SudoError::NoShell { output: "hello".to_owned() }),
+        ] {
+            assert_eq!(classify_failure("eve", status, said.as_bytes(), b"hello\n"), want);
+        }
+    }
+}

@@ -1,0 +1,252 @@
+//! TCP connections that originate on a node, tunneled through its SSH session.
+
+use std::{
+    io::{self, ErrorKind, Read, Write},
+    net::{Shutdown, SocketAddr},
+    os::{
+        fd::{AsFd, OwnedFd},
+        unix::net::UnixStream,
+    },
+    thread,
+    time::{Duration, Instant},
+};
+
+use rustix::event::PollFlags;
+use ssh2::{Channel, ExtendedData};
+
+use super::{
+    HostError, script_runner,
+    session::{SshSession, WaitError, reason},
+};
+use crate::base::{platform, sanitize};
+
+/// Asks the node's sshd to connect to `host`:`port`.
+pub(super) fn open(
+    session: &SshSession,
+    host: &str,
+    port: u16,
+    timeout: Duration,
+) -> Result<Channel, WaitError> {
+    session.with_retry(timeout, |session| session.channel_direct_tcpip(host, port, None))
+}
+
+/// Classifies a failure to open a tunnel.
+pub(super) fn classify_open_error(stop: WaitError, to: SocketAddr) -> HostError {
+    match stop {
+        WaitError::Failed(e) if e.message().contains("prohibited") => {
+            HostError::NoForwarding { reason: reason(&e) }
+        }
+        WaitError::Failed(e)
+            if e.code() == ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_CHANNEL_FAILURE) =>
+        {
+            HostError::Unreachable { to, reason: reason(&e) }
+        }
+        other => other.into(),
+    }
+}
+
+/// Connects to host $0 on port $1, prints $2, and relays bytes both ways. When either side closes,
+/// so does the other, and no process is left behind.
+const BASH_RELAY_SCRIPT: &str = "exec 3<>\"/dev/tcp/$0/$1\" || exit; printf %s \"$2\"; cat <&3 2>/dev/null & \
+                    exec >&- 2>&-; cat >&3; kill %1";
+
+/// The limit on login output before the connection is established.
+const MAX_BANNER_BYTES: usize = 64 * 1024;
+
+/// Opens a tunnel through bash on the node, for servers with `AllowTcpForwarding no`.
+pub(super) fn through_bash(
+    session: &SshSession,
+    to: SocketAddr,
+    timeout: Duration,
+) -> Result<Tunnel<'_>, HostError> {
+    let (nonce, deadline) = (script_runner::nonce()?, Instant::now() + timeout);
+    let command = format!("exec bash -c '{BASH_RELAY_SCRIPT}' {} {} {nonce}", to.ip(), to.port());
+    let mut channel = script_runner::exec(session, &command)?;
+    // Unread data on stderr would hide the EOF.
+    session.with_retry(timeout, |_| channel.handle_extended_data(ExtendedData::Merge))?;
+    let mut tunnel = Tunnel::new(session, channel, timeout);
+    let unreachable = |reason: String| HostError::Unreachable { to, reason };
+    // Skip any login banner.
+    let (mut banner, mut byte) = (Vec::new(), [0]);
+    while !banner.ends_with(nonce.as_bytes()) {
+        match tunnel.read(&mut byte) {
+            Ok(1) if banner.len() < MAX_BANNER_BYTES && Instant::now() < deadline => {
+                banner.extend(byte);
+            }
+            Ok(1) => return Err(unreachable("the login there says too much".to_owned())),
+            Ok(_) => {
+                let mut lines = banner.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
+                let last_line = sanitize::line(lines.next_back().unwrap_or_default());
+                if last_line.contains("not found") {
+                    return Err(HostError::NoForwarding { reason: last_line });
+                }
+                return Err(unreachable(last_line));
+            }
+            Err(_) if session.cancel.is_cancelled() => return Err(HostError::Cancelled),
+            Err(e) if e.kind() == ErrorKind::TimedOut => {
+                return Err(unreachable(format!("no answer within {} ms", timeout.as_millis())));
+            }
+            Err(e) => return Err(HostError::Lost { reason: e.to_string() }),
+        }
+    }
+    // From here on, stderr must not mix with the tunneled data.
+    session.with_retry(timeout, |_| tunnel.channel.handle_extended_data(ExtendedData::Ignore))?;
+    Ok(tunnel)
+}
+
+/// A tunnel as a blocking stream with a timeout.
+pub(super) struct Tunnel<'a> {
+    session: &'a SshSession,
+    channel: Channel,
+    /// The time allowed for each response.
+    timeout: Duration,
+    /// The deadline for the current response.
+    deadline: Instant,
+    /// Whether part of the response has been read, so that the next write starts a new request.
+    answered: bool,
+}
+
+/// Each byte received extends the deadline, which allows links as slow as 16 KiB/s.
+const TIME_PER_BYTE: Duration = Duration::from_micros(61);
+
+impl<'a> Tunnel<'a> {
+    pub(super) fn new(session: &'a SshSession, channel: Channel, timeout: Duration) -> Self {
+        Self { session, channel, timeout, deadline: Instant::now() + timeout, answered: true }
+    }
+
+    fn with_retry(
+        &mut self,
+        mut operation: impl FnMut(&mut Channel) -> io::Result<usize>,
+    ) -> io::Result<usize> {
+        let deadline = self.deadline;
+        loop {
+            match operation(&mut self.channel) {
+                Err(e) if e.kind() == ErrorKind::WouldBlock => {
+                    if Instant::now() >= deadline {
+                        return Err(ErrorKind::TimedOut.into());
+                    }
+                    // Not `Interrupted`: callers retry on that error, and would never stop.
+                    let cancelled = |_| io::Error::new(ErrorKind::TimedOut, "stopped on request");
+                    self.session.wait(deadline).map_err(cancelled)?;
+                }
+                other => return other,
+            }
+        }
+    }
+}
+
+impl Read for Tunnel<'_> {
+    fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
+        self.with_retry(|channel| match channel.read(buf) {
+            // libssh2 returns 0 both at EOF and when no data is available yet.
+            Ok(0) if !buf.is_empty() && !channel.eof() => Err(ErrorKind::WouldBlock.into()),
+            other => other,
+        })
+        .inspect(|n| {
+            self.answered = true;
+            self.deadline += TIME_PER_BYTE * u32::try_from(*n).unwrap_or(u32::MAX);
+            self.session.mark_consumed(*n);
+        })
+    }
+}
+
+impl Write for Tunnel<'_> {
+    fn write(&mut self, buf: &[u8]) -> io::Result<usize> {
+        if std::mem::take(&mut self.answered) {
+            self.deadline = Instant::now() + self.timeout;
+        }
+        self.with_retry(|channel| match channel.write(buf) {
+            Ok(0) if !buf.is_empty() => Err(ErrorKind::WouldBlock.into()),
+            other => other,
+        })
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl Drop for Tunnel<'_> {
+    fn drop(&mut self) {
+        self.session.close(&mut self.channel);
+    }
+}
+
+/// Spawns a thread that owns a jump host's session, and relays another session through it. The
+/// thread exits when either side closes.
+pub(super) fn relay(session: SshSession, channel: Channel) -> io::Result<OwnedFd> {
+    let (ours, theirs) = platform::CURRENT.socket_pair()?;
+    theirs.set_nonblocking(true)?;
+    thread::Builder::new().name("jump".to_owned()).spawn(move || {
+        // On success or failure, the inner session sees a closed connection.
+        drop(run_relay(&session, channel, &theirs));
+        drop(theirs.shutdown(Shutdown::Both));
+    })?;
+    Ok(ours.into())
+}
+
+fn run_relay(session: &SshSession, mut channel: Channel, mut local: &UnixStream) -> io::Result<()> {
+    let (mut inbound, mut outbound) = (RelayBuffer::default(), RelayBuffer::default());
+    loop {
+        let moved =
+            inbound.pump(&mut channel, &mut local)? | outbound.pump(&mut local, &mut channel)?;
+        session.mark_consumed(std::mem::take(&mut inbound.read));
+        if outbound.eof || inbound.eof && inbound.pending.is_empty() || channel.eof() && !moved {
+            return Ok(());
+        }
+        if !moved {
+            let flags = match (inbound.pending.is_empty(), outbound.pending.is_empty()) {
+                (true, true) => PollFlags::IN,
+                (false, true) => PollFlags::IN | PollFlags::OUT,
+                (true, false) => PollFlags::empty(),
+                (false, false) => PollFlags::OUT,
+            };
+            drop(session.inner.keepalive_send());
+            let deadline = Instant::now() + Duration::from_secs(1);
+            session
+                .wait_with_fd(deadline, Some((local.as_fd(), flags)))
+                .map_err(|_| ErrorKind::TimedOut)?;
+        }
+    }
+}
+
+/// One direction of a relay.
+#[derive(Default)]
+struct RelayBuffer {
+    pending: Vec<u8>,
+    eof: bool,
+    /// Bytes read since the counter was last reset.
+    read: usize,
+}
+
+impl RelayBuffer {
+    /// Relays available data without blocking. Returns `true` on progress.
+    fn pump(&mut self, from: &mut impl Read, to: &mut impl Write) -> io::Result<bool> {
+        let mut moved = false;
+        if self.pending.is_empty() {
+            let mut buffer = [0; 16 * 1024];
+            match from.read(&mut buffer) {
+                Ok(0) => self.eof = true,
+                Ok(n) => {
+                    self.eof = false;
+                    self.read += n;
+                    self.pending.extend_from_slice(buffer.get(..n).unwrap_or_default());
+                    moved = true;
+                }
+                Err(e) if e.kind() == ErrorKind::WouldBlock => self.eof = false,
+                Err(e) => return Err(e),
+            }
+        }
+        if !self.pending.is_empty() {
+            match to.write(&self.pending) {
+                Ok(n) => {
+                    self.pending.drain(..n);
+                    moved |= n > 0;
+                }
+                Err(e) if e.kind() == ErrorKind::WouldBlock => {}
+                Err(e) => return Err(e),
+            }
+        }
+        Ok(moved)
+    }
+}

@@ -1,0 +1,37 @@
+//! Exports a run as a recording, web page, image, transcript or report.
+//!
+//! Pure: the same events always produce the same bytes. [`crate::ui::screen`] draws the frames, so a
+//! recording shows exactly what was on the screen.
+
+pub mod anonymous;
+pub mod cast;
+mod footer;
+pub mod frames;
+pub mod html;
+mod markdown;
+mod palette;
+pub mod report;
+mod run_record;
+pub mod svg;
+pub mod transcript;
+
+use crate::{
+    event::{RunEvent, RunStarted},
+    logic::record::Record,
+};
+
+/// Returns the title of an exported file: the cluster's name and size, and the date.
+#[must_use]
+pub fn title(started: &RunStarted) -> String {
+    let day = started.at.get(..10).unwrap_or_default();
+    format!("quorate: {}, {} members, {day}", started.cluster, started.members.len())
+}
+
+/// Returns the run's start event, if the log has one.
+#[must_use]
+pub fn start_event(events: &[Record]) -> Option<&RunStarted> {
+    events.iter().find_map(|record| match &record.event {
+        RunEvent::RunStarted(started) => Some(started),
+        _ => None,
+    })
+}

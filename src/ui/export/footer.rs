@@ -1,0 +1,39 @@
+//! Replaces a frame's last two rows. They offer keys, which the viewer of a file cannot press.
+
+use ratatui::{
+    buffer::Buffer,
+    text::{Line, Span},
+    widgets::{Clear, Widget},
+};
+
+use crate::{
+    runtime::history::chapters::Chapter,
+    ui::screen::widgets::{layout::split_bottom, row_writer::RowWriter, text, theme::Theme},
+};
+
+/// Draws the chapter at `ms`: its title, its place among the others, and its caption.
+pub(super) fn draw(chapters: &[Chapter], ms: u64, buffer: &mut Buffer) {
+    let (_, area) = split_bottom(buffer.area, 2);
+    Clear.render(area, buffer);
+    let index = chapters.iter().rposition(|chapter| chapter.ms <= ms).unwrap_or_default();
+    let Some(chapter) = chapters.get(index) else { return };
+    let (theme, width) = (Theme::new(true), usize::from(area.width).saturating_sub(2));
+    let mut writer = RowWriter::new(area, buffer);
+    let caption = chapter.caption.as_deref().unwrap_or_default().replace('\n', " ");
+    let position = format!("{} of {}", index + 1, chapters.len());
+    let title = text::fit(&chapter.title, width.saturating_sub(position.len() + 2));
+    let title = Span::styled(format!(" {title}"), theme.accent);
+    if text::width(&caption) <= width {
+        let gap = " ".repeat((width + 1).saturating_sub(title.width() + position.len()));
+        writer.line(Line::from(vec![title, gap.into(), theme.muted(position)]));
+        return writer.line(Span::styled(format!(" {caption}"), theme.strong));
+    }
+    // A long caption begins beside the title.
+    let lines = text::wrap(&caption, width, &" ".repeat(title.width() + 1), "");
+    let Some((first, rest)) = lines.split_first() else { return };
+    writer.line(Line::from(vec![
+        title,
+        Span::styled(format!("  {}", first.trim_start()), theme.strong),
+    ]));
+    writer.line(Span::styled(format!(" {}", text::fit(&rest.join(" "), width)), theme.strong));
+}

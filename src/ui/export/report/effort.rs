@@ -1,0 +1,47 @@
+//! The time that the user has spent on each step by hand.
+//!
+//! A step's own `took_ms` is the time of quorate's checks, which says nothing about the user's.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::{
+    cluster::MemberName,
+    event::{By, Looked, RunEvent, Step},
+    runtime::history::runs::Run,
+};
+
+/// Milliseconds, for each node and step.
+pub(super) type Effort = BTreeMap<(MemberName, Step), u64>;
+
+/// Adds up the times in which the step's shell was open and the step not done, over all runs.
+pub(super) fn measure(runs: &[Run]) -> Effort {
+    let mut effort = Effort::new();
+    for run in runs {
+        // Release 0.1 did not log which page was open, but only that quorate watched a step.
+        let has_views = run.events.iter().any(|record| matches!(record.event, RunEvent::Looked(_)));
+        let (mut open, mut done, mut last_ms) = (None, BTreeSet::new(), 0);
+        for record in &run.events {
+            if let Some(work) = open.clone().filter(|work| !done.contains(work)) {
+                let total = effort.entry(work).or_default();
+                *total = total.saturating_add(record.ms.saturating_sub(last_ms));
+            }
+            last_ms = record.ms;
+            match &record.event {
+                RunEvent::Looked(Looked { node, step, by_hand, .. }) => {
+                    open = by_hand.then(|| (node.clone(), *step));
+                }
+                RunEvent::Watching { node, step, .. } if !has_views => {
+                    open = Some((node.clone(), *step));
+                }
+                RunEvent::StepEnded { node, step, by: By::Person, .. } => {
+                    done.insert((node.clone(), *step));
+                }
+                RunEvent::StepUndone { node, step } => {
+                    done.retain(|(own, later)| own != node || later < step);
+                }
+                _ => {}
+            }
+        }
+    }
+    effort
+}

@@ -1,0 +1,59 @@
+//! The report's section on predictions: each question, the student's answer, and the cluster's.
+
+use super::super::markdown::{escape_markdown, row, table_header};
+use crate::{logic::run_view::predictions::Prediction, runtime::history::runs::Run};
+
+/// The questions whose step has begun.
+fn list(runs: &[Run]) -> Vec<&Prediction> {
+    runs.iter().flat_map(|run| run.state.predictions.all()).filter(|own| own.has_begun).collect()
+}
+
+/// `3 right, 1 wrong, 2 skipped`; `None` if no question was asked.
+pub(super) fn summary(runs: &[Run]) -> Option<String> {
+    let results: Vec<_> = list(runs).into_iter().map(result).collect();
+    let counts = RESULTS.into_iter().filter_map(|result| {
+        let count = results.iter().filter(|own| **own == result).count();
+        (count > 0).then(|| format!("{count} {}", result.1))
+    });
+    (!results.is_empty()).then(|| counts.collect::<Vec<_>>().join(", "))
+}
+
+/// The symbol and the word for each result.
+const RESULTS: [(&str, &str); 4] =
+    [("✓", "right"), ("✗", "wrong"), ("?", "not observed"), ("·", "skipped")];
+
+fn result(prediction: &Prediction) -> (&'static str, &'static str) {
+    let [right, wrong, unobserved, skipped] = RESULTS;
+    match (prediction.is_right(), &prediction.predicted) {
+        (Some(true), _) => right,
+        (Some(false), _) => wrong,
+        (None, Some(_)) => unobserved,
+        (None, None) => skipped,
+    }
+}
+
+/// Renders nothing if no question was asked.
+pub(super) fn render(runs: &[Run]) -> String {
+    let predictions = list(runs);
+    if predictions.is_empty() {
+        return String::new();
+    }
+    let mut out = "## Predictions\n\n".to_owned();
+    out.push_str(&table_header(&["before", "question", "predicted", "the cluster", "result"]));
+    for prediction in predictions {
+        let observed = prediction.observed.as_ref().map(|observed| match &observed.answer {
+            Some(answer) => format!("{answer}. {}.", observed.evidence),
+            None => format!("{}.", observed.evidence),
+        });
+        let (symbol, word) = result(prediction);
+        let cells = [
+            prediction.question.step.title(),
+            &prediction.question.text,
+            prediction.predicted.as_deref().unwrap_or_default(),
+            &observed.unwrap_or_default(),
+            &format!("{symbol} {word}"),
+        ];
+        out.push_str(&row(cells.map(escape_markdown)));
+    }
+    out + "\n"
+}

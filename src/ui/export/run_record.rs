@@ -1,0 +1,227 @@
+//! Collects each task's results on each node, for the transcript and the report.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    base::units::elapsed,
+    cluster::MemberName,
+    event::{
+        Finding, Observation, RunEvent, Step, TaskId, TaskOutcome, TaskPlan, observation::NodeSeen,
+        words,
+    },
+    logic::{record::Record, run_view::RunView},
+};
+
+/// One task's result on one node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TaskRecord {
+    /// When the change started, relative to the start of the run.
+    pub(crate) started_ms: Option<u64>,
+    /// The outcome, and the duration in milliseconds.
+    pub(crate) outcome: Option<(TaskOutcome, u64)>,
+    /// The differences that the first check found.
+    pub(crate) differences: Vec<String>,
+    pub(crate) output: Vec<String>,
+}
+
+/// A task, with all nodes it was planned on.
+#[derive(Clone, Debug)]
+pub(crate) struct Task {
+    pub(crate) id: TaskId,
+    pub(crate) title: String,
+    /// Each variant of the task's script, with the nodes that use it.
+    pub(crate) scripts: Vec<(TaskPlan, Vec<MemberName>)>,
+    pub(crate) records: BTreeMap<MemberName, TaskRecord>,
+}
+
+/// A run's events, grouped by task and node.
+#[derive(Debug, Default)]
+pub(crate) struct RunRecord {
+    /// The final state.
+    pub(crate) state: RunView,
+    /// When each change to an existing cluster began, by its number, and the count of members then.
+    pub(crate) change_starts: BTreeMap<usize, (u64, String)>,
+    /// In planning order.
+    pub(crate) tasks: Vec<Task>,
+    /// Each finding with its time in milliseconds.
+    pub(crate) findings: Vec<(u64, Finding)>,
+    /// The first observation of each node, before any change.
+    pub(crate) initial_nodes: BTreeMap<MemberName, NodeSeen>,
+    /// When each node started each step, in milliseconds.
+    pub(crate) step_starts: BTreeMap<(Step, MemberName), u64>,
+}
+
+impl RunRecord {
+    pub(crate) fn from_events(events: &[Record]) -> Self {
+        let mut run = Self::default();
+        for record in events {
+            run.state.apply(record);
+            run.apply(record.ms, &record.event);
+        }
+        // A drill moves the verdict's time, but is not part of the run's duration.
+        let verdict = events.iter().rfind(|s| matches!(s.event, RunEvent::Judged { .. }));
+        run.state.state.judged_ms = verdict.map(|record| record.ms).or(run.state.judged_ms);
+        run
+    }
+
+    fn apply(&mut self, ms: u64, event: &RunEvent) {
+        if let Some((number, _)) = self.state.changes.current() {
+            self.change_starts
+                .entry(number)
+                .or_insert_with(|| (ms, self.state.changes.describe_count()));
+        }
+        match event {
+            RunEvent::StepStarted { node, step } => {
+                self.step_starts.entry((*step, node.clone())).or_insert(ms);
+            }
+            RunEvent::Seen { what: Observation::Node(seen) } => {
+                self.initial_nodes.entry(seen.node.clone()).or_insert_with(|| seen.clone());
+            }
+            RunEvent::Planned { node, tasks, .. } => {
+                for plan in tasks {
+                    self.add_plan(node, plan);
+                }
+            }
+            RunEvent::Probed { node, task, holds: false, says } => {
+                self.update_record(node, task, |record| {
+                    if record.started_ms.is_none() && record.outcome.is_none() {
+                        record.differences.clone_from(says);
+                    }
+                });
+            }
+            RunEvent::TaskStarted { node, task } => {
+                self.update_record(node, task, |record| record.started_ms = Some(ms));
+            }
+            RunEvent::Output { node, task, lines, left_out } => {
+                self.update_record(node, task, |record| {
+                    if *left_out > 0 {
+                        record.output.push(format!("… {left_out} lines left out …"));
+                    }
+                    record.output.extend_from_slice(lines);
+                });
+            }
+            RunEvent::TaskEnded { node, task, outcome, took_ms } => {
+                self.update_record(node, task, |record| {
+                    // A recheck after a change must not overwrite `Changed`.
+                    let changed = matches!(record.outcome, Some((TaskOutcome::Changed, _)));
+                    if !(changed && *outcome == TaskOutcome::Unchanged) {
+                        record.outcome = Some((outcome.clone(), *took_ms));
+                    }
+                });
+            }
+            RunEvent::TaskUndone { node, task, .. } => {
+                self.update_record(node, task, |record| *record = TaskRecord::default());
+            }
+            RunEvent::Found { finding } | RunEvent::Overheard { finding }
+                if !self.findings.iter().any(|(_, known)| known == finding) =>
+            {
+                self.findings.push((ms, finding.clone()));
+            }
+            _ => {}
+        }
+    }
+
+    fn add_plan(&mut self, node: &MemberName, plan: &TaskPlan) {
+        let index = self.tasks.iter().position(|task| task.id == plan.id);
+        let index = index.unwrap_or_else(|| {
+            let (id, title) = (plan.id.clone(), plan.title.clone());
+            self.tasks.push(Task { id, title, scripts: Vec::new(), records: BTreeMap::new() });
+            self.tasks.len() - 1
+        });
+        let Some(task) = self.tasks.get_mut(index) else { return };
+        task.records.entry(node.clone()).or_default();
+        // A new plan replaces the node's earlier script.
+        task.scripts.iter_mut().for_each(|(_, nodes)| nodes.retain(|known| known != node));
+        match task.scripts.iter_mut().find(|(known, _)| known.change == plan.change) {
+            Some((_, nodes)) => nodes.push(node.clone()),
+            None => task.scripts.push((plan.clone(), vec![node.clone()])),
+        }
+        task.scripts.retain(|(_, nodes)| !nodes.is_empty());
+    }
+
+    fn update_record(
+        &mut self,
+        node: &MemberName,
+        id: &TaskId,
+        change: impl FnOnce(&mut TaskRecord),
+    ) {
+        let task = self.tasks.iter_mut().find(|task| &task.id == id);
+        if let Some(record) = task.and_then(|task| task.records.get_mut(node)) {
+            change(record);
+        }
+    }
+
+    /// The steps that the run went through.
+    pub(crate) fn steps(&self) -> Vec<Step> {
+        let mut steps = self.state.started.as_ref().map(|s| s.steps.clone()).unwrap_or_default();
+        // A run does not know in advance whether it changes the members.
+        if self.step_started_ms(Step::Members).is_some() && !steps.contains(&Step::Members) {
+            steps.insert(steps.len().min(1), Step::Members);
+        }
+        steps
+    }
+
+    /// When the first node started `step`.
+    pub(crate) fn step_started_ms(&self, step: Step) -> Option<u64> {
+        self.step_starts.iter().filter(|((s, _), _)| *s == step).map(|(_, ms)| *ms).min()
+    }
+}
+
+pub(crate) fn outcome_label(record: &TaskRecord) -> &'static str {
+    match record.outcome.as_ref().map(|(outcome, _)| outcome) {
+        Some(TaskOutcome::Unchanged) => "already in place",
+        Some(TaskOutcome::Changed) => "changed",
+        Some(TaskOutcome::Differs { .. }) => "differs",
+        Some(TaskOutcome::Failed { .. }) => "failed",
+        Some(TaskOutcome::Stopped) => "stopped",
+        None if record.started_ms.is_some() => "not finished",
+        None => "not reached",
+    }
+}
+
+/// Summarizes a task, with one line for each group of nodes that share an outcome.
+pub(crate) fn outcome_lines(task: &Task) -> Vec<String> {
+    let mut groups: Vec<(&str, Vec<(&MemberName, &TaskRecord)>)> = Vec::new();
+    for (node, record) in &task.records {
+        let label = outcome_label(record);
+        match groups.iter_mut().find(|(known, _)| *known == label) {
+            Some((_, nodes)) => nodes.push((node, record)),
+            None => groups.push((label, vec![(node, record)])),
+        }
+    }
+    let total = task.records.len();
+    let line = |(label, nodes): &(&str, Vec<(&MemberName, &TaskRecord)>)| {
+        let names: Vec<_> = nodes.iter().map(|(node, _)| node.as_str()).collect();
+        let names = if nodes.len() == total && total > 1 {
+            words::all(total, "node")
+        } else {
+            names.join(", ")
+        };
+        let start_times =
+            format_range(nodes.iter().filter_map(|(_, record)| record.started_ms), elapsed);
+        let took = nodes.iter().filter_map(|(_, record)| Some(record.outcome.as_ref()?.1));
+        let took = format_range(took.filter(|_| *label != "already in place"), format_duration);
+        let start_suffix =
+            start_times.map(|start_times| format!(", at {start_times}")).unwrap_or_default();
+        let took = took.map(|took| format!(", took {took}")).unwrap_or_default();
+        format!("{label} on {names}{start_suffix}{took}")
+    };
+    groups.iter().map(line).collect()
+}
+
+/// Formats `values` as "min to max", or as one value if both render the same.
+fn format_range(values: impl Iterator<Item = u64>, render: fn(u64) -> String) -> Option<String> {
+    let mut values: Vec<_> = values.collect();
+    values.sort_unstable();
+    let (first, last) = (render(*values.first()?), render(*values.last()?));
+    Some(if first == last { first } else { format!("{first} to {last}") })
+}
+
+/// Formats milliseconds as `27 ms`, `2.1 s` or, from one minute up, `2:10`.
+pub(crate) fn format_duration(ms: u64) -> String {
+    match ms {
+        ..100 => format!("{ms} ms"),
+        100..60_000 => format!("{}.{} s", ms / 1000, ms / 100 % 10),
+        _ => elapsed(ms),
+    }
+}

@@ -1,0 +1,266 @@
+//! Exports a run as text: the result, then every step with its commands and their output.
+
+use std::fmt::Write;
+
+use super::{
+    markdown::{escape_markdown, fenced, html, row, table_header},
+    run_record::{RunRecord, Task, TaskRecord, format_duration, outcome_lines},
+};
+use crate::{
+    base::units::elapsed,
+    event::{Finding, Step, StepOutcome, TaskOutcome, observation::room, table::observed},
+    logic::{record::Record, run_view::changes::ChangeStatus},
+    runtime::history::{chapters::Chapter, runs},
+    ui::plain::summary::{outcome_line, proof_lines},
+};
+
+/// Renders the transcript as Markdown.
+#[must_use]
+pub fn markdown(events: &[Record], chapters: &[Chapter]) -> String {
+    let Some(started) = super::start_event(events) else { return String::new() };
+    let title = escape_markdown(&super::title(started));
+    format!("# {title}\n\n{}{}", render_captions(chapters), render_runs(events))
+}
+
+/// Renders the transcript as an HTML fragment without a title.
+pub(super) fn html_fragment(events: &[Record], chapters: &[Chapter]) -> String {
+    html(&(render_captions(chapters) + &render_runs(events)))
+}
+
+/// Lists the chapters, if a presenter has written captions.
+fn render_captions(chapters: &[Chapter]) -> String {
+    if chapters.iter().all(|chapter| chapter.caption.is_none()) {
+        return String::new();
+    }
+    let mut out = table_header(&["time", "chapter", "caption"]);
+    for Chapter { ms, title, caption, .. } in chapters {
+        let caption = caption.as_deref().unwrap_or_default().replace('\n', " ");
+        out.push_str(&row([
+            elapsed(*ms).as_str(),
+            &escape_markdown(title),
+            &escape_markdown(&caption),
+        ]));
+    }
+    out + "\n"
+}
+
+fn render_runs(events: &[Record]) -> String {
+    let mut out = String::new();
+    for (index, run) in runs::split(events).iter().enumerate() {
+        if index > 0 {
+            let _ = writeln!(out, "# Run {}, {}\n", index + 1, escape_markdown(&run.started.at));
+        }
+        out.push_str(&render_body(&RunRecord::from_events(&run.events)));
+    }
+    out
+}
+
+fn render_body(run: &RunRecord) -> String {
+    let mut out = render_result(run) + &render_changes(run);
+    for step in run.steps() {
+        out.push_str(&render_step(run, step));
+    }
+    out
+}
+
+/// Renders the outcome, the member table and the verification results.
+pub(super) fn render_result(run: &RunRecord) -> String {
+    let (state, mut out) = (&run.state, String::new());
+    let _ = writeln!(out, "{}\n", escape_markdown(&outcome_line(state)));
+    if let Some(table) = observed(state) {
+        out.push_str(&fenced("text", &table));
+        out.push('\n');
+        for proof in proof_lines(state) {
+            let _ = writeln!(out, "- {}", escape_markdown(&proof));
+        }
+        out.push('\n');
+    }
+    out
+}
+
+/// Renders the plan for an existing cluster, and how far it got.
+fn render_changes(run: &RunRecord) -> String {
+    if run.state.changes.is_empty() {
+        return String::new();
+    }
+    let mut out = "## Changes\n\n".to_owned();
+    out.push_str(&table_header(&["step", "change", "started", "members before", "result"]));
+    for (number, change) in (1..).zip(run.state.changes.rows()) {
+        let start = run.change_starts.get(&number);
+        let result = match change.status {
+            ChangeStatus::Done { took_ms: Some(ms) } => format!("done in {}", format_duration(ms)),
+            ChangeStatus::Done { took_ms: None } => "done".to_owned(),
+            ChangeStatus::NotNeeded => "not needed".to_owned(),
+            ChangeStatus::Running { .. } | ChangeStatus::Pending => "not finished".to_owned(),
+        };
+        out.push_str(&row([
+            number.to_string().as_str(),
+            &escape_markdown(&change.change.to_string()),
+            &start.map(|(ms, _)| elapsed(*ms)).unwrap_or_default(),
+            start.map_or("", |(_, count)| count),
+            &result,
+        ]));
+    }
+    out + "\n"
+}
+
+/// Lists findings in the order they occurred.
+pub(super) fn render_findings(findings: &[(u64, Finding)]) -> String {
+    let mut out = String::new();
+    for (ms, finding) in findings {
+        let location = finding.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+        let _ = writeln!(
+            out,
+            "- **{}{location}:** {}\n  - Cause: {}\n  - To fix: {}",
+            elapsed(*ms),
+            escape_markdown(&finding.says),
+            escape_markdown(&finding.cause),
+            escape_markdown(&finding.remedy)
+        );
+        if !finding.evidence.is_empty() {
+            let block = fenced("text", &finding.evidence.join("\n"));
+            let _ = writeln!(out, "\n{}", indented(&block));
+        }
+    }
+    out
+}
+
+fn indented(block: &str) -> String {
+    block.lines().map(|line| format!("    {line}\n")).collect()
+}
+
+fn render_step(run: &RunRecord, step: Step) -> String {
+    let mut out = String::new();
+    let Some(started_ms) = run.step_started_ms(step) else {
+        return format!("## {}\n\nNot reached.\n\n", step.title());
+    };
+    let _ = writeln!(out, "## {} {}\n", elapsed(started_ms), step.title());
+    out.push_str(&table_header(&["node", "started", "result", "time"]));
+    for node in &run.state.nodes {
+        let node_started_ms = run.step_starts.get(&(step, node.plan.name.clone()));
+        let Some(node_started_ms) = node_started_ms else { continue };
+        let ended = node.ended.iter().rev().find(|(s, ..)| *s == step);
+        // After a change, the step runs once more, and finds nothing to do.
+        let was_changed =
+            run.state.changed(step).any(|changed| changed.plan.name == node.plan.name);
+        let result = ended.map_or("not finished", |(_, outcome, _)| match outcome {
+            StepOutcome::Unchanged if was_changed => step_outcome_label(step, StepOutcome::Done),
+            outcome => step_outcome_label(step, *outcome),
+        });
+        let by = if node.by_hand.contains(&step) { ", by hand" } else { "" };
+        let took = ended.map(|(.., ms)| format_duration(*ms)).unwrap_or_default();
+        out.push_str(&row([
+            node.plan.name.as_str(),
+            &elapsed(*node_started_ms),
+            &format!("{result}{by}"),
+            &took,
+        ]));
+    }
+    out.push('\n');
+    if step == Step::Preflight {
+        out.push_str(&render_machines(run));
+    }
+    for task in run.tasks.iter().filter(|task| task.id.step == step) {
+        out.push_str(&render_task(task));
+    }
+    // A finding belongs to the step during which it was reported.
+    let next = run.steps().into_iter().filter(|s| *s > step).filter_map(|s| run.step_started_ms(s));
+    let until = next.min().unwrap_or(u64::MAX);
+    let first = run.steps().first() == Some(&step);
+    let in_step = |ms: u64| (first || ms >= started_ms) && ms < until;
+    let findings: Vec<_> = run.findings.iter().filter(|(ms, _)| in_step(*ms)).cloned().collect();
+    if !findings.is_empty() {
+        let _ = writeln!(out, "### Problems\n\n{}", render_findings(&findings));
+    }
+    out
+}
+
+/// Renders each machine's state before the first change.
+pub(super) fn render_machines(run: &RunRecord) -> String {
+    let nodes = run.state.nodes.iter();
+    let seen: Vec<_> = nodes.filter_map(|n| run.initial_nodes.get(&n.plan.name)).collect();
+    if seen.is_empty() {
+        return String::new();
+    }
+    let mut out = table_header(&["node", "system", "etcd", "free disk", "found"]);
+    for seen in seen {
+        let etcd = match (seen.installed, seen.offered) {
+            (Some(version), _) => format!("{version} installed"),
+            (None, Some(version)) => format!("{version} available"),
+            (None, None) => "not installed".to_owned(),
+        };
+        let existing =
+            if seen.there.is_empty() { "nothing".to_owned() } else { seen.there.join("; ") };
+        let free = room(seen.free_bytes);
+        out.push_str(&row([
+            seen.node.as_str(),
+            &escape_markdown(&seen.system),
+            &etcd,
+            &free,
+            &escape_markdown(&existing),
+        ]));
+    }
+    out + "\n"
+}
+
+pub(super) fn step_outcome_label(step: Step, outcome: StepOutcome) -> &'static str {
+    match (step, outcome) {
+        (Step::Preflight | Step::Verify, StepOutcome::Unchanged | StepOutcome::Done) => "checked",
+        (_, StepOutcome::Unchanged) => "already in place",
+        (_, StepOutcome::Done) => "done",
+        (_, StepOutcome::Differs) => "differs",
+        (_, StepOutcome::Failed) => "failed",
+        (_, StepOutcome::Stopped) => "stopped",
+    }
+}
+
+fn render_task(task: &Task) -> String {
+    let mut out = format!("### {} (`{}`)\n\n", escape_markdown(&task.title), task.id);
+    for line in outcome_lines(task) {
+        let _ = writeln!(out, "- {line}");
+    }
+    out.push('\n');
+    for (plan, nodes) in &task.scripts {
+        let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
+        let location = if task.scripts.len() > 1 {
+            format!(" on {}", names.join(", "))
+        } else {
+            String::new()
+        };
+        let _ = writeln!(out, "Command{location}:\n\n{}", fenced("sh", &plan.change));
+    }
+    // Group nodes with identical output.
+    let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
+    for (node, record) in &task.records {
+        let output = render_output(record);
+        match groups.iter_mut().find(|(known, _)| *known == output) {
+            Some((_, nodes)) => nodes.push(node.as_str()),
+            None => groups.push((output, vec![node.as_str()])),
+        }
+    }
+    for (output, nodes) in groups.into_iter().filter(|(output, _)| !output.is_empty()) {
+        let _ = writeln!(out, "{}:\n\n{output}", nodes.join(", "));
+    }
+    out
+}
+
+/// Renders a node's output, followed by its error or differences.
+fn render_output(record: &TaskRecord) -> String {
+    let mut out = String::new();
+    if !record.output.is_empty() {
+        let _ = writeln!(out, "{}", fenced("text", &record.output.join("\n")));
+    }
+    match record.outcome.as_ref().map(|(outcome, _)| outcome) {
+        Some(TaskOutcome::Failed { error, tail }) => {
+            let _ = writeln!(out, "Failed: {}\n", escape_markdown(error));
+            if record.output.is_empty() && !tail.is_empty() {
+                let _ = writeln!(out, "{}", fenced("text", &tail.join("\n")));
+            }
+        }
+        Some(TaskOutcome::Differs { says }) if !says.is_empty() => {
+            let _ = writeln!(out, "{}", fenced("text", &says.join("\n")));
+        }
+        _ => {}
+    }
+    out
+}

@@ -1,0 +1,100 @@
+//! The plain front end: lines of text, or events as JSON. Apart from colors, it uses no escape sequences
+//! and never redraws, so it suits logs, pipes, screen readers and serial lines.
+
+#[expect(clippy::disallowed_methods, reason = "opens the terminal")]
+pub mod ask;
+pub mod check;
+pub mod lines;
+pub mod summary;
+
+use std::io::{self, Write};
+
+use crate::{
+    event::{Ended, RunEvent, Severity},
+    logic::{record::Record, run_view::RunView},
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verbosity {
+    /// Only the result.
+    Quiet,
+    /// A line for each node and step.
+    Normal,
+    /// Also each task and its output.
+    Verbose,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OutputOptions {
+    pub verbosity: Verbosity,
+    pub color: bool,
+    /// Print one JSON object per line, instead of text.
+    pub json: bool,
+}
+
+/// Prints a run as it happens.
+pub struct Reporter<W> {
+    out: W,
+    options: OutputOptions,
+    state: RunView,
+}
+
+impl<W: Write> Reporter<W> {
+    pub fn new(out: W, options: OutputOptions) -> Self {
+        Self { out, options, state: RunView::default() }
+    }
+
+    /// Everything known about the run so far.
+    #[must_use]
+    pub fn state(&self) -> &RunView {
+        &self.state
+    }
+
+    /// Prints one event.
+    ///
+    /// # Errors
+    /// If writing to the output fails.
+    pub fn report(&mut self, event: &Record) -> io::Result<()> {
+        let current = |view: &RunView| view.changes.current().map(|(_, row)| row.clone());
+        let previous = current(&self.state);
+        self.state.apply(event);
+        let begins_change = current(&self.state).is_some_and(|now| previous != Some(now));
+        if self.options.json {
+            serde_json::to_writer(&mut self.out, event)?;
+            self.out.write_all(b"\n")?;
+            return self.out.flush();
+        }
+        let paint = lines::Paint(self.options.color);
+        let lines = match (self.options.verbosity, &event.event) {
+            // Print blocking findings even with `--quiet`.
+            (Verbosity::Quiet, RunEvent::Found { finding })
+                if finding.severity == Severity::Stop =>
+            {
+                lines::format_finding(finding, paint)
+            }
+            (Verbosity::Quiet, _) => Vec::new(),
+            _ if begins_change => {
+                lines::format_change(&self.state.changes, event.ms, paint).into_iter().collect()
+            }
+            (verbosity, _) => {
+                lines::format_event(&self.state, event, paint, verbosity == Verbosity::Verbose)
+            }
+        };
+        for line in lines {
+            writeln!(self.out, "{line}")?;
+        }
+        self.out.flush()
+    }
+
+    /// Prints how the run ended. `table` is shown if a member has responded.
+    ///
+    /// # Errors
+    /// If writing to the output fails.
+    pub fn finish(&mut self, ended: Ended, table: &str) -> io::Result<()> {
+        if !self.options.json {
+            let paint = lines::Paint(self.options.color);
+            write!(self.out, "{}", summary::summary(&self.state, ended, table, paint))?;
+        }
+        self.out.flush()
+    }
+}

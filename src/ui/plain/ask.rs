@@ -1,0 +1,107 @@
+//! Line-based prompts on the controlling terminal. Without a terminal, they return `None`.
+
+use std::{
+    fs::{File, OpenOptions},
+    io::{BufRead, BufReader, Write},
+    sync::{Mutex, PoisonError},
+};
+
+use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
+
+use crate::{
+    cluster::Secret,
+    runtime::ssh::prompt::{Prompt, Prompter, Reply},
+};
+
+/// Prompts on `/dev/tty`.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct TerminalPrompter;
+
+impl Prompter for TerminalPrompter {
+    fn ask(&self, request: &Prompt) -> Option<Reply> {
+        /// Serializes prompts from different threads.
+        static PROMPT_LOCK: Mutex<()> = Mutex::new(());
+        let _guard = PROMPT_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+        match request {
+            Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
+                let mut text = match replaces {
+                    None => format!(
+                        "{host} is new here: its host key is not in known_hosts.\n  \
+                         {key_type} {fingerprint}\n"
+                    ),
+                    Some(known) => format!(
+                        "{host} has another host key, as a new machine does.\n  \
+                         {key_type} {fingerprint}\n  The old machine had {known}.\n"
+                    ),
+                };
+                text += "Compare this fingerprint with the one on the machine's own console. ";
+                text += "Do they match? (yes or no) ";
+                let yes = line(&text)?.trim() == "yes";
+                Some(if yes { Reply::Yes } else { Reply::No })
+            }
+            Prompt::Passphrase { file, is_retry } => {
+                read_secret(*is_retry, &format!("Passphrase for {}: ", file.display()))
+            }
+            Prompt::Password { user, host, is_retry, .. } => {
+                read_secret(*is_retry, &format!("Password for {user} on {host}: "))
+            }
+            Prompt::SudoPassword { user, host, is_retry } => read_secret(
+                *is_retry,
+                &format!("sudo password for {user} (tried on {host} first): "),
+            ),
+            Prompt::EtcdLogin { user: None, is_retry } => {
+                let text = "etcd's authentication is on. User (Enter for root): ";
+                line(&format!("{}{text}", retry_prefix(*is_retry)))
+                    .map(|user| Reply::Secret(user.into()))
+            }
+            Prompt::EtcdLogin { user: Some(user), is_retry } => {
+                read_secret(*is_retry, &format!("Password for {user} in etcd: "))
+            }
+            Prompt::Interactive { host, prompt, echo: true, is_retry, .. } => {
+                let text = format!("{}{host} asks: {prompt} ", retry_prefix(*is_retry));
+                line(&text).map(|text| Reply::Secret(text.into()))
+            }
+            Prompt::Interactive { host, prompt, echo: false, is_retry, .. } => {
+                read_secret(*is_retry, &format!("{host} asks: {prompt} "))
+            }
+        }
+    }
+}
+
+fn read_secret(is_retry: bool, text: &str) -> Option<Reply> {
+    let saved = terminal().and_then(|terminal| tcgetattr(terminal).ok());
+    *SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner) = saved;
+    let secret = rpassword::prompt_password(format!("{}{text}", retry_prefix(is_retry)));
+    *SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner) = None;
+    secret.ok().map(|secret| Reply::Secret(Secret::from(secret)))
+}
+
+/// The terminal settings to restore, while a password prompt has echo turned off.
+static SAVED_TERMIOS: Mutex<Option<Termios>> = Mutex::new(None);
+
+/// Turns echo back on if the program exits during a password prompt.
+pub fn restore_echo() {
+    let saved = SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner).take();
+    if let (Some(saved), Some(terminal)) = (saved, terminal()) {
+        // This fails if the terminal has hung up, which leaves nothing to restore.
+        let _ = tcsetattr(terminal, OptionalActions::Now, &saved);
+    }
+}
+
+fn terminal() -> Option<File> {
+    OpenOptions::new().read(true).write(true).open("/dev/tty").ok()
+}
+
+fn retry_prefix(is_retry: bool) -> &'static str {
+    if is_retry { "That was wrong. Try again. " } else { "" }
+}
+
+/// Prompts for a line on `/dev/tty`, even if stdin is redirected.
+#[must_use]
+pub fn line(text: &str) -> Option<String> {
+    let mut terminal = terminal()?;
+    write!(terminal, "{text}").and_then(|()| terminal.flush()).ok()?;
+    let mut answer = String::new();
+    BufReader::new(terminal).read_line(&mut answer).ok()?;
+    Some(answer.trim_end_matches('\n').to_owned())
+}

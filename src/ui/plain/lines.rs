@@ -1,0 +1,262 @@
+//! Formats run events as lines of text: time, node, step and message.
+
+use crate::{
+    base::units,
+    event::{
+        Finding, Intent, Observation, RunEvent, Severity, Step, StepOutcome, TaskOutcome,
+        observation::{NodeSeen, room},
+        state::NodeState,
+    },
+    logic::{
+        record::Record,
+        run_view::{RunView, changes::Changes},
+    },
+};
+
+/// Applies ANSI colors if enabled. Color never carries information that the text lacks.
+#[derive(Clone, Copy, Debug)]
+pub struct Paint(pub bool);
+
+impl Paint {
+    #[must_use]
+    pub fn green(self, text: &str) -> String {
+        self.paint("32", text)
+    }
+
+    #[must_use]
+    pub fn red(self, text: &str) -> String {
+        self.paint("31", text)
+    }
+
+    #[must_use]
+    pub fn yellow(self, text: &str) -> String {
+        self.paint("33", text)
+    }
+
+    #[must_use]
+    pub fn bold(self, text: &str) -> String {
+        self.paint("1", text)
+    }
+
+    fn paint(self, code: &str, text: &str) -> String {
+        if self.0 { format!("\x1b[{code}m{text}\x1b[0m") } else { text.to_owned() }
+    }
+}
+
+/// Formats an event, which must already be applied to `state`.
+#[must_use]
+pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool) -> Vec<String> {
+    let row = |node: &str, step: &str, text: &str| {
+        let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
+        format!("{:>6}  {node:width$}  {step:12}  {text}", format_elapsed(event.ms))
+    };
+    let output_row = |line: &str| row("", "", &format!("| {line}"));
+    match &event.event {
+        RunEvent::RunStarted(_) => format_header(state, paint),
+        RunEvent::Connected { node, user, root, .. } => {
+            let root = if root == "root" { String::new() } else { format!(", using {root}") };
+            vec![row(node.as_str(), "connect", &format!("logged in as {user}{root}"))]
+        }
+        RunEvent::Lost { node, reason, again } => {
+            let suffix = if *again { "; retrying" } else { "; giving up" };
+            vec![row(node.as_str(), "connect", &paint.yellow(&format!("{reason}{suffix}")))]
+        }
+        RunEvent::Waiting { node, doing } => vec![row(node.as_str(), "", &paint.yellow(doing))],
+        // Print only the preflight survey, not those that follow each change.
+        RunEvent::Seen { what: Observation::Node(seen) }
+            if !state.went
+                && state.node(&seen.node).and_then(|n| n.step) == Some(Step::Preflight) =>
+        {
+            vec![row(seen.node.as_str(), Step::Preflight.id(), &format_survey(seen))]
+        }
+        RunEvent::Seen { what: Observation::Changes { .. } }
+            if !state.went && !state.changes.is_empty() =>
+        {
+            let numbered = state.changes.rows().iter().zip(1..);
+            let numbered = numbered.map(|(row, n)| format!("  {n:>2}. {}", row.change));
+            let heading = format!("{}:", state.operation_kind().plan_heading());
+            std::iter::once(heading).chain(numbered).collect()
+        }
+        RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
+        | RunEvent::StepEnded { step: Step::Members, outcome: StepOutcome::Done, .. } => Vec::new(),
+        RunEvent::StepEnded { outcome: StepOutcome::Differs | StepOutcome::Unchanged, .. }
+            if state.has_intent(Intent::Check) && !verbose =>
+        {
+            Vec::new()
+        }
+        RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
+            let node_state = state.node(node);
+            let text = format_step_outcome(node_state, *step, *outcome, paint);
+            vec![row(node.as_str(), step.id(), &format!("{text}  {}", units::seconds(*took_ms)))]
+        }
+        RunEvent::TaskEnded { node, task, outcome, took_ms } => {
+            let row = |text: &str| row(node.as_str(), task.step.id(), text);
+            let title = state
+                .node(node)
+                .and_then(|n| n.tasks.iter().find(|t| &t.plan.id == task))
+                .map_or_else(|| task.to_string(), |t| t.plan.title.clone());
+            match outcome {
+                TaskOutcome::Failed { error, tail } => {
+                    let last = tail.iter().skip(tail.len().saturating_sub(8));
+                    let failed = row(&paint.red(&format!("{title}: {error}")));
+                    std::iter::once(failed).chain(last.map(|line| output_row(line))).collect()
+                }
+                TaskOutcome::Stopped => {
+                    vec![row(&paint.yellow(&format!("{title}: stopped")))]
+                }
+                // Without `-v`, the summary lists each difference once for all nodes.
+                TaskOutcome::Differs { says: message } if verbose => {
+                    message.iter().map(|s| row(s)).collect()
+                }
+                TaskOutcome::Changed if verbose || task.step == Step::Members => {
+                    vec![row(&format!("{title}  {}", units::seconds(*took_ms)))]
+                }
+                TaskOutcome::Unchanged if verbose => {
+                    vec![row(&format!("{title}: no change needed"))]
+                }
+                _ => Vec::new(),
+            }
+        }
+        RunEvent::Output { node, task, lines, .. } if verbose => {
+            lines.iter().map(|l| row(node.as_str(), task.step.id(), &format!("| {l}"))).collect()
+        }
+        // On a node where nothing is set up, etcd is not expected to answer.
+        RunEvent::Found { finding }
+            if finding.id == "no-answer" && is_on_fresh_node(state, finding) =>
+        {
+            Vec::new()
+        }
+        // The summary prints this finding.
+        RunEvent::Found { finding } if finding.id == "unfinished" => Vec::new(),
+        RunEvent::Found { finding } => {
+            let mut earlier = state.findings.iter().filter(|f| f.id == finding.id && *f != finding);
+            format_finding_after(finding, earlier.next(), paint)
+        }
+        // Omit a comparison that found no differences.
+        RunEvent::Compared { unlike, ruled_out, .. } if !unlike.is_empty() => {
+            let mut rows: Vec<_> =
+                unlike.iter().map(|line| format!("    differs   {line}")).collect();
+            rows.extend(
+                (!ruled_out.is_empty()).then(|| format!("    ruled out {}", ruled_out.join(" · "))),
+            );
+            rows
+        }
+        RunEvent::Offered { remedy, .. } => {
+            let (title, cost) = (remedy.title(), remedy.cost());
+            vec![format!("    option    {title} ({cost}); run `quorate up` without --plain")]
+        }
+        RunEvent::StopAsked { at_once: false } if state.went => vec![format_stop(state)],
+        _ => Vec::new(),
+    }
+}
+
+fn format_stop(state: &RunView) -> String {
+    let answer = if state.is_finishing_first {
+        "Finishing first, because stopping here would harm the cluster"
+    } else {
+        "Stopping after the current changes"
+    };
+    format!("{answer}. Press Ctrl-C again to stop now.")
+}
+
+/// Announces the current change, with the members that are up before it.
+#[must_use]
+pub fn format_change(changes: &Changes, ms: u64, paint: Paint) -> Option<String> {
+    let (number, row) = changes.current()?;
+    let title = paint.bold(&format!("Change {number} of {}: {}", changes.len(), row.change.title));
+    Some(format!("{:>6}  {title} ({})", format_elapsed(ms), changes.describe_count()))
+}
+
+fn is_on_fresh_node(state: &RunView, finding: &Finding) -> bool {
+    let node = finding.node.as_ref().and_then(|name| state.node(name));
+    node.and_then(|n| n.seen.as_ref()).is_some_and(|seen| seen.there.is_empty())
+}
+
+fn format_header(state: &RunView, paint: Paint) -> Vec<String> {
+    let Some(started) = &state.started else { return Vec::new() };
+    let (count, quorum) = (state.nodes.len(), state.quorum());
+    let kind = if started.practice { "PRACTICE" } else { "LIVE" };
+    let text = match started.intent {
+        Intent::Up | Intent::Reset => state.operation_kind().verb(),
+        Intent::Check => "read-only check of",
+        Intent::Members => "listing",
+    };
+    let members = if count == 1 { "member" } else { "members" };
+    vec![format!(
+        "{}  {kind}  {text} {count} {members} (quorum {quorum}, {} can fail)",
+        paint.bold(started.cluster.as_str()),
+        count - quorum
+    )]
+}
+
+fn format_survey(seen: &NodeSeen) -> String {
+    let free = format!("{} free", room(seen.free_bytes));
+    let etcd = match (seen.installed, seen.offered) {
+        (Some(_), _) | (None, None) => None,
+        (None, Some(version)) => Some(format!("etcd {version} available")),
+    };
+    let existing = match seen.there.as_slice() {
+        [] => "nothing set up yet".to_owned(),
+        some => format!("found: {}", some.join(", ")),
+    };
+    let parts = [Some(seen.system.clone()), etcd, Some(free), Some(existing)];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+fn format_step_outcome(
+    node: Option<&NodeState>,
+    step: Step,
+    outcome: StepOutcome,
+    paint: Paint,
+) -> String {
+    let tasks = node.into_iter().flat_map(|n| &n.tasks).filter(|t| t.plan.id.step == step);
+    let changed = tasks.filter(|t| matches!(t.outcome, Some((TaskOutcome::Changed, _)))).count();
+    match outcome {
+        StepOutcome::Unchanged | StepOutcome::Done if step == Step::Verify => {
+            paint.green("checked")
+        }
+        StepOutcome::Unchanged => paint.green("no changes needed"),
+        StepOutcome::Done if node.is_some_and(|n| n.by_hand.contains(&step)) => {
+            paint.green("done by hand")
+        }
+        StepOutcome::Done if changed == 0 => paint.green("done"),
+        StepOutcome::Done => {
+            let plural = if changed == 1 { "" } else { "s" };
+            format!("{}, {changed} change{plural}", paint.green("done"))
+        }
+        StepOutcome::Differs => paint.yellow("differs"),
+        StepOutcome::Failed => paint.red("failed"),
+        StepOutcome::Stopped => paint.yellow("stopped"),
+    }
+}
+
+/// Formats a finding with its cause, evidence and remedy.
+#[must_use]
+pub fn format_finding(finding: &Finding, paint: Paint) -> Vec<String> {
+    format_finding_after(finding, None, paint)
+}
+
+/// Formats a finding, omitting the lines that it shares with an earlier one of the same kind.
+fn format_finding_after(finding: &Finding, earlier: Option<&Finding>, paint: Paint) -> Vec<String> {
+    let sign = match finding.severity {
+        Severity::Stop => paint.red("✗"),
+        Severity::Look => paint.yellow("!"),
+    };
+    let mut lines = vec![format!("{sign} {}", finding.says)];
+    if !finding.cause.is_empty() && earlier.is_none_or(|f| f.cause != finding.cause) {
+        lines.push(format!("    cause     {}", finding.cause));
+    }
+    lines.extend(finding.evidence.iter().map(|line| format!("    seen      {line}")));
+    if earlier.is_none_or(|f| f.remedy != finding.remedy) {
+        lines.push(format!("    to fix    {}", finding.remedy));
+    }
+    if earlier.is_none() && crate::logic::findings::explain(&finding.id).is_some() {
+        lines.push(format!("    more      quorate explain {}", finding.id));
+    }
+    lines
+}
+
+/// Formats a time for the narrow first column, as `12.3 s` or `4:05`.
+fn format_elapsed(ms: u64) -> String {
+    if ms < 60_000 { units::seconds(ms) } else { units::elapsed(ms) }
+}

@@ -1,0 +1,309 @@
+//! The summary at the end of a run: the member table, the checks, and what to do next.
+
+use std::fmt::Write;
+
+use super::lines::Paint;
+use crate::{
+    base::units,
+    cluster::{ClusterName, kubeadm},
+    event::{
+        Ended, Intent, RunStarted, Severity, Step, StepOutcome,
+        observation::PathSeen,
+        state::NodeState,
+        words::{all, number},
+    },
+    logic::{
+        findings::{Fix, Tag, has_tag},
+        run_view::{Repair, RunView},
+    },
+};
+
+/// Summarizes a run's outcome and duration in one line.
+#[must_use]
+pub fn outcome_line(state: &RunView) -> String {
+    let Some(started) = &state.started else { return "The log is empty.".to_owned() };
+    let name = &started.cluster;
+    let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
+    let Some(ended) = state.ended else {
+        return format!("The log ends before the run on {name} does.");
+    };
+    match (started.intent, ended) {
+        (Intent::Up | Intent::Reset, Ended::Stopped) => {
+            format!("You stopped the run on {name} after {duration}.")
+        }
+        (Intent::Up | Intent::Reset, Ended::Incomplete | Ended::WithFindings) => {
+            format!("The run on {name} did not finish. It took {duration}.")
+        }
+        (_, Ended::Refused) => verdict(state, started, ended),
+        _ => format!("{} Done in {duration}.", verdict(state, started, ended)),
+    }
+}
+
+/// Describes the cluster's state after the run.
+fn verdict(state: &RunView, started: &RunStarted, ended: Ended) -> String {
+    let name = &started.cluster;
+    let count = state.nodes.len();
+    match (started.intent, ended) {
+        (_, Ended::Refused) => "Not started. Nothing was changed on any machine.".to_owned(),
+        (Intent::Reset, _) => format!(
+            "{name} was reset on {}. Data and files were moved aside, not deleted.",
+            all(count, "node")
+        ),
+        // "Healthy" requires a test value that was written and read back.
+        (Intent::Up, _) if matches!(state.read_by, Some((_, true))) => {
+            let restored = state.restore_result();
+            let predicate = if count == 1 { "is up" } else { "are up and agree" };
+            format!("{restored}{name} is healthy: {} {predicate}.", all(count, "member"))
+        }
+        (_, Ended::Well) if count == 1 => {
+            let restored = state.restore_result();
+            format!("{restored}{name} is up: the member has the right ID and is the leader.")
+        }
+        (_, Ended::Well) => format!(
+            "{}{name} is up: {} have the right IDs and agree on one leader.",
+            state.restore_result(),
+            all(count, "member")
+        ),
+        (_, Ended::WithFindings) => format!("{name} is up, but needs attention."),
+        _ => describe_failure(state, name),
+    }
+}
+
+/// Describes a cluster that failed its check.
+fn describe_failure(state: &RunView, name: &ClusterName) -> String {
+    let count = state.nodes.len();
+    let members: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
+    let answered = members.len();
+    let is_fresh = |n: &NodeState| n.seen.as_ref().is_some_and(|seen| seen.there.is_empty());
+    if state.stopping {
+        return format!("The check of {name} was stopped.");
+    }
+    if answered == 0 && state.nodes.iter().all(is_fresh) {
+        return format!("{name} is not set up yet. To set it up: quorate up {name}");
+    }
+    if answered == count {
+        return format!("{name} is up, but something is wrong: see above.");
+    }
+    let quorum = has_quorum(state);
+    let has_errors = members.iter().any(|member| !member.errors.is_empty());
+    let headline = match (answered, quorum) {
+        // Clients that connect by host name may still work.
+        (0, _) if state.diagnoses().iter().any(|found| found.has_variant("other-address")) => {
+            return format!("{name} could not be checked: its certificates lack the addresses.");
+        }
+        (0, _) if state.diagnoses().iter().any(|found| found.id() == "etcd-login") => {
+            return format!("{name} could not be checked: etcd needs a user and password.");
+        }
+        (0, _) => format!("{name} is down: no member answered."),
+        (_, false) => {
+            format!("{name} has no quorum: {answered} of {count} members answered. Writes fail.")
+        }
+        (_, true) if has_errors => {
+            format!("{name} is degraded: {answered} of {count} members answered.")
+        }
+        (_, true) => format!(
+            "{name} is degraded: {answered} of {count} members answered. Writes still work."
+        ),
+    };
+    match state.repair() {
+        Repair::Complete => {
+            format!("{headline} To repair: {}", Fix::Up.command(Some(name.as_str())))
+        }
+        Repair::Partial | Repair::NeedsConsent | Repair::Nothing => headline,
+    }
+}
+
+/// Whether a member answered a linearizable read: only one that reaches a quorum can.
+fn has_quorum(state: &RunView) -> bool {
+    state.nodes.iter().filter_map(|n| n.member.as_ref()).any(|member| member.reads)
+}
+
+/// Summarizes the result of a check in one line.
+#[must_use]
+pub fn check_verdict(state: &RunView, ended: Ended) -> String {
+    state.started.as_ref().map(|started| verdict(state, started, ended)).unwrap_or_default()
+}
+
+/// Formats the closing lines of a run's output. `table` is shown if a member has responded.
+#[must_use]
+pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint) -> String {
+    let mut out = String::new();
+    let Some(started) = &state.started else { return out };
+    if started.intent == Intent::Check {
+        out.push_str(&super::check::report(state, paint));
+    }
+    if state.nodes.iter().any(|n| n.member.is_some()) {
+        write_proofs(state, table, &mut out);
+    }
+    let changes = matches!(started.intent, Intent::Up | Intent::Reset);
+    let last = match ended {
+        Ended::Well if started.intent == Intent::Up => {
+            let verdict = verdict(state, started, ended);
+            let steps = started.steps.iter().chain([&Step::Members]);
+            let prefix = if steps.map(|step| state.changed(*step).count()).sum::<usize>() == 0 {
+                "No changes. "
+            } else {
+                ""
+            };
+            let duration = units::seconds(state.judged_ms.unwrap_or(state.ms));
+            paint.green(&format!("✓ {prefix}{verdict} Done in {duration}."))
+        }
+        Ended::Well => paint.green(&format!("✓ {}", verdict(state, started, ended))),
+        Ended::Stopped | Ended::Incomplete | Ended::WithFindings if changes => {
+            describe_unfinished(state, started, ended, paint)
+        }
+        // Degraded: writes still work.
+        Ended::Incomplete if has_quorum(state) => {
+            paint.yellow(&format!("! {}", verdict(state, started, ended)))
+        }
+        Ended::WithFindings => paint.yellow(&format!("! {}", verdict(state, started, ended))),
+        _ => paint.red(&format!("✗ {}", verdict(state, started, ended))),
+    };
+    out.push_str(&last);
+    out.push('\n');
+    out
+}
+
+fn write_proofs(state: &RunView, table: &str, out: &mut String) {
+    // Writing to a String cannot fail.
+    let _ = writeln!(out, "\n{table}");
+    let answered: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
+    let mut facts = Vec::new();
+    if let Some(leader) = state.leader() {
+        let name = state.name_of(leader).map_or_else(|| leader.to_string(), ToString::to_string);
+        facts.push(format!("leader {name}"));
+    }
+    if let Some(term) = answered.iter().map(|m| m.term).max() {
+        facts.push(format!("raft term {term}"));
+    }
+    let mut versions: Vec<_> = answered.iter().map(|m| m.version).collect();
+    versions.sort_unstable();
+    versions.dedup();
+    let versions: Vec<_> = versions.iter().map(ToString::to_string).collect();
+    facts.push(format!("etcd {}", versions.join(", ")));
+    if let Some(bytes) = answered.iter().map(|m| m.db_bytes).max() {
+        facts.push(format!("database {} kB", bytes / 1000));
+    }
+    if let Some(us) = answered.iter().map(|m| m.took_us).max() {
+        facts.push(format!("slowest response {} ms", us.div_ceil(1000)));
+    }
+    if let Some((us, _)) = state.nodes.iter().filter_map(|n| n.fsync).max() {
+        facts.push(format!("99% of disk writes within {} ms", us.div_ceil(1000)));
+    }
+    let _ = writeln!(out, "{}", facts.join(" · "));
+    for (n, proof) in proof_lines(state).iter().enumerate() {
+        let _ = writeln!(out, "{:9}{proof}", if n == 0 { "checked" } else { "" });
+    }
+    // Most clusters with an older etcd are not for Kubernetes; `quorate connect` tells the rest.
+    if let Some(version) = answered.iter().map(|m| m.version).min().filter(|v| kubeadm::accepts(*v))
+    {
+        let _ = writeln!(out, "{:9}{}", "kubeadm", kubeadm::verdict(version));
+    }
+    // Skip connections to members that are down, which are reported separately.
+    let up = |path: &&PathSeen| state.node(&path.to).is_some_and(|to| to.member.is_some());
+    for path in state.nodes.iter().flat_map(|n| &n.paths).filter(up) {
+        if let Some(fault) = &path.fault {
+            let _ = writeln!(out, "  ✗ {} → {}  {fault}", path.from, path.to);
+        }
+    }
+}
+
+/// Lists each verification check, with the number of members that passed it.
+#[must_use]
+pub fn proof_lines(state: &RunView) -> Vec<String> {
+    let count = state.nodes.len();
+    let members = || state.nodes.iter().filter_map(|n| Some((n, n.member.as_ref()?)));
+    let matching_ids = members().filter(|(n, m)| m.id == n.plan.id).count();
+    let cluster = state.started.as_ref().map(|s| s.cluster_id);
+    let in_cluster = members().filter(|(_, m)| Some(m.cluster) == cluster).count();
+    let complete_lists = members().filter(|(_, m)| m.knows.len() >= count).count();
+    let read = members().filter(|(_, m)| m.reads).count();
+    let paths: Vec<_> = state.nodes.iter().flat_map(|n| &n.paths).collect();
+    let working = paths.iter().filter(|p| p.fault.is_none()).count();
+    let restarted = state.findings.iter().filter(|f| f.id == "restarted").count();
+    let cluster = cluster.map(|id| id.to_string()).unwrap_or_default();
+    let mut proofs = vec![
+        format!("member IDs: {matching_ids} of {count} as planned"),
+        format!("cluster ID: {in_cluster} of {count} as planned, {cluster}"),
+        format!("member lists: {complete_lists} of {count} complete"),
+        format!("linearizable reads: {read} of {count} succeeded"),
+    ];
+    if !paths.is_empty() {
+        proofs.push(format!(
+            "connections: {working} of {} work, from each member to the others with its own \
+             certificate",
+            paths.len()
+        ));
+    }
+    proofs.push(format!(
+        "no restart during the check: {} of {count}",
+        members().count().saturating_sub(restarted)
+    ));
+    if let Some((reader, true)) = &state.read_by {
+        let writer = state.written_by.as_ref().map(ToString::to_string).unwrap_or_default();
+        proofs.push(format!("test value: written through {writer}, read through {reader}"));
+    }
+    proofs
+}
+
+/// Describes what failed, what has changed, and how to continue.
+fn describe_unfinished(
+    state: &RunView,
+    started: &RunStarted,
+    ended: Ended,
+    paint: Paint,
+) -> String {
+    let mut out = String::new();
+    let failed: Vec<_> = state
+        .nodes
+        .iter()
+        .filter_map(|n| {
+            let (step, ..) = n.ended.iter().find(|(_, o, _)| *o == StepOutcome::Failed)?;
+            Some(format!("{} failed in {}", n.plan.name, step.id()))
+        })
+        .collect();
+    let blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
+    let problems: Vec<_> = blockers.filter(|f| f.id != "unfinished").collect();
+    let headline = match (ended, problems.len()) {
+        (Ended::Stopped, _) => paint.yellow("! Stopped, as you asked."),
+        _ if !failed.is_empty() => paint.red(&format!("✗ Not finished: {}.", failed.join(", "))),
+        (_, 0) => paint.red("✗ Not finished."),
+        (_, 1) => paint.red("✗ Not finished: fix the problem above first."),
+        (_, n) => {
+            paint.red(&format!("✗ Not finished: fix the {} problems above first.", number(n)))
+        }
+    };
+    let _ = writeln!(out, "{headline}");
+    if let Some(observed) = state.final_state() {
+        let _ = writeln!(out, "  now       {}", observed.says);
+        let rolled_back = problems.iter().filter(|f| has_tag(&f.id, Tag::Rollback));
+        let rolled_back =
+            rolled_back.filter_map(|f| Some(format!("rolled back: {}", f.node.as_ref()?)));
+        for line in observed.evidence.iter().cloned().chain(rolled_back) {
+            let _ = writeln!(out, "            {line}");
+        }
+    } else {
+        let _ = writeln!(out, "  changed   {}", describe_changes(state));
+    }
+    let verb = if started.intent == Intent::Reset { "reset" } else { "up" };
+    let command = match &state.continue_with {
+        Some(command) => command.clone(),
+        None if state.is_restore() => "the same `quorate restore` again".to_owned(),
+        None => format!("quorate {verb} {}", started.cluster),
+    };
+    // Until then, the same command would fail in the same way.
+    let after = if problems.is_empty() { "" } else { "once that is fixed: " };
+    let _ = write!(out, "  continue  {after}{command}");
+    out
+}
+
+fn describe_changes(state: &RunView) -> String {
+    let count = state.nodes.len();
+    let describe = |(step, done): (Step, usize)| match done {
+        0 => format!("part of {}", step.id()),
+        _ if done == count => format!("{} on {}", step.id(), all(done, "node")),
+        _ => format!("{} on {done} of {count} nodes", step.id()),
+    };
+    let parts: Vec<_> = state.changed_steps().into_iter().map(describe).collect();
+    if parts.is_empty() { "nothing".to_owned() } else { parts.join(", ") }
+}

@@ -1,0 +1,211 @@
+//! The machines' host keys, and which of them are confirmed.
+
+use std::{net::IpAddr, time::Duration};
+
+use super::{PastedKey, parse_key_type};
+use crate::{
+    cluster::{Address, MemberName},
+    runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Reply},
+    ui::screen::{
+        Context, Effect,
+        answers::nodes::{self, LoginResult},
+    },
+};
+
+/// A host key, and what the user has decided about it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HostKeyState {
+    pub presented: PresentedHostKey,
+    /// When the host last presented the key, as time since the screen opened.
+    pub presented_at: Duration,
+    /// IDs of the prompts that wait for an answer.
+    pub prompt_ids: Vec<u64>,
+    /// The host key fingerprint of the machine that this one replaces.
+    pub replaces: Option<String>,
+    /// The user confirmed the key, or pasted a matching key.
+    pub accepted: bool,
+    /// The user closed the comparison without confirming the key.
+    pub skipped: bool,
+    /// Whether the key matches a pasted one; `None` if no pasted key applies to this host.
+    pub matches_paste: Option<bool>,
+}
+
+impl HostKeyState {
+    pub(super) fn new(presented: PresentedHostKey) -> Self {
+        let (presented_at, prompt_ids, replaces) = Default::default();
+        Self {
+            presented,
+            presented_at,
+            prompt_ids,
+            replaces,
+            accepted: false,
+            skipped: false,
+            matches_paste: None,
+        }
+    }
+
+    #[must_use]
+    pub fn is_unconfirmed(&self) -> bool {
+        self.presented.status == HostKeyStatus::New && !self.accepted
+    }
+
+    /// Whether a login is waiting for the key, and the user has not skipped it.
+    #[must_use]
+    pub fn blocks_login(&self) -> bool {
+        self.is_unconfirmed() && !self.skipped && !self.prompt_ids.is_empty()
+    }
+
+    #[must_use]
+    pub fn differs(&self) -> bool {
+        self.is_unconfirmed() && self.matches_paste == Some(false)
+    }
+
+    /// Whether the key has a dialog: it is unconfirmed, changed or revoked.
+    #[must_use]
+    pub fn has_details(&self) -> bool {
+        self.is_unconfirmed()
+            || matches!(
+                self.presented.status,
+                HostKeyStatus::Changed { .. } | HostKeyStatus::Revoked(_)
+            )
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct Row<'a> {
+    /// The member's name, or the SSH host name of a jump host.
+    pub name: String,
+    /// `false` for a jump host.
+    pub is_member: bool,
+    /// The host key, once it has been seen.
+    pub key: Option<&'a HostKeyState>,
+
+    pub login: Option<&'a LoginResult>,
+}
+
+/// The table's rows: jump hosts first, then the members.
+#[must_use]
+pub fn rows(cx: &Context) -> Vec<Row<'_>> {
+    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    let keys_by_member: Vec<_> =
+        cx.access.keys.values().map(|key| (member_of(cx, &key.presented), key)).collect();
+    let jump_hosts =
+        keys_by_member.iter().filter(|(member, _)| member.is_none()).map(|(_, key)| Row {
+            name: key.presented.host.clone(),
+            is_member: false,
+            key: Some(key),
+            login: None,
+        });
+    let mut rows: Vec<_> = jump_hosts.collect();
+    rows.extend(members.iter().map(|(name, address)| {
+        Row {
+            name: name.to_string(),
+            is_member: true,
+            key: keys_by_member
+                .iter()
+                .find(|(member, _)| member.as_ref() == Some(name))
+                .map(|(_, key)| *key),
+            login: cx.nodes.logins.get(address),
+        }
+    }));
+    rows
+}
+
+/// The member that showed the key; `None` for a jump host.
+fn member_of(cx: &Context, presented: &PresentedHostKey) -> Option<MemberName> {
+    find_member(cx, strip_port(&presented.host), presented.address)
+}
+
+/// The member that ssh knows by this name or address.
+#[must_use]
+pub fn member_by_host(cx: &Context, host: &str) -> Option<MemberName> {
+    find_member(cx, host, None)
+}
+
+fn find_member(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option<MemberName> {
+    let host = host.to_ascii_lowercase();
+    let ssh_target = |name: &MemberName| {
+        let route = cx.nodes.routes.get(name)?;
+        route.target.as_deref().or(route.host.as_deref()).map(str::to_ascii_lowercase)
+    };
+    let members = nodes::members(&cx.nodes.form).ok()?;
+    let is_match = |(name, address): &(MemberName, Address)| {
+        address_seen == Some(address.ip())
+            || host.parse() == Ok(address.ip())
+            || ssh_target(name).as_deref() == Some(&host)
+    };
+    members.into_iter().find(is_match).map(|(name, _)| name)
+}
+
+/// Two members with the same key: one is a clone of the other, or both are the same machine.
+#[must_use]
+pub fn duplicate_keys(rows: &[Row<'_>]) -> Option<(String, String)> {
+    let members: Vec<_> = rows
+        .iter()
+        .filter(|row| row.is_member)
+        .filter_map(|row| Some((&row.name, row.key?)))
+        .collect();
+    members.iter().enumerate().find_map(|(index, (first, key))| {
+        let same = |(_, other): &&(&String, &HostKeyState)| {
+            other.presented.fingerprint == key.presented.fingerprint
+        };
+        let (second, _) = members.get(index + 1..)?.iter().find(same)?;
+        Some(((*first).clone(), (*second).clone()))
+    })
+}
+
+/// The host without port and brackets.
+fn strip_port(host: &str) -> &str {
+    let inner = host.strip_prefix('[').and_then(|rest| rest.split_once(']'));
+    inner.map_or(host, |(inner, _)| inner)
+}
+
+#[must_use]
+pub fn unconfirmed_count(cx: &Context) -> usize {
+    cx.access.keys.values().filter(|key| key.is_unconfirmed()).count()
+}
+
+/// Compares the new keys with the pasted ones, and accepts every match. A key is wrong if the paste
+/// has another one for its machine, or one of the same type that no machine shows.
+pub(super) fn match_pasted_keys(cx: &mut Context) {
+    let presented_keys: Vec<_> = rows(cx)
+        .into_iter()
+        .filter_map(|row| row.key.map(|key| (row.name.to_ascii_lowercase(), key.presented.clone())))
+        .collect();
+    let mentions = |pasted: &PastedKey, name: &str, presented: &PresentedHostKey| {
+        pasted.words.iter().any(|word| word == name || word == strip_port(&presented.host))
+    };
+    // A line that names a machine counts only for that machine; other lines count for all.
+    let (per_host, general): (Vec<_>, Vec<_>) = cx.access.pasted_keys.iter().partition(|pasted| {
+        presented_keys.iter().any(|(name, presented)| mentions(pasted, name, presented))
+    });
+    let is_shown = |pasted: &PastedKey| {
+        presented_keys.iter().any(|(_, presented)| presented.fingerprint == pasted.fingerprint)
+    };
+    let mut verdicts = Vec::new();
+    for (name, presented) in &presented_keys {
+        let for_host = || per_host.iter().filter(|pasted| mentions(pasted, name, presented));
+        let same_type = |pasted: &PastedKey| {
+            pasted.kind.is_none() || pasted.kind == parse_key_type(&presented.key_type)
+        };
+        let is_same = |pasted: &&PastedKey| pasted.fingerprint == presented.fingerprint;
+        let same = for_host().chain(&general).any(is_same);
+        let conflicts = for_host().any(|p| same_type(p))
+            || general.iter().any(|p| !is_shown(p) && same_type(p));
+        let verdict = if same { Some(true) } else { conflicts.then_some(false) };
+        verdicts.push((presented.host.clone(), verdict));
+    }
+    for (host, verdict) in verdicts {
+        if let Some(key) = cx.access.keys.get_mut(&host) {
+            key.matches_paste = verdict;
+            key.accepted |= key.is_unconfirmed() && verdict == Some(true);
+        }
+    }
+}
+
+/// Confirms the pending prompts of all accepted keys.
+pub(super) fn reply_to_accepted(cx: &mut Context) -> Vec<Effect> {
+    let accepted = cx.access.keys.values_mut().filter(|key| key.accepted);
+    let ids = accepted.flat_map(|key| std::mem::take(&mut key.prompt_ids));
+    ids.map(|id| Effect::Reply { id, reply: Reply::Yes }).collect()
+}

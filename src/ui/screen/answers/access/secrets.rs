@@ -1,0 +1,108 @@
+//! Passwords and passphrases: asked for one at a time, and sent once all host keys are settled.
+//!
+//! One password goes to all machines, to each only after its own key was checked. So it is held
+//! back until every machine has shown its key or cannot be reached. That way, the user notices a
+//! man-in-the-middle at one machine before a password is sent to any of them.
+
+use tui_input::InputRequest;
+
+use super::{Focus, HostKeyState, rows, selection::auto_focus};
+use crate::{
+    cluster::Secret,
+    runtime::ssh::prompt::{Prompt, Reply},
+    ui::screen::{Context, Effect, PendingPrompt, answers::nodes::LoginResult},
+};
+
+/// Whether letter keys type into the password field.
+#[must_use]
+pub fn is_typing_secret(cx: &Context) -> bool {
+    cx.access.focus == Focus::Secret && !cx.access.secrets.is_empty() && cx.overlay.is_none()
+}
+
+/// Applies a key press to the password field.
+pub(crate) fn edit(cx: &mut Context, request: InputRequest) {
+    if let Some(secret) = cx.access.secrets.front_mut() {
+        secret.input.0.handle(request);
+    }
+}
+
+/// Clears the password field; returns whether it contained anything.
+pub(crate) fn clear(cx: &mut Context) -> bool {
+    let typing = is_typing_secret(cx);
+    let secret = cx.access.secrets.front_mut().filter(|_| typing);
+    secret.is_some_and(|secret| !Secret::from(secret.input.0.value_and_reset()).reveal().is_empty())
+}
+
+/// Sends the typed secret to the login that requested it, or shows why it has to wait.
+pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
+    let Some(front) = cx.access.secrets.front() else { return Vec::new() };
+    if let Some(message) = wait_reason(cx, &front.prompt) {
+        cx.notice = Some(message);
+        let can_send = |secret: &PendingPrompt| wait_reason(cx, &secret.prompt).is_none();
+        if let Some(index) = cx.access.secrets.iter().position(can_send)
+            && let Some(first) = cx.access.secrets.remove(index)
+        {
+            cx.access.secrets.push_front(first);
+            let message = "This one first: other machines can only be reached through it.";
+            cx.notice = Some(message.to_owned());
+        }
+        return Vec::new();
+    }
+    let Some(mut secret) = cx.access.secrets.pop_front() else { return Vec::new() };
+    let is_passphrase = matches!(secret.prompt, Prompt::Passphrase { .. });
+    let typed = Secret::from(secret.input.0.value_and_reset());
+    if typed.reveal().is_empty() && !is_passphrase {
+        cx.notice = Some("Type it first, or press Esc to go back.".to_owned());
+        cx.access.secrets.push_front(secret);
+        return Vec::new();
+    }
+    let reply = if typed.reveal().is_empty() { Reply::No } else { Reply::Secret(typed) };
+    cx.access.answered.push(secret.prompt);
+    cx.access.focus_moved = false;
+    auto_focus(cx);
+    vec![Effect::Reply { id: secret.id, reply }]
+}
+
+/// Returns a message for the user if the secret cannot be sent yet.
+fn wait_reason(cx: &Context, prompt: &Prompt) -> Option<String> {
+    let is_jump_host = match prompt {
+        // A passphrase stays on this computer, where it unlocks a key file.
+        Prompt::Passphrase { .. } => return None,
+        Prompt::Password { is_jump_host, .. } | Prompt::Interactive { is_jump_host, .. } => {
+            *is_jump_host
+        }
+        _ => false,
+    };
+    let rows = rows(cx);
+    match rows.iter().filter(|row| row.key.is_some_and(HostKeyState::blocks_login)).count() {
+        0 => {}
+        n => {
+            return Some(format!(
+                "Compare the keys first, or skip them: {n} left. Nothing has been sent."
+            ));
+        }
+    }
+    let is_skipped = |key: &HostKeyState| key.is_unconfirmed() && key.skipped;
+    let jump_host_skipped =
+        rows.iter().any(|row| !row.is_member && row.key.is_some_and(is_skipped));
+    let pending = rows.iter().find(|row| {
+        let behind_jump_host = || {
+            cx.nodes
+                .routes
+                .iter()
+                .any(|(name, route)| name.as_str() == row.name && !route.via.is_empty())
+        };
+        match row.key {
+            Some(key) => {
+                key.is_unconfirmed() && !key.skipped && row.login == Some(&LoginResult::Pending)
+            }
+            // Machines behind a jump host show their keys only after the login to the jump host.
+            None => {
+                row.login == Some(&LoginResult::Pending)
+                    && !is_jump_host
+                    && !(jump_host_skipped && behind_jump_host())
+            }
+        }
+    });
+    pending.map(|row| format!("Waiting for the key of {}. Nothing has been sent.", row.name))
+}

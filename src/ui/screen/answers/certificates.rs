@@ -1,0 +1,328 @@
+//! Page 4: reads a folder of certificates, sorts the files by content, and checks each certificate
+//! against every requirement. Without a folder, quorate creates the certificates.
+
+use std::{collections::BTreeMap, path::PathBuf};
+
+use super::nodes::{self, LoginResult};
+use crate::{
+    cluster::{MemberName, TlsPaths},
+    pki::{
+        Check, Need, Requirement, Verdict,
+        sort::{Column, Counts},
+    },
+    ui::screen::{
+        Context, Effect, Job,
+        input::form::{Field, Form},
+    },
+};
+
+/// The table's rows, in order.
+pub const CHECKS: [Check; 8] = [
+    Check::Chain,
+    Check::Key,
+    Check::Dates,
+    Check::Address,
+    Check::Loopback,
+    Check::Server,
+    Check::Client,
+    Check::Strength,
+];
+
+/// A request to read a folder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FolderRequest {
+    /// The path as typed.
+    pub folder: String,
+    /// The cluster file's folder, which also has the signing requests and their keys.
+    pub cluster_dir: String,
+    /// What each member needs, and how many seconds its clock is ahead.
+    pub needs: Vec<(Need, i64)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FolderContents {
+    pub counts: Counts,
+    /// One column per member.
+    pub columns: Vec<Column>,
+    /// Keys found where quorate created the signing requests.
+    pub csr_keys: Vec<PathBuf>,
+    /// Files that are unusable or need attention, each with the reason as a clause.
+    pub problems: Vec<(String, String)>,
+    /// The files' current paths, if the cluster can use them as they are.
+    pub in_place: Option<TlsPaths>,
+    /// The files' paths relative to the cluster file, once they are saved next to it.
+    pub saved_paths: TlsPaths,
+}
+
+/// The progress of reading the folder.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Folder {
+    /// No folder given: quorate creates the certificates.
+    #[default]
+    Unset,
+    Reading(Box<FolderRequest>),
+    Read(Box<FolderRequest>, Box<FolderContents>),
+    /// Reading failed; the text says why.
+    Failed(Box<FolderRequest>, String),
+}
+
+/// Where the cluster's certificates come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// quorate creates a CA and one certificate for all members.
+    Generated,
+    /// The files are used where they are.
+    InPlace(TlsPaths),
+    /// The files are saved next to the cluster file, in the format etcd reads.
+    Imported(TlsPaths),
+}
+
+/// The choices below the table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Choice {
+    /// Write keys, signing requests, and an email to the CA team.
+    Request,
+    /// Read the folder again.
+    Reload,
+    /// Enter another folder.
+    OtherFolder,
+    /// Create new certificates, whatever the folder contains.
+    Generate,
+}
+
+/// The selected item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Focus {
+    Folder,
+    /// A table cell: this is its row, and [`State::column`] its column.
+    Row(usize),
+    Choice(Choice),
+    /// Continue.
+    Button,
+}
+
+#[derive(Clone, Debug)]
+pub struct State {
+    /// One field: the folder.
+    pub form: Form,
+    pub folder: Folder,
+    /// Index of the selected item in [`focus_order`].
+    pub focus_index: usize,
+    /// Index of the selected member.
+    pub column: usize,
+}
+
+impl Default for State {
+    fn default() -> Self {
+        Self {
+            form: Form::new(1, vec![Field::path("Folder", "")]),
+            folder: Folder::default(),
+            focus_index: 0,
+            column: 0,
+        }
+    }
+}
+
+/// Everything that can be selected, from top to bottom.
+#[must_use]
+pub fn focus_order(cx: &Context) -> Vec<Focus> {
+    let mut items = vec![Focus::Folder];
+    if let Folder::Read(..) = &cx.certificates.folder {
+        items.extend((0..CHECKS.len()).map(Focus::Row));
+    }
+    let choices: &[Choice] = match &cx.certificates.folder {
+        Folder::Read(..) => {
+            &[Choice::Request, Choice::Reload, Choice::OtherFolder, Choice::Generate]
+        }
+        Folder::Failed(..) => &[Choice::Reload, Choice::OtherFolder, Choice::Generate],
+        // A network folder can be slow, so offer a way out while it is being read.
+        Folder::Reading(_) => &[Choice::OtherFolder, Choice::Generate],
+        Folder::Unset => &[Choice::Request],
+    };
+    items.extend(choices.iter().copied().map(Focus::Choice));
+    items.push(Focus::Button);
+    items
+}
+
+/// The selected item.
+#[must_use]
+pub fn current_focus(cx: &Context) -> Focus {
+    focus_order(cx).get(cx.certificates.focus_index).copied().unwrap_or(Focus::Button)
+}
+
+/// The folder's contents, once it has been read.
+#[must_use]
+pub fn folder_contents(cx: &Context) -> Option<&FolderContents> {
+    match &cx.certificates.folder {
+        Folder::Read(_, contents) => Some(contents),
+        _ => None,
+    }
+}
+
+/// The number of failed cells and of warnings. A member without a certificate fails every check.
+#[must_use]
+pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
+    let cells = |column: &Column, verdict| {
+        let matching = column.rows.iter().filter(|row| row.verdict == verdict).count();
+        let missing = column.rows.is_empty() && verdict == Verdict::Wrong;
+        if missing { CHECKS.len() } else { matching }
+    };
+    let total = |verdict| contents.columns.iter().map(|column| cells(column, verdict)).sum();
+    (total(Verdict::Wrong), total(Verdict::Look))
+}
+
+/// The cell explained on the page: the selected one, or else the worst.
+#[must_use]
+pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
+    let contents = folder_contents(cx)?;
+    if let Focus::Row(row) = current_focus(cx) {
+        let column = contents.columns.get(cx.certificates.column)?;
+        return Some((column, CHECKS.get(row).and_then(|check| column.cell(*check))));
+    }
+    let empty = contents.columns.iter().find(|column| column.rows.is_empty());
+    let worst =
+        contents.columns.iter().flat_map(|column| column.rows.iter().map(move |r| (column, r)));
+    // On a tie, take the first.
+    let worst =
+        worst.rev().max_by_key(|(_, row)| row.verdict).filter(|(_, r)| r.verdict != Verdict::Ok);
+    empty.map(|column| (column, None)).or(worst.map(|(column, row)| (column, Some(row))))
+}
+
+/// The cell's result, as a clause that names its member.
+#[must_use]
+pub fn describe_cell(column: &Column, cell: &Requirement) -> String {
+    if cell.says.starts_with(column.member.as_str()) {
+        cell.says.clone()
+    } else {
+        format!("{}: {}", column.member, cell.says)
+    }
+}
+
+/// Where the cluster's certificates come from.
+///
+/// # Errors
+/// A sentence saying why the wizard cannot continue yet.
+pub fn source(cx: &Context) -> Result<Source, String> {
+    match &cx.certificates.folder {
+        Folder::Unset => Ok(Source::Generated),
+        Folder::Reading(_) => Err("The folder is being read.".to_owned()),
+        Folder::Failed(_, message) => Err(message.clone()),
+        Folder::Read(_, contents) => match count_problems(contents) {
+            (0, _) => Ok(contents
+                .in_place
+                .clone()
+                .map_or_else(|| Source::Imported(contents.saved_paths.clone()), Source::InPlace)),
+            (failures, _) => {
+                Err(format!("{failures} ✗ to fix first. The cluster would not run like this."))
+            }
+        },
+    }
+}
+
+/// The paths as written in the cluster file; bare names are files next to it.
+#[must_use]
+pub fn paths(source: &Source) -> TlsPaths {
+    match source {
+        Source::InPlace(paths) | Source::Imported(paths) => paths.clone(),
+        Source::Generated => TlsPaths {
+            ca: "ca.pem".into(),
+            cert: "kubernetes.pem".into(),
+            key: "kubernetes-key.pem".into(),
+        },
+    }
+}
+
+/// Called when the page opens: reads the folder again if it or the members have changed.
+pub(crate) fn on_open(cx: &mut Context) -> Vec<Effect> {
+    let request = folder_request(cx);
+    if request.is_none() {
+        // Select Continue, so that pressing Enter is enough.
+        (cx.certificates.focus_index, cx.certificates.form.focus) = (focus_order(cx).len() - 1, 1);
+    }
+    let last_request = match &cx.certificates.folder {
+        Folder::Unset => None,
+        Folder::Reading(previous) | Folder::Read(previous, _) | Folder::Failed(previous, _) => {
+            Some(&**previous)
+        }
+    };
+    if request.as_ref() == last_request { Vec::new() } else { read(cx) }
+}
+
+/// Reads the folder, if one is given.
+pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
+    let Some(request) = folder_request(cx) else {
+        cx.certificates.folder = Folder::Unset;
+        return Vec::new();
+    };
+    cx.certificates.folder = Folder::Reading(Box::new(request.clone()));
+    (cx.certificates.focus_index, cx.certificates.form.focus) = (0, 0);
+    vec![Effect::Job(Job::ReadFolder(Box::new(request)))]
+}
+
+pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
+    let folder = cx.certificates.form.text(0).to_owned();
+    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    let clock_offsets: BTreeMap<_, _> = cx
+        .nodes
+        .logins
+        .iter()
+        .filter_map(|(address, login)| match login {
+            LoginResult::LoggedIn { facts: Some(facts), .. } => {
+                Some((*address, facts.ahead_ms / 1000))
+            }
+            _ => None,
+        })
+        .collect();
+    let needs = members.into_iter().map(|(name, address)| {
+        (Need::member(name, address.ip()), clock_offsets.get(&address).copied().unwrap_or_default())
+    });
+    let cluster_dir = cx.etcd.folder().to_owned();
+    (!folder.is_empty()).then(|| FolderRequest { folder, cluster_dir, needs: needs.collect() })
+}
+
+/// Takes the result of reading a folder, unless a newer request has replaced it.
+pub(crate) fn on_folder_read(
+    cx: &mut Context,
+    request: FolderRequest,
+    result: Result<FolderContents, String>,
+) {
+    let state = &mut cx.certificates;
+    if !matches!(&state.folder, Folder::Reading(pending) if **pending == request) {
+        return;
+    }
+    let request = Box::new(request);
+    match result {
+        Ok(contents) => state.folder = Folder::Read(request, Box::new(contents)),
+        Err(message) => {
+            // Most likely the path is wrong, so its field stays selected.
+            state.folder = Folder::Failed(request, message);
+            return;
+        }
+    }
+    // Select the worst failure, or Continue if there is none.
+    let worst = explained_cell(cx).and_then(|(column, cell)| {
+        let row = CHECKS.iter().position(|check| cell.is_some_and(|cell| cell.check == *check));
+        cell.is_none_or(|cell| cell.verdict == Verdict::Wrong)
+            .then(|| (column.member.clone(), row.unwrap_or_default()))
+    });
+    let last = focus_order(cx).len().saturating_sub(1);
+    let position = worst.and_then(|(member, row)| Some((column_of(cx, &member)?, row)));
+    let state = &mut cx.certificates;
+    (state.column, state.focus_index) =
+        position.map_or((0, last), |(column, row)| (column, row + 1));
+    state.form.focus = 1;
+}
+
+pub(crate) fn column_of(cx: &Context, member: &MemberName) -> Option<usize> {
+    folder_contents(cx)?.columns.iter().position(|column| column.member == *member)
+}
+
+/// Reports where the signing requests were saved, or why they were not.
+pub(crate) fn on_csrs_written(cx: &mut Context, result: Result<PathBuf, String>) {
+    cx.notice = Some(match result {
+        Ok(folder) => {
+            format!("Saved in {}. Leave the keys there; quorate finds them.", folder.display())
+        }
+        Err(message) => message,
+    });
+}

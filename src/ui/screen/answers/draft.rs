@@ -1,0 +1,195 @@
+//! The wizard's answers, saved if the user quits early.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    certificates,
+    etcd::{PURPOSE, VERSION, purpose, version},
+    nodes::COLUMNS,
+};
+use crate::{
+    cluster::MemberName,
+    logic::spec::Application,
+    ui::screen::{
+        Context, Effect, PageId,
+        input::form::{Field, Form},
+        navigation::wizard::{self, PAGES, go_to},
+    },
+};
+
+/// The etcd page's fields, in order: the key in a saved draft, and the key that 0.1 used.
+const ETCD_KEYS: [(&str, &str); 8] = [
+    ("name", "Name"),
+    ("folder", "Saved in"),
+    ("token", "Token"),
+    ("data_dir", "Data directory"),
+    ("used_for", "used_for"),
+    // The version, which once stood for the purpose too.
+    ("purpose", "purpose"),
+    ("source", "source"),
+    ("backups", "backups"),
+];
+
+/// A stored format: add fields, but never rename them. It holds no secrets.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Draft {
+    /// The number of pages answered.
+    pub done: usize,
+    /// Names and addresses, as typed.
+    pub rows: Vec<(String, String)>,
+    /// Host aliases for ssh, where they differ from the member's name.
+    pub aliases: BTreeMap<MemberName, String>,
+    /// The SSH user; empty if none was given.
+    pub user: String,
+    /// The certificate folder; empty if none was given.
+    pub certificates: String,
+    /// The etcd page's fields: name, folder, token, `data_dir`, `used_for`, purpose, source, backups.
+    pub etcd: BTreeMap<String, String>,
+}
+
+impl Draft {
+    /// The current answers; `None` if they are all still the defaults.
+    #[must_use]
+    pub fn from_context(cx: &Context) -> Option<Self> {
+        let done = wizard::page_index(cx.page).unwrap_or_default();
+        let initial = Context { etcd: cx.etcd.defaults(), ..Context::default() };
+        let (draft, empty) = (Self::capture(cx, done), Self::capture(&initial, done));
+        (draft != empty).then_some(draft)
+    }
+
+    fn capture(cx: &Context, done: usize) -> Self {
+        let rows = cx.nodes.form.fields.chunks(COLUMNS).map(|row| {
+            let text = |index: usize| row.get(index).map_or("", Field::text).to_owned();
+            (text(0), text(1))
+        });
+        // Fields that 0.1 did not have are saved only if they were changed.
+        let mut defaults = cx.etcd.defaults().form;
+        defaults.set(PURPOSE, implied_purpose(&cx.etcd.form));
+        let is_saved =
+            |index: usize, field: &Field| index < PURPOSE || field.text() != defaults.text(index);
+        let fields = cx.etcd.form.fields.iter().enumerate();
+        let etcd =
+            ETCD_KEYS.iter().zip(fields).filter(|(_, (index, field))| is_saved(*index, field));
+        Self {
+            done,
+            rows: rows.collect(),
+            aliases: cx.nodes.aliases.clone(),
+            user: cx.access.user().to_owned(),
+            certificates: cx.certificates.form.text(0).to_owned(),
+            etcd: etcd
+                .map(|((key, _), (_, field))| ((*key).to_owned(), field.text().to_owned()))
+                .collect(),
+        }
+    }
+
+    /// The cluster's name, or "a cluster" if it has none yet.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        self.etcd_field(0).filter(|name| !name.is_empty()).unwrap_or("a cluster")
+    }
+
+    fn etcd_field(&self, index: usize) -> Option<&str> {
+        let (key, old) = ETCD_KEYS.get(index)?;
+        self.etcd.get(*key).or_else(|| self.etcd.get(*old)).map(String::as_str)
+    }
+
+    /// Restores the answers and opens the page where the user left off.
+    pub(crate) fn restore(self, cx: &mut Context) -> Vec<Effect> {
+        for (index, field) in cx.etcd.form.fields.iter_mut().enumerate() {
+            if let Some(text) = self.etcd_field(index) {
+                field.set(text);
+            }
+        }
+        if self.etcd_field(PURPOSE).is_none() {
+            let purpose = implied_purpose(&cx.etcd.form);
+            cx.etcd.form.set(PURPOSE, purpose);
+        }
+        let fields = self
+            .rows
+            .iter()
+            .flat_map(|(name, address)| [Field::new("name", name), Field::new("address", address)]);
+        cx.nodes.form = Form::new(COLUMNS, fields.collect());
+        cx.nodes.form.focus = cx.nodes.form.fields.len();
+        cx.nodes.aliases = self.aliases;
+        cx.access.form.set(0, &self.user);
+        cx.certificates.form.set(0, &self.certificates);
+        // No login has been tried yet, so Access may have nothing to ask: start one page earlier.
+        let page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
+        let mut effects = page
+            .map(|page| if page == PageId::Access { PageId::Nodes } else { page })
+            .map(|page| go_to(cx, page))
+            .unwrap_or_default();
+        // Read the certificate folder whichever page opens, or it would be treated as unset.
+        if cx.page != PageId::Certificates {
+            effects.extend(certificates::on_open(cx));
+        }
+        effects
+    }
+}
+
+/// The purpose of a draft that names none: older wizards offered only Kubernetes or a version.
+fn implied_purpose(form: &Form) -> &'static str {
+    if form.text(VERSION) == version::RECOMMENDED {
+        Application::Kubernetes.id()
+    } else {
+        purpose::OTHER
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ui::screen::{Job, Model, answers::certificates::source};
+
+    #[test]
+    fn an_older_draft_keeps_its_version_and_compaction() {
+        for (choice, version, compacts) in [
+            ("kubernetes", Some("3.6.17"), false),
+            ("lab", None, true),
+            ("3.5.36", Some("3.5.36"), true),
+        ] {
+            let draft = Draft {
+                etcd: [("purpose".to_owned(), choice.to_owned())].into(),
+                ..Draft::default()
+            };
+            let mut restored = Model::default();
+            draft.restore(&mut restored);
+            let etcd = restored.etcd.etcd().unwrap();
+            assert_eq!(etcd.version.map(|version| version.to_string()).as_deref(), version);
+            assert_eq!(etcd.settings.contains_key("auto-compaction-retention"), compacts);
+        }
+    }
+
+    #[test]
+    fn every_purpose_is_restored_with_every_version() {
+        for purpose in ["kubernetes", "patroni", purpose::OTHER] {
+            for version in [version::RECOMMENDED, version::PACKAGE, "3.5.36"] {
+                let (mut model, mut restored) = (Model::default(), Model::default());
+                model.etcd.form.set(PURPOSE, purpose);
+                model.etcd.form.set(VERSION, version);
+                Draft::capture(&model, 0).restore(&mut restored);
+                assert_eq!(
+                    [PURPOSE, VERSION].map(|field| restored.etcd.form.text(field)),
+                    [purpose, version]
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn a_restored_certificate_folder_is_read_again_and_never_ignored() {
+        let mut model = Model::from(Context { page: PageId::Etcd, ..Context::default() });
+        model.certificates.form.set(0, "~/of-our-ca");
+        let draft = Draft::from_context(&model).unwrap();
+        let mut restored = Model::default();
+        let effects = draft.restore(&mut restored);
+        assert_eq!(restored.page, PageId::Etcd);
+        let folder = "~/of-our-ca";
+        let read = |e: &Effect| matches!(e, Effect::Job(Job::ReadFolder(w)) if w.folder == folder);
+        assert!(effects.iter().any(read));
+        assert!(source(&restored).is_err(), "nothing is made while it is being read");
+    }
+}

@@ -1,0 +1,265 @@
+//! State of the wizard's etcd page: the cluster settings, the machines' surveys, and the predicted
+//! IDs.
+
+mod machines;
+pub mod purpose;
+pub mod version;
+
+use std::path::PathBuf;
+
+pub use self::{
+    machines::{Machine, SurveyState, SurveySummary, machines, notes},
+    version::VersionChoice,
+};
+use super::{
+    certificates::{self, Source},
+    nodes,
+};
+use crate::{
+    cluster::{
+        self, Cluster, Identity, Login, Member,
+        backup::{BackupPolicy, check_schedule},
+        file::DATA_DIR,
+    },
+    logic::{spec::Application, steps::verify::history::AUTO_COMPACTION},
+    ui::screen::{
+        Context, Dialog, Effect, Exit, Job,
+        input::form::{Field, Form},
+        pages::welcome::MenuItem,
+    },
+};
+
+/// The cluster's name. This constant and the next seven are indexes into [`State::form`].
+pub const NAME: usize = 0;
+/// The folder for the cluster file.
+pub const FOLDER: usize = 1;
+/// The initial cluster token.
+pub const TOKEN: usize = 2;
+/// The data directory on the nodes.
+pub const DATA: usize = 3;
+/// The application that the cluster is for.
+pub const PURPOSE: usize = 4;
+/// The [`VersionChoice`].
+pub const VERSION: usize = 5;
+/// The mirror URL or local folder of the etcd release.
+pub const SOURCE: usize = 6;
+/// The backup schedule; empty for none.
+pub const BACKUPS: usize = 7;
+
+#[derive(Clone, Debug)]
+pub struct State {
+    /// Name, folder, token, data directory, purpose, version, source, backup schedule.
+    pub form: Form,
+    /// Part of the default token, so that it differs from an older cluster's with the same name.
+    year: Option<i16>,
+}
+
+impl Default for State {
+    fn default() -> Self {
+        let fields = vec![
+            Field::new("Name", "icc-etcd"),
+            Field::path("Saved in", "./icc-etcd"),
+            Field::new("Token", "icc-etcd"),
+            Field::new("Data directory", DATA_DIR),
+            Field::new("Used for", Application::Kubernetes.id()),
+            Field::new("Version", version::RECOMMENDED),
+            Field::path("Release from", ""),
+            Field::new("Backups", &BackupPolicy::default().schedule),
+        ];
+        Self { form: Form::new(1, fields), year: None }
+    }
+}
+
+impl State {
+    /// The folder for the cluster file, as typed.
+    #[must_use]
+    pub fn folder(&self) -> &str {
+        self.form.text(FOLDER)
+    }
+
+    /// The data directory on the nodes, as typed.
+    #[must_use]
+    pub fn data_dir(&self) -> &str {
+        self.form.text(DATA)
+    }
+
+    /// The etcd version, its source and the backup schedule. A source folder stays as typed.
+    ///
+    /// # Errors
+    /// Returns the first validation error, as a message for the user.
+    pub fn etcd(&self) -> Result<cluster::Etcd, String> {
+        let backup = match self.form.text(BACKUPS) {
+            "" => None,
+            schedule => {
+                check_schedule(schedule).map_err(|why| format!("The schedule {why}."))?;
+                Some(BackupPolicy { schedule: schedule.to_owned(), ..BackupPolicy::default() })
+            }
+        };
+        let mut etcd = cluster::Etcd { backup, ..version::etcd(self)? };
+        if !purpose::current(self).is_some_and(Application::is_kubernetes) {
+            let (flag, value) = AUTO_COMPACTION;
+            etcd.settings.insert(flag.to_owned(), value.to_owned());
+        }
+        Ok(etcd)
+    }
+
+    /// Returns the default state, keeping the year in the proposed token.
+    #[must_use]
+    pub fn defaults(&self) -> Self {
+        let mut state = Self::default();
+        state.propose_token(self.year);
+        state
+    }
+
+    /// Sets the token to `NAME-YEAR`, unless the user has typed another one.
+    pub fn propose_token(&mut self, year: Option<i16>) {
+        let name = self.form.text(NAME).to_owned();
+        let is_default = self.form.text(TOKEN) == proposed_token(&name, self.year);
+        self.year = year;
+        if is_default {
+            self.form.set(TOKEN, &proposed_token(&name, year));
+        }
+    }
+}
+
+pub(crate) fn proposed_token(name: &str, year: Option<i16>) -> String {
+    year.map_or_else(|| name.to_owned(), |year| format!("{name}-{year}"))
+}
+
+/// The complete answers, ready to be saved.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Answers {
+    /// Certificates that will be saved next to the cluster file have bare file names as paths.
+    pub cluster: Cluster,
+    /// The etcd version and its source; a source folder is as typed.
+    pub etcd: cluster::Etcd,
+    pub used_for: Option<Application>,
+    /// The folder for the cluster file, as typed.
+    pub folder: String,
+    pub source: Source,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SaveError {
+    /// A different cluster file exists at this path.
+    Exists { file: String },
+    /// Any other failure, with a message for the user.
+    Other(String),
+}
+
+/// The cluster that the answers describe.
+///
+/// # Errors
+/// Returns the first validation error, as a message for the user.
+pub fn cluster(cx: &Context) -> Result<Cluster, String> {
+    let form = &cx.etcd.form;
+    let members = nodes::members(&cx.nodes.form)?;
+    let name = form.text(NAME).parse().map_err(|error| format!("The name {error}."))?;
+    let token = form.text(TOKEN).parse().map_err(|error| format!("The token {error}."))?;
+    let login = Login::of(cx.access.user()).map_err(|error| format!("The user {error}."))?;
+    let data_dir = PathBuf::from(form.text(DATA));
+    if !data_dir.is_absolute() || data_dir.parent().is_none() {
+        let text = form.text(DATA);
+        return Err(format!("The data directory must start with /, and {text:?} does not."));
+    }
+    if form.text(FOLDER).is_empty() {
+        return Err("Name a folder to save the cluster file in.".to_owned());
+    }
+    // The Certificates page reports what is wrong with its folder.
+    let source = certificates::source(cx).unwrap_or(Source::Generated);
+    Ok(Cluster {
+        name,
+        token,
+        login,
+        tls: certificates::paths(&source),
+        data_dir,
+        members: members
+            .into_iter()
+            .map(|(name, address)| {
+                let ssh_host = cx.nodes.routes.get(&name).and_then(|route| route.host.clone());
+                Member { name, address, login: Login::default(), ssh_host }
+            })
+            .collect(),
+    })
+}
+
+/// The cluster's name, or "a cluster" if it has none yet.
+#[must_use]
+pub fn name(cx: &Context) -> &str {
+    match cx.etcd.form.text(NAME) {
+        "" => "a cluster",
+        name => name,
+    }
+}
+
+/// The IDs that etcd will give the cluster and its members, if the answers are valid.
+#[must_use]
+pub fn predict_ids(cx: &Context) -> Option<Identity> {
+    cluster(cx).ok().map(|cluster| Identity::predict(&cluster))
+}
+
+/// Saves the cluster, or shows the first validation error.
+pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
+    let folder = cx.etcd.folder().to_owned();
+    let answers =
+        cluster(cx).and_then(|cluster| Ok((cluster, cx.etcd.etcd()?, certificates::source(cx)?)));
+    match answers {
+        Ok((cluster, etcd, source)) => {
+            let used_for = purpose::current(&cx.etcd);
+            let answers = Box::new(Answers { cluster, etcd, used_for, folder, source });
+            vec![Effect::Job(Job::Save { answers, move_aside: false })]
+        }
+        Err(message) => {
+            cx.notice = Some(message);
+            Vec::new()
+        }
+    }
+}
+
+/// Saves the cluster, and moves an existing file aside.
+pub(crate) fn save_moving_aside(cx: &mut Context) -> Vec<Effect> {
+    let mut effects = save(cx);
+    for effect in &mut effects {
+        if let Effect::Job(Job::Save { move_aside, .. }) = effect {
+            *move_aside = true;
+        }
+    }
+    effects
+}
+
+pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> Vec<Effect> {
+    match result {
+        Ok(file) => {
+            cx.menu_choice = Some(MenuItem::NewCluster(file));
+            return vec![Effect::Exit(Exit::MenuChoice)];
+        }
+        Err(SaveError::Exists { file }) => cx.dialogs.push_back(Dialog::move_aside(file)),
+        Err(SaveError::Other(message)) => cx.notice = Some(message),
+    }
+    Vec::new()
+}
+
+/// Updates the fields and surveys that depend on the edited field.
+pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> Vec<Effect> {
+    let State { form, year } = &mut cx.etcd;
+    match index {
+        // Folder and token follow the name until the user changes them.
+        NAME => {
+            let (before, name) = (before.trim(), form.text(NAME).to_owned());
+            if form.text(FOLDER) == format!("./{before}") {
+                form.set(FOLDER, &format!("./{name}"));
+            }
+            if form.text(TOKEN) == proposed_token(before, *year) {
+                form.set(TOKEN, &proposed_token(&name, *year));
+            }
+            Vec::new()
+        }
+        // The survey looks for existing data in this directory, so it has to run again.
+        DATA => nodes::retry_logins(cx),
+        VERSION => {
+            version::restore_if_empty(&mut cx.etcd, before);
+            Vec::new()
+        }
+        _ => Vec::new(),
+    }
+}

@@ -1,0 +1,205 @@
+//! The etcd page's table of machines, built from their surveys, with notes on what to expect.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{VersionChoice, cluster, purpose, version};
+use crate::{
+    cluster::{Address, Identity, MemberName, kubeadm},
+    event::{
+        Severity,
+        observation::room,
+        words::{all, capitalize, count},
+    },
+    logic::{
+        findings::Diagnosis,
+        spec::Application,
+        steps::preflight::cross_node,
+        survey::{Facts, facts::Data},
+    },
+    pki::Verdict,
+    ui::screen::{
+        Context,
+        answers::nodes::{self, LoginResult},
+    },
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Machine<'a> {
+    pub name: MemberName,
+    pub survey: SurveyState<'a>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SurveyState<'a> {
+    Pending,
+    /// The survey is unavailable, for the given reason.
+    Unknown(&'a str),
+    Done(Box<SurveySummary>),
+}
+
+/// A machine's survey, formatted for the table.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SurveySummary {
+    /// The distribution and its version, for example `Debian 12`.
+    pub system: String,
+    /// The installed etcd version, or else the one apt offers.
+    pub etcd: String,
+    /// Free disk space, for example `18 GB`.
+    pub free: String,
+    /// The difference from the median of all clocks, for example `0.1 s`.
+    pub clock: String,
+    /// The clock is off by more than 1 s, which makes etcd log warnings.
+    pub skewed: bool,
+    /// Any etcd already on the machine, for example `packages`.
+    pub existing: String,
+    /// Whether the machine has an etcd or data that does not belong to this member.
+    pub foreign: bool,
+}
+
+/// One entry per valid row, in row order.
+#[must_use]
+pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
+    let form = &cx.nodes.form;
+    let members = (0..nodes::rows(form)).filter_map(|row| nodes::member(form, row).ok());
+    let members: Vec<_> = members.collect();
+    let login = |address: Address| cx.nodes.logins.get(&address);
+    let mut clocks: Vec<_> = members
+        .iter()
+        .filter_map(|(_, address)| facts(login(*address)?))
+        .map(|f| f.ahead_ms)
+        .collect();
+    clocks.sort_unstable();
+    let median_ms = clocks.get(clocks.len() / 2).copied().unwrap_or_default();
+    let identity = cluster(cx).ok().map(|cluster| Identity::predict(&cluster));
+    members
+        .into_iter()
+        .map(|(name, address)| {
+            let survey = match login(address) {
+                None | Some(LoginResult::Pending) => SurveyState::Pending,
+                Some(LoginResult::Failed { reason, .. }) => SurveyState::Unknown(reason),
+                Some(LoginResult::LoggedIn { facts: None, .. }) => {
+                    SurveyState::Unknown("no answer")
+                }
+                Some(LoginResult::LoggedIn { facts: Some(facts), .. }) => SurveyState::Done(
+                    Box::new(summarize(&name, facts, median_ms, identity.as_ref())),
+                ),
+            };
+            Machine { name, survey }
+        })
+        .collect()
+}
+
+pub(super) fn any_lacks_apt(cx: &Context) -> bool {
+    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    let mut surveys =
+        members.iter().filter_map(|(_, address)| facts(cx.nodes.logins.get(address)?));
+    surveys.any(|facts| facts.obstacles.lacks_apt)
+}
+
+fn facts(login: &LoginResult) -> Option<&Facts> {
+    match login {
+        LoginResult::LoggedIn { facts, .. } => facts.as_deref(),
+        _ => None,
+    }
+}
+
+fn summarize(
+    name: &MemberName,
+    facts: &Facts,
+    median_ms: i64,
+    identity: Option<&Identity>,
+) -> SurveySummary {
+    let offset_ms = facts.ahead_ms - median_ms;
+    let (existing, foreign) = existing_etcd(name, facts, identity);
+    SurveySummary {
+        system: facts.system(),
+        etcd: match (facts.installed, facts.offered) {
+            (Some(version), _) => format!("{version} here"),
+            (None, Some(version)) => version.to_string(),
+            (None, None) if facts.obstacles.lacks_apt => "no apt".to_owned(),
+            (None, None) if !facts.has_apt_lists => "no lists yet".to_owned(),
+            (None, None) => "no etcd".to_owned(),
+        },
+        free: facts.disk.as_ref().map_or_else(|| "?".to_owned(), |(kib, _)| room(kib << 10)),
+        clock: format!("{}.{} s", offset_ms.abs() / 1000, offset_ms.abs() % 1000 / 100),
+        skewed: offset_ms.abs() > 1000,
+        existing,
+        foreign,
+    }
+}
+
+/// Returns a label for any etcd already on the machine, and whether it is foreign.
+fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) -> (String, bool) {
+    let is_running = facts.etcd_runs();
+    match (&facts.data, identity) {
+        (Some(Data::Member(member, cluster)), Some(planned)) => {
+            let same = *cluster == planned.cluster && planned.members.get(name) == Some(member);
+            if same {
+                (format!("this member{}", if is_running { ", up" } else { "" }), false)
+            } else {
+                ("another cluster".to_owned(), true)
+            }
+        }
+        (Some(_), _) => ("data".to_owned(), true),
+        (None, _) if is_running => ("etcd running".to_owned(), true),
+        (None, _) if facts.installed.is_some() => ("packages".to_owned(), false),
+        (None, _) => ("nothing".to_owned(), false),
+    }
+}
+
+/// Notes derived from the surveys, with warnings last.
+#[must_use]
+pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
+    let mut notes = Vec::new();
+    let Ok(cluster) = cluster(cx) else { return notes };
+    let surveys = cluster.members.iter().filter_map(|member| {
+        let facts = facts(cx.nodes.logins.get(&member.address)?)?;
+        Some((member.name.clone(), facts.clone()))
+    });
+    let surveys: BTreeMap<_, _> = surveys.collect();
+    let total = cluster.members.len();
+    let release = version::current(&cx.etcd).ok().and_then(VersionChoice::version);
+    let version = release.or_else(|| {
+        let versions: BTreeSet<_> = surveys.values().map(|f| f.installed.or(f.offered)).collect();
+        versions
+            .first()
+            .copied()
+            .flatten()
+            .filter(|_| surveys.len() == total && versions.len() == 1)
+    });
+    if let Some(version) = version {
+        let is_for_kubeadm = purpose::current(&cx.etcd) == Some(Application::Kubernetes);
+        let (verdict, remark) = match (is_for_kubeadm, kubeadm::accepts(version)) {
+            (true, true) => (Verdict::Ok, ", which kubeadm accepts.".to_owned()),
+            (true, false) => {
+                (Verdict::Look, format!(". kubeadm would refuse it: \"{}\".", kubeadm::refusal()))
+            }
+            _ if release.is_none() => (Verdict::Ok, ", the distribution's package.".to_owned()),
+            _ => (Verdict::Ok, ".".to_owned()),
+        };
+        let machines = capitalize(&all(total, "machine"));
+        notes.push((verdict, format!("{machines} will run etcd {version}{remark}")));
+    }
+    if any_lacks_apt(cx) {
+        notes.push((Verdict::Ok, "Without apt, etcd has to be an upstream release.".to_owned()));
+    }
+    if release.is_none() && surveys.values().any(|f| !f.has_apt_lists && f.installed.is_none()) {
+        let message = "Some machines have no apt package lists yet. Install fetches them first.";
+        notes.push((Verdict::Look, message.to_owned()));
+    }
+    let surveyed = surveys.into_iter().map(|(name, facts)| (name, facts.into())).collect();
+    for finding in
+        cross_node::check_across_nodes(&cluster, &surveyed).iter().map(Diagnosis::finding)
+    {
+        let remedy = match finding.severity {
+            Severity::Stop => "Fix this before you continue.".to_owned(),
+            Severity::Look => finding.remedy,
+        };
+        notes.push((Verdict::Look, format!("{} {remedy}", finding.says)));
+    }
+    let tolerance = nodes::describe_tolerance(total);
+    if total % 2 == 0 || total < 3 {
+        notes.push((Verdict::Look, format!("{}: {tolerance}.", count(total, "member"))));
+    }
+    notes
+}

@@ -1,0 +1,161 @@
+//! The wizard's choice of an etcd version, and its source.
+
+use tui_input::InputRequest;
+
+use super::{SOURCE, State, VERSION, machines};
+use crate::{
+    cluster::{
+        Etcd, EtcdVersion,
+        etcd::{Source, release},
+        kubeadm,
+    },
+    ui::screen::{Context, PageId, input::keymap::Command},
+};
+
+/// The choices as stored in the field and in saved answers, from when they were named after a purpose.
+pub const RECOMMENDED: &str = "kubernetes";
+pub const PACKAGE: &str = "lab";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VersionChoice {
+    /// The release that suits every application that quorate connects.
+    Recommended,
+    /// The distribution's etcd package.
+    Package,
+    /// A release of the user's choice; `None` until a version is typed.
+    Release(Option<EtcdVersion>),
+}
+
+impl VersionChoice {
+    /// In the order shown on the page.
+    pub const ALL: [Self; 3] = [Self::Recommended, Self::Package, Self::Release(None)];
+
+    #[must_use]
+    pub fn title(self) -> String {
+        match self {
+            Self::Recommended => kubeadm::RECOMMENDED.to_string(),
+            Self::Package => "Debian's package".to_owned(),
+            Self::Release(_) => "Another version".to_owned(),
+        }
+    }
+
+    /// The upstream release, if one is used.
+    #[must_use]
+    pub fn version(self) -> Option<EtcdVersion> {
+        match self {
+            Self::Recommended => Some(kubeadm::RECOMMENDED),
+            Self::Package => None,
+            Self::Release(version) => version,
+        }
+    }
+}
+
+/// Reads the choice from its field.
+///
+/// # Errors
+/// If the field contains an invalid etcd version.
+pub fn current(state: &State) -> Result<VersionChoice, String> {
+    match state.form.text(VERSION) {
+        RECOMMENDED => Ok(VersionChoice::Recommended),
+        PACKAGE => Ok(VersionChoice::Package),
+        text => match release(text) {
+            Ok(version) => Ok(VersionChoice::Release(Some(version))),
+            Err(error) => Err(format!("{error}.")),
+        },
+    }
+}
+
+/// The etcd version and source to use. A source folder stays as typed.
+///
+/// # Errors
+/// Returns the first validation error, as a message for the user.
+pub fn etcd(state: &State) -> Result<Etcd, String> {
+    // A source typed earlier does not apply to the distribution's package.
+    Ok(match current(state)?.version() {
+        Some(version) => Etcd { source: source(state)?, ..kubeadm::etcd(version) },
+        None => Etcd::default(),
+    })
+}
+
+fn source(state: &State) -> Result<Source, String> {
+    match state.form.text(SOURCE) {
+        "" => Ok(Source::Upstream),
+        text => text.parse().map_err(|error| format!("{error}.")),
+    }
+}
+
+/// Whether the version row is selected and no version is being typed.
+pub(crate) fn is_choosing(cx: &Context) -> bool {
+    cx.page == PageId::Etcd && cx.etcd.form.focus == VERSION && !cx.etcd.form.editing()
+}
+
+/// Handles Left, Right and Enter on the version row; returns whether the command was used.
+pub(crate) fn choose(state: &mut State, command: Command) -> bool {
+    let is_version = !matches!(state.form.text(VERSION), RECOMMENDED | PACKAGE);
+    match (command, state.form.text(VERSION)) {
+        (Command::Left, PACKAGE) => state.form.set(VERSION, RECOMMENDED),
+        (Command::Left, _) if is_version => state.form.set(VERSION, PACKAGE),
+        (Command::Right, RECOMMENDED) => state.form.set(VERSION, PACKAGE),
+        // The third choice is a version, which has to be typed.
+        (Command::Right, _) => begin_version(state),
+        (Command::Enter, _) if is_version => state.form.begin(),
+        (Command::Left, _) => {}
+        _ => return false,
+    }
+    true
+}
+
+/// Replaces the package with the recommended release if a machine has no apt. Returns whether it did.
+pub(crate) fn avoid_package(cx: &mut Context) -> bool {
+    let is_replaced = cx.etcd.form.text(VERSION) == PACKAGE && machines::any_lacks_apt(cx);
+    if is_replaced {
+        cx.etcd.form.set(VERSION, RECOMMENDED);
+    }
+    is_replaced
+}
+
+/// Starts typing a version in place of the choice; Esc restores the choice.
+pub(crate) fn begin_version(state: &mut State) {
+    let is_version = !matches!(state.form.text(VERSION), RECOMMENDED | PACKAGE);
+    state.form.begin();
+    if !is_version {
+        state.form.set(VERSION, "");
+    }
+}
+
+/// Starts a version if a digit is typed on the version row; returns whether it did.
+pub(crate) fn begin_typing(state: &mut State, request: InputRequest) -> bool {
+    let digit = matches!(request, InputRequest::InsertChar(ch) if ch.is_ascii_digit());
+    if digit {
+        state.form.begin();
+        state.form.set(VERSION, "");
+        state.form.edit(request);
+    }
+    digit
+}
+
+/// Restores the earlier choice if the field was left empty.
+pub(crate) fn restore_if_empty(state: &mut State, before: &str) {
+    if state.form.text(VERSION).is_empty() {
+        state.form.set(VERSION, before);
+    }
+}
+
+/// Explains the selected answer: the version, or where the release comes from.
+pub(crate) fn describe(state: &State, etcd: &Etcd) -> String {
+    let Some(version) = etcd.version else {
+        return "The distribution's own etcd package, with its updates.".to_owned();
+    };
+    match &etcd.source {
+        _ if state.form.focus == VERSION => {
+            format!("etcd {version} from upstream. To upgrade later, change `version` in the file.")
+        }
+        Source::Upstream => {
+            format!("The machines download etcd {version} from its release page.")
+        }
+        Source::Mirror(_) => format!("The machines download etcd {version} from this mirror."),
+        Source::Folder(_) => {
+            format!("quorate sends etcd {version} from this folder to the machines.")
+        }
+    }
+}

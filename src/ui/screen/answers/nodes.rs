@@ -1,0 +1,55 @@
+//! Page 2: the members. Logins are tried while you type. If an address has an obvious typo, Enter
+//! corrects it.
+
+mod login;
+mod paste;
+mod rows;
+
+use std::collections::BTreeMap;
+
+use self::rows::default_name;
+pub use self::{
+    login::{LoginResult, LoginStage, SshRoute},
+    paste::{PastedMembers, parse_paste},
+    rows::{COLUMNS, RowError, describe_tolerance, member, members, rows},
+};
+pub(crate) use self::{
+    login::{on_route_resolved, retry_logins, start_logins},
+    paste::{check_paste_size, parse_lists, split_user},
+    rows::row,
+};
+use crate::{
+    cluster::{Address, MemberName},
+    ui::screen::input::form::Form,
+};
+
+/// The rows, and the results of trying to log in.
+#[derive(Clone, Debug)]
+pub struct State {
+    /// Two fields per row: name and address.
+    pub form: Form,
+    /// The SSH route to each member looked up so far.
+    pub routes: BTreeMap<MemberName, SshRoute>,
+    /// Pasted host aliases, to give to ssh instead of the member's name.
+    pub aliases: BTreeMap<MemberName, String>,
+    /// Login results by address, so that they stay right when rows move.
+    pub logins: BTreeMap<Address, LoginResult>,
+    /// The result of the last paste, in a sentence.
+    pub paste_summary: Option<String>,
+    /// The addresses that the last paste skipped or chose between.
+    pub paste_notes: Vec<String>,
+}
+
+impl Default for State {
+    fn default() -> Self {
+        let row = |n: usize| row(&default_name(n), "");
+        Self {
+            form: Form::new(COLUMNS, (1..=5).flat_map(row).collect()),
+            routes: BTreeMap::new(),
+            aliases: BTreeMap::new(),
+            logins: BTreeMap::new(),
+            paste_summary: None,
+            paste_notes: Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! The cluster's backups: the latest listing, and the jobs that the front end runs on them.
+
+use std::time::Duration;
+
+use super::{Context, Effect, Job, PageId};
+use crate::logic::steps::backup::{
+    snapshot::Snapshot,
+    status::{BackupEntry, BackupStatus},
+};
+
+/// With a schedule, each poll logs in to all nodes.
+const POLL_INTERVAL: Duration = Duration::from_mins(5);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BackupJob {
+    /// Find the backups on this computer, and the scheduled ones.
+    Poll,
+    /// Find the backups on this computer and on all nodes.
+    List,
+    Take,
+    Rehearse(BackupEntry),
+    /// Verify a backup for a restore. One on a node is copied to this computer first.
+    Open(BackupEntry),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BackupReport {
+    Listed {
+        status: BackupStatus,
+        now_unix: i64,
+    },
+    /// The result of a job, in sentences.
+    Finished(Result<String, String>),
+    Opened(Snapshot),
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct State {
+    listing: Option<Listing>,
+    polled_at: Option<Duration>,
+}
+
+#[derive(Clone, Debug)]
+struct Listing {
+    status: BackupStatus,
+    /// The Unix time at which the screen opened.
+    epoch_unix: i64,
+}
+
+/// Starts a poll if the Cluster page is open and one is due. A replay shows only the past.
+pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
+    let is_visible = cx.capabilities.backups && cx.page == PageId::Cluster && cx.succeeded();
+    let is_due = cx.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);
+    (is_visible && is_due && cx.replay.is_none()).then(|| {
+        cx.backups.polled_at = Some(cx.now);
+        Effect::Job(Job::Backup(BackupJob::Poll))
+    })
+}
+
+pub(crate) fn on_listed(cx: &mut Context, status: BackupStatus, now_unix: i64) {
+    let epoch_unix = now_unix - cx.now.as_secs().cast_signed();
+    cx.backups = State { listing: Some(Listing { status, epoch_unix }), polled_at: Some(cx.now) };
+}
+
+/// The latest listing, and the current Unix time. `None` until the first one arrives.
+#[must_use]
+pub fn listing(cx: &Context) -> Option<(&BackupStatus, i64)> {
+    let Listing { status, epoch_unix } = cx.backups.listing.as_ref()?;
+    Some((status, epoch_unix + cx.now.as_secs().cast_signed()))
+}

@@ -1,0 +1,407 @@
+//! State that all pages share: the run, the terminal, overlays and dialogs, and the wizard's
+//! answers.
+
+use std::{
+    collections::VecDeque,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use jiff::tz::Offset;
+
+use super::{
+    Dialog, Effect, Exit, PageId, RunCommand,
+    answers::{access, certificates, etcd, nodes},
+    backups, live,
+    pages::welcome::MenuItem,
+    predictions, replay,
+};
+use crate::{
+    cluster::EtcdVersion,
+    event::{Ended, Intent, Step, state::NodeState},
+    logic::{
+        run_view::{RunView, cluster::ClusterState},
+        spec::Application,
+        steps::Request,
+        student::Student,
+    },
+    runtime::ssh::host_keys::EntryLocation,
+};
+
+/// The kind of machines that a run targets.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum RunMode {
+    /// The user's own machines; every change needs confirmation.
+    #[default]
+    Live,
+    /// Disposable machines on this computer.
+    Practice,
+    /// A recorded run, with its date and time.
+    Replay(String),
+}
+
+/// What the terminal can display.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Appearance {
+    /// Use the terminal's 16 colors, not only bold and reverse.
+    pub color: bool,
+    /// Use ASCII characters only.
+    pub ascii: bool,
+}
+
+impl Default for Appearance {
+    fn default() -> Self {
+        Self { color: true, ascii: false }
+    }
+}
+
+/// The actions that the front end supports. The screen hides all others.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
+pub struct Capabilities {
+    /// Start the same run again.
+    pub rerun: bool,
+    /// Stop members on purpose.
+    pub drill: bool,
+    /// Open a shell on a node.
+    pub shell: bool,
+    /// Save the plan or a support bundle.
+    pub save: bool,
+    /// Show a recorded run.
+    pub watch: bool,
+    /// Replay this run, and write its report.
+    pub archive: bool,
+    /// Poll the members' status.
+    pub refresh: bool,
+    /// Issue new certificates, which needs the CA's key on this computer.
+    pub renew: bool,
+    /// List, save and restore backups.
+    pub backups: bool,
+    /// Edit the cluster file and the certificates.
+    pub edit: bool,
+    /// Import a running cluster.
+    pub import: bool,
+    /// Set up exercises on practice machines.
+    pub exercises: bool,
+    /// Return to this part of the wizard.
+    pub back: Option<OpenedFrom>,
+}
+
+impl Capabilities {
+    /// The capabilities of a run's screen, whether the run is live, replayed or exported.
+    #[must_use]
+    pub fn for_intent(intent: Intent) -> Self {
+        let drill = matches!(intent, Intent::Up | Intent::Check);
+        Self {
+            rerun: true,
+            drill,
+            shell: true,
+            save: true,
+            archive: true,
+            backups: true,
+            ..Self::default()
+        }
+    }
+}
+
+/// The page that started a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OpenedFrom {
+    /// The Welcome menu.
+    Welcome,
+    /// The pages that set up a new cluster.
+    Pages,
+    /// The Cluster page, to change or repair the cluster.
+    Cluster { in_wizard: bool },
+}
+
+impl OpenedFrom {
+    /// Whether there is a Welcome page behind the Cluster page.
+    pub(crate) fn has_wizard(self) -> bool {
+        self != Self::Cluster { in_wizard: false }
+    }
+}
+
+/// A view that covers the page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Overlay {
+    /// The current page's key bindings, and a glossary.
+    Help,
+    /// The sidebar, if the window has no room for it.
+    Why,
+    /// The selected node's log.
+    Log,
+    Table,
+    /// The exact commands for the selected node.
+    Script,
+    /// The probes of a manual step, and their output.
+    Checks,
+    /// The changes to the selected node's files.
+    Diffs,
+    /// The result of connecting an application.
+    Connection,
+}
+
+/// State that all pages share.
+#[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
+pub struct Context {
+    /// Time since the screen opened.
+    pub now: Duration,
+    /// The user's home directory, shown as `~`.
+    pub home: Option<PathBuf>,
+    /// The local offset from UTC; `None` means UTC.
+    pub offset: Option<Offset>,
+    pub appearance: Appearance,
+    pub mode: RunMode,
+    /// The folder of the practice machines, if it is not the default one.
+    pub practice_dir: Option<PathBuf>,
+    /// The practice machines run in a user namespace.
+    pub is_rootless: bool,
+    pub capabilities: Capabilities,
+    pub page: PageId,
+    pub run: RunView,
+    /// When the first event arrived. The elapsed time keeps running between events.
+    pub run_started_at: Option<Duration>,
+    /// How long the run took to reach its verdict. The time on the screen after that does not count.
+    pub finished_ms: Option<u64>,
+    /// The run's threads have ended.
+    pub engine_exited: bool,
+    /// Index of the selected node.
+    pub node: usize,
+    /// The last step that may run, if the run is paused.
+    pub run_until: Option<Step>,
+    pub overlay: Option<Overlay>,
+    /// The lesson shown in the overlay, if it is not the one for the page's step.
+    pub lesson: Option<Step>,
+    /// How many lines the overlay is scrolled: from the end for the log, otherwise from the start.
+    pub scroll_offset: usize,
+    /// Open dialogs; the first one is shown.
+    pub dialogs: VecDeque<Dialog>,
+    /// A message in the status line, until the next key.
+    pub notice: Option<String>,
+    /// The action that the caller runs after the screen closes.
+    pub menu_choice: Option<MenuItem>,
+    pub nodes: nodes::State,
+    /// SSH keys and passwords.
+    pub access: access::State,
+    pub certificates: certificates::State,
+    /// Name, token and data directory.
+    pub etcd: etcd::State,
+    /// `None` unless this is a replay.
+    pub replay: Option<replay::State>,
+    /// The screen is drawn into a file.
+    pub is_export: bool,
+    /// The size of the window, in columns and rows.
+    pub window: (u16, u16),
+    /// The current status of the cluster.
+    pub live: live::State,
+    pub backups: backups::State,
+    pub predicting: predictions::State,
+    /// The name to build practice machines for.
+    pub student: Option<Student>,
+    /// The drill opens once this run has found the cluster healthy.
+    pub opens_drill: bool,
+    /// The application that the cluster file names.
+    pub used_for: Option<Application>,
+    /// The issuer of the members' certificates.
+    pub signer: Option<String>,
+    /// What this run was asked to do, or else the next one, after [`Exit::Requested`](super::Exit).
+    pub request: Arc<Request>,
+}
+
+impl Context {
+    /// Pauses after the current change, or every node after the step that the furthest one has reached.
+    pub(crate) fn pause_after_step(&mut self) -> Vec<Effect> {
+        let furthest = self.run.nodes.iter().filter_map(|n| n.step).max();
+        let Some(step) = furthest else { return Vec::new() };
+        self.run_until = Some(step);
+        if !self.run.changes.is_empty() && !self.run.changes.is_verifying() {
+            return vec![Effect::Send(RunCommand::PauseChanges)];
+        }
+        let nodes = self.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
+        vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
+    }
+
+    /// Closes the screen for another run, which shows its plan first.
+    pub(crate) fn start(&mut self, request: impl Into<Request>) -> Vec<Effect> {
+        self.request = Arc::new(request.into());
+        vec![Effect::Exit(Exit::Requested)]
+    }
+
+    /// The time of day, counted from the run's start.
+    pub(crate) fn timestamp(&self) -> jiff::Timestamp {
+        let started_at =
+            self.run.started.as_ref().and_then(|run| run.at.parse::<jiff::Timestamp>().ok());
+        let elapsed = self.now.saturating_sub(self.run_started_at.unwrap_or_default());
+        started_at.and_then(|time| time.checked_add(elapsed).ok()).unwrap_or_default()
+    }
+
+    /// Whether the plan can be saved, for `up --plan`. It covers only the cluster file.
+    pub(crate) fn can_save_plan(&self) -> bool {
+        self.capabilities.save
+            && *self.request == Request::default()
+            && !self.run.plan_text.is_empty()
+    }
+
+    /// Whether this run's plan was opened from the Cluster page.
+    pub(crate) fn is_from_cluster_page(&self) -> bool {
+        matches!(self.capabilities.back, Some(OpenedFrom::Cluster { .. }))
+    }
+
+    /// Whether these are practice machines, even in a replay.
+    #[must_use]
+    pub fn practice(&self) -> bool {
+        match self.mode {
+            RunMode::Live => false,
+            RunMode::Practice => true,
+            RunMode::Replay(_) => self.run.started.as_ref().is_some_and(|s| s.practice),
+        }
+    }
+
+    /// Whether the user follows the course's lab: on practice machines, or with the lab's names.
+    pub(crate) fn follows_lab(&self) -> bool {
+        let has_lab_name = |node: &NodeState| node.plan.name.as_str().starts_with("icc-etcd-");
+        self.practice() || self.run.nodes.first().is_some_and(has_lab_name)
+    }
+
+    #[must_use]
+    pub fn selected(&self) -> Option<&NodeState> {
+        self.run.nodes.get(self.node)
+    }
+
+    /// Selects the node that a change works on, so that the output pane follows it.
+    pub(crate) fn select_busy_node(&mut self) {
+        let busy = self.run.changes.busy_node();
+        let index = self.run.nodes.iter().position(|node| Some(&node.plan.name) == busy);
+        self.node = index.unwrap_or(self.node);
+    }
+
+    pub(crate) fn select_previous_node(&mut self) {
+        self.node = self.node.saturating_sub(1);
+    }
+
+    pub(crate) fn select_next_node(&mut self) {
+        self.node = (self.node + 1).min(self.run.nodes.len().saturating_sub(1));
+    }
+
+    /// Milliseconds since the run began: by the clock while it runs, then by its last event.
+    #[must_use]
+    pub fn run_ms(&self) -> u64 {
+        if let Some(replay) = self.replay.as_ref().filter(|_| self.running()) {
+            return self.run.ms.max(replay.run_ms());
+        }
+        let started_at = self.run_started_at.filter(|_| self.running());
+        let elapsed =
+            started_at.map_or(Duration::ZERO, |started_at| self.now.saturating_sub(started_at));
+        self.run.ms.max(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
+    }
+
+    /// Milliseconds since the run began, by the clock, even after the verdict.
+    #[must_use]
+    pub fn clock_ms(&self) -> u64 {
+        let elapsed = self.run_started_at.map(|started_at| self.now.saturating_sub(started_at));
+        self.run.ms.max(u64::try_from(elapsed.unwrap_or_default().as_millis()).unwrap_or(u64::MAX))
+    }
+
+    /// The state of the cluster now, for the header, the picture and the member table.
+    #[must_use]
+    pub fn cluster(&self) -> ClusterState {
+        // Replays and exports cannot poll.
+        self.run.cluster(self.capabilities.refresh.then(|| self.clock_ms()))
+    }
+
+    #[must_use]
+    pub fn running(&self) -> bool {
+        self.run.started.is_some() && self.run.ended.is_none() && !self.engine_exited
+    }
+
+    /// Whether the run still accepts commands: even after its verdict, until the user leaves it.
+    #[must_use]
+    pub fn accepts_commands(&self) -> bool {
+        self.run.started.is_some() && !self.run.over && !self.engine_exited
+    }
+
+    /// A path with `~` for the user's home directory.
+    #[must_use]
+    pub fn path(&self, path: &Path) -> String {
+        let relative = self.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
+        relative.map_or_else(|| path.display().to_string(), |rest| format!("~/{}", rest.display()))
+    }
+
+    /// Formats a `known_hosts` location as `FILE line N`.
+    #[must_use]
+    pub fn describe_location(&self, location: &EntryLocation) -> String {
+        format!("{} line {}", self.path(&location.file), location.line)
+    }
+
+    /// The oldest etcd version that the nodes run or will run.
+    #[must_use]
+    pub fn version(&self) -> Option<EtcdVersion> {
+        let nodes = || self.run.nodes.iter();
+        let running = nodes().filter_map(|n| n.member.as_ref()).map(|member| member.version).min();
+        let surveys = || nodes().filter_map(|n| n.seen.as_ref());
+        running.or_else(|| surveys().filter_map(|survey| survey.installed.or(survey.offered)).min())
+    }
+
+    /// The first step that not all nodes have finished.
+    #[must_use]
+    pub fn step(&self) -> Option<Step> {
+        // Preflight continues after the surveys while it waits for a member that is starting.
+        let is_up = self.run.has_intent(Intent::Up);
+        if is_up && self.running() && !self.run.ready && !self.run.went {
+            return Some(Step::Preflight);
+        }
+        let steps = self.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
+        steps.iter().copied().find(|step| !self.run.nodes.iter().all(|n| n.is_past(*step)))
+    }
+
+    /// The command-line argument that identifies this cluster: its name or its folder.
+    #[must_use]
+    pub fn cluster_arg(&self) -> String {
+        let name = || self.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
+        self.practice_dir.as_ref().map_or_else(name, |dir| dir.display().to_string())
+    }
+
+    /// Whether the run succeeded, with or without findings.
+    #[must_use]
+    pub fn succeeded(&self) -> bool {
+        matches!(self.run.ended, Some(Ended::Well | Ended::WithFindings))
+    }
+
+    /// The local time `ms` milliseconds into the run, as `12:04:31`.
+    #[must_use]
+    pub fn clock(&self, ms: u64) -> Option<String> {
+        let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
+        let time = started_at.checked_add(Duration::from_millis(ms)).ok()?;
+        Some(self.offset.unwrap_or(Offset::UTC).to_datetime(time).strftime("%H:%M:%S").to_string())
+    }
+
+    /// The time of day when the run reached its verdict.
+    #[must_use]
+    pub fn verdict_time(&self) -> Option<String> {
+        self.clock(self.run.judged_ms?)
+    }
+
+    /// Whether a certificate on this computer had expired when the run began.
+    #[must_use]
+    pub fn certificates_expired(&self) -> bool {
+        let started_at =
+            self.run.started.as_ref().and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
+        self.run
+            .certificates_end
+            .zip(started_at)
+            .is_some_and(|(end, started_at)| end <= started_at.as_second())
+    }
+
+    /// The day the first certificate expires, and how many days after the run that is.
+    #[must_use]
+    pub fn certificate_expiry(&self) -> Option<(String, i64)> {
+        let end = jiff::Timestamp::from_second(self.run.certificates_end?).ok()?;
+        let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
+        let days_left = end.duration_since(started_at).as_hours().div_euclid(24);
+        let day = self.offset.unwrap_or(Offset::UTC).to_datetime(end).strftime("%-d %b %Y");
+        Some((day.to_string(), days_left))
+    }
+}

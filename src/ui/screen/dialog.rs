@@ -1,0 +1,471 @@
+//! Modal dialogs of at most 60×14 cells, with a safe answer preselected.
+
+mod choice;
+mod text_input;
+
+use tui_input::Input;
+
+pub use self::choice::Choice;
+pub(crate) use self::text_input::{compare_fingerprint, edit};
+use super::{
+    DrillStep, Effect, Exit, Model, RunCommand,
+    answers::nodes::PastedMembers,
+    input::{key_hints::KeyHint, keymap::Command},
+};
+use crate::{
+    cluster::{MemberName, Secret},
+    event::{Remedy, Step},
+    logic::training::exercise::Exercise,
+    runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
+};
+
+#[derive(Clone, Debug)]
+pub enum Dialog {
+    /// A multiple-choice question.
+    Choose {
+        kind: DialogKind,
+        /// Index into [`Dialog::choices`].
+        selected: usize,
+    },
+    /// An SSH prompt; the thread that sent it blocks until it is answered.
+    Prompt(Box<PendingPrompt>),
+    /// A text input, for a bookmark's name or to confirm a dangerous action.
+    Input {
+        kind: DialogKind,
+        /// The text that the user must type; empty to accept any.
+        name: String,
+        input: TextInput,
+    },
+}
+
+/// The question that a dialog asks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DialogKind {
+    /// Confirms stopping the run.
+    Stop,
+    /// Confirms changing the user's own machines.
+    StartRun,
+    /// Confirms undoing a step on a node.
+    Undo {
+        /// Index into the run's nodes.
+        node: usize,
+        step: Step,
+    },
+    /// Confirms installing the local packages that practice machines need.
+    Install {
+        /// The names of the missing packages.
+        packages: String,
+    },
+    /// Confirms undoing the whole run.
+    UndoAll,
+    /// Confirms replacing all data with a snapshot.
+    Restore,
+    /// Confirms a new CA, which locks out the clients that do not have it.
+    ChangeCa,
+    /// Confirms resetting the practice machines.
+    StartOver,
+    /// Asks for the name that new practice machines are built for.
+    Student,
+    /// Asks for a bookmark's name.
+    Bookmark,
+    /// Asks which fault to inject.
+    InjectFault(Vec<Choice>),
+    /// Confirms stopping a member that the quorum needs.
+    LoseQuorum { node: MemberName },
+    /// Asks the user to verify a host key.
+    HostKey(Box<PresentedHostKey>),
+    /// Confirms copying a file from another node.
+    Remedy { node: MemberName, remedy: Remedy },
+    /// Confirms moving an existing cluster file aside.
+    MoveAside { file: String },
+    /// Asks which of several pasted lists has the members. Each has its title.
+    PastedLists(Vec<(String, PastedMembers)>),
+}
+
+/// An unanswered SSH prompt, with the user's input so far.
+#[derive(Clone, Debug)]
+pub struct PendingPrompt {
+    /// Matches the reply to the prompt.
+    pub id: u64,
+    pub prompt: Prompt,
+    pub input: TextInput,
+    /// The selected answer, if there is nothing to type.
+    pub selected: usize,
+}
+
+/// A line being typed. `Debug` hides it, since it can be a password.
+#[derive(Clone, Default)]
+pub struct TextInput(pub Input);
+
+impl std::fmt::Debug for TextInput {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("TextInput(…)")
+    }
+}
+
+impl Dialog {
+    #[must_use]
+    pub fn stop() -> Self {
+        Self::Choose { kind: DialogKind::Stop, selected: 0 }
+    }
+
+    #[must_use]
+    pub fn start_run() -> Self {
+        Self::Choose { kind: DialogKind::StartRun, selected: 0 }
+    }
+
+    #[must_use]
+    pub fn undo(node: usize, step: Step) -> Self {
+        Self::Choose { kind: DialogKind::Undo { node, step }, selected: 0 }
+    }
+
+    /// Preselects yes, because the user has just chosen to build the machines.
+    #[must_use]
+    pub fn install(packages: String) -> Self {
+        Self::Choose { kind: DialogKind::Install { packages }, selected: 0 }
+    }
+
+    /// With `has_drill`, the first choice stops members one by one.
+    #[must_use]
+    pub fn faults(faults: impl Iterator<Item = &'static Exercise>, has_drill: bool) -> Self {
+        let drill = has_drill.then_some(Choice::StopOneByOne).into_iter();
+        let choices = drill.chain(faults.map(Choice::InjectFault));
+        let choices = choices.chain([Choice::Surprise, Choice::Cancel]).collect();
+        Self::Choose { kind: DialogKind::InjectFault(choices), selected: 0 }
+    }
+
+    #[must_use]
+    pub fn move_aside(file: String) -> Self {
+        Self::Choose { kind: DialogKind::MoveAside { file }, selected: 0 }
+    }
+
+    /// Asks whether to write a file that another node has.
+    #[must_use]
+    pub fn remedy(node: MemberName, remedy: Remedy) -> Self {
+        Self::Choose { kind: DialogKind::Remedy { node, remedy }, selected: 0 }
+    }
+
+    /// Only a new key can be accepted, not a changed or revoked one.
+    #[must_use]
+    pub fn host_key(presented: PresentedHostKey) -> Self {
+        Self::Choose { kind: DialogKind::HostKey(Box::new(presented)), selected: 0 }
+    }
+
+    /// The host key to compare, if the dialog asks about one.
+    #[must_use]
+    pub fn presented_key(&self) -> Option<&PresentedHostKey> {
+        match self {
+            Self::Choose { kind: DialogKind::HostKey(presented), .. } => Some(presented),
+            _ => None,
+        }
+    }
+
+    #[must_use]
+    pub fn is_stop(&self) -> bool {
+        matches!(self, Self::Choose { kind: DialogKind::Stop, .. })
+    }
+
+    #[must_use]
+    pub fn prompt(id: u64, prompt: Prompt) -> Self {
+        Self::Prompt(Box::new(PendingPrompt {
+            id,
+            prompt,
+            input: TextInput::default(),
+            selected: 0,
+        }))
+    }
+
+    /// The user confirms by typing the member's name.
+    #[must_use]
+    pub fn lose_quorum(node: MemberName) -> Self {
+        let name = node.to_string();
+        Self::Input { kind: DialogKind::LoseQuorum { node }, name, input: TextInput::default() }
+    }
+
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn undo_all(name: String) -> Self {
+        Self::Input { kind: DialogKind::UndoAll, name, input: TextInput::default() }
+    }
+
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn restore(name: String) -> Self {
+        Self::Input { kind: DialogKind::Restore, name, input: TextInput::default() }
+    }
+
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn start_over(name: String) -> Self {
+        Self::Input { kind: DialogKind::StartOver, name, input: TextInput::default() }
+    }
+
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn change_ca(name: String) -> Self {
+        Self::Input { kind: DialogKind::ChangeCa, name, input: TextInput::default() }
+    }
+
+    #[must_use]
+    pub fn bookmark() -> Self {
+        Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
+    }
+
+    #[must_use]
+    pub fn student() -> Self {
+        Self::Input { kind: DialogKind::Student, name: String::new(), input: TextInput::default() }
+    }
+
+    #[must_use]
+    pub fn takes_text(&self) -> bool {
+        if let Self::Input { .. } = self {
+            return true;
+        }
+        matches!(self, Self::Prompt(pending) if !matches!(pending.prompt, Prompt::HostKey { .. }))
+    }
+
+    /// The answers, the preselected one first.
+    #[must_use]
+    pub fn choices(&self) -> &[Choice] {
+        match self {
+            Self::Choose { kind: DialogKind::Stop, .. } => {
+                &[Choice::KeepGoing, Choice::Stop, Choice::StopNow]
+            }
+            Self::Choose { kind: DialogKind::HostKey(presented), .. }
+                if presented.status != HostKeyStatus::New =>
+            {
+                &[Choice::Cancel]
+            }
+            Self::Choose { kind: DialogKind::InjectFault(choices), .. } => choices,
+            Self::Choose { kind: DialogKind::Undo { .. }, .. } => &[Choice::Cancel, Choice::Undo],
+            Self::Choose { kind: DialogKind::StartRun, .. } => &[Choice::Cancel, Choice::StartRun],
+            Self::Choose { kind: DialogKind::Install { .. }, .. } => {
+                &[Choice::Install, Choice::Cancel]
+            }
+            Self::Choose { kind: DialogKind::MoveAside { .. }, .. } => {
+                &[Choice::OtherFolder, Choice::MoveAside]
+            }
+            Self::Choose { kind: DialogKind::Remedy { .. }, .. } => {
+                &[Choice::Cancel, Choice::Write]
+            }
+            Self::Choose { kind: DialogKind::PastedLists(lists), .. } => {
+                Choice::LISTS.get(..lists.len()).unwrap_or(Choice::LISTS)
+            }
+            Self::Input { .. } => &[Choice::Submit],
+            Self::Prompt(_) if self.takes_text() => &[Choice::Submit],
+            Self::Choose {
+                kind:
+                    DialogKind::LoseQuorum { .. }
+                    | DialogKind::UndoAll
+                    | DialogKind::Restore
+                    | DialogKind::ChangeCa
+                    | DialogKind::StartOver
+                    | DialogKind::Student
+                    | DialogKind::Bookmark,
+                ..
+            } => &[Choice::Cancel],
+            Self::Choose { kind: DialogKind::HostKey(_), .. } | Self::Prompt(_) => {
+                &[Choice::Cancel, Choice::Accept]
+            }
+        }
+    }
+
+    /// The label of one of [`Self::choices`].
+    #[must_use]
+    pub fn label(&self, choice: Choice) -> String {
+        if let (Self::Choose { kind: DialogKind::PastedLists(lists), .. }, Choice::List(index)) =
+            (self, choice)
+            && let Some((title, PastedMembers { rows, .. })) = lists.get(index)
+            && let Some((_, first)) = rows.first()
+        {
+            return format!("{title}: {first} and {} more", rows.len() - 1);
+        }
+        choice.title().to_owned()
+    }
+
+    /// The index of the selected choice.
+    #[must_use]
+    pub fn selected(&self) -> usize {
+        match self {
+            Self::Choose { selected, .. } => *selected,
+            Self::Prompt(pending) => pending.selected,
+            Self::Input { .. } => 0,
+        }
+    }
+
+    pub(crate) fn key_hints(&self) -> Vec<KeyHint> {
+        let input = match self {
+            Self::Input { input, .. } => Some(input),
+            Self::Prompt(pending) if self.takes_text() => Some(&pending.input),
+            _ => None,
+        };
+        let label =
+            match self {
+                Self::Input { kind: DialogKind::Student, input, .. } => {
+                    if input.0.value().is_empty() { "go on without a name" } else { "continue" }
+                }
+                // Hide the hint for Enter while the input is empty.
+                _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
+                Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
+                Self::Input { kind: DialogKind::Restore, .. } => "restore",
+                Self::Input { kind: DialogKind::ChangeCa, .. } => "change the CA",
+                Self::Input { kind: DialogKind::StartOver, .. } => "start over",
+                Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
+                Self::Input { kind: DialogKind::Bookmark, .. } => "save",
+                Self::Prompt(_) if self.takes_text() => "continue",
+                _ => self.choices().get(self.selected()).map_or("close", |c| c.title()),
+            };
+        let mut key_hints = vec![KeyHint::new(&[Command::Enter], label.to_lowercase())];
+        if self.choices().len() > 1 {
+            let arrows = &[Command::Up, Command::Down, Command::Left, Command::Right];
+            key_hints.push(KeyHint::new(arrows, "choose"));
+        }
+        let back = if self.takes_text() { "cancel" } else { "close" };
+        key_hints.push(KeyHint::new(&[Command::Back], back));
+        key_hints.push(KeyHint::new(&[Command::Interrupt, Command::Suspend], ""));
+        key_hints
+    }
+}
+
+/// Handles a command while a dialog is open.
+pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
+    let Some(dialog) = model.dialogs.front_mut() else { return Vec::new() };
+    let last = dialog.choices().len().saturating_sub(1);
+    let mut unused = 0;
+    let selected = match dialog {
+        Dialog::Choose { selected, .. } => selected,
+        Dialog::Prompt(pending) => &mut pending.selected,
+        Dialog::Input { .. } => &mut unused,
+    };
+    match command {
+        Command::Up | Command::Left => *selected = selected.saturating_sub(1),
+        Command::Down | Command::Right => *selected = (*selected + 1).min(last),
+        Command::Enter => return submit(model),
+        Command::Back => return decline(model),
+        Command::Interrupt => return on_interrupt(model),
+        _ => {}
+    }
+    Vec::new()
+}
+
+/// Ctrl-C declines a dialog and asks whether to stop the run. Pressed again, it stops the run.
+fn on_interrupt(model: &mut Model) -> Vec<Effect> {
+    if !model.dialogs.front().is_some_and(Dialog::is_stop) {
+        let effects = decline(model);
+        if model.run.started.is_none() {
+            return effects;
+        }
+        model.dialogs.push_front(Dialog::stop());
+        return effects;
+    }
+    model.dialogs.pop_front();
+    stop(model)
+}
+
+/// Stops the run after the current change, or immediately if it is already stopping.
+pub(crate) fn stop(model: &Model) -> Vec<Effect> {
+    vec![Effect::Send(RunCommand::Stop { at_once: model.run.stopping })]
+}
+
+fn decline(model: &mut Model) -> Vec<Effect> {
+    match model.dialogs.pop_front() {
+        Some(Dialog::Prompt(pending)) => vec![Effect::Reply { id: pending.id, reply: Reply::No }],
+        Some(Dialog::Choose { kind: DialogKind::StartRun, .. }) => {
+            forward_answer(model, DialogKind::StartRun, Choice::Cancel)
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn submit(model: &mut Model) -> Vec<Effect> {
+    let Some(dialog) = model.dialogs.pop_front() else { return Vec::new() };
+    let choice = dialog.choices().get(dialog.selected()).copied();
+    match (dialog, choice) {
+        (Dialog::Input { kind, name, input }, _) => confirm_name(model, kind, name, input),
+        (_, Some(Choice::Stop)) => {
+            vec![Effect::Send(RunCommand::Stop { at_once: false })]
+        }
+        (_, Some(Choice::StopNow)) => {
+            vec![Effect::Send(RunCommand::Stop { at_once: true })]
+        }
+        (Dialog::Prompt(mut pending), choice) => {
+            let reply = match choice {
+                Some(Choice::Accept) => Reply::Yes,
+                Some(Choice::Submit) => {
+                    Reply::Secret(Secret::from(pending.input.0.value_and_reset()))
+                }
+                _ => Reply::No,
+            };
+            vec![Effect::Reply { id: pending.id, reply }]
+        }
+        (Dialog::Choose { kind: DialogKind::Undo { node, step }, .. }, Some(Choice::Undo)) => {
+            let node = model.run.nodes.get(node).map(|n| n.plan.name.clone());
+            let undo = node.map(|node| Effect::Send(RunCommand::Undo { node, step }));
+            undo.into_iter().collect()
+        }
+        (Dialog::Choose { kind, .. }, choice) => {
+            forward_answer(model, kind, choice.unwrap_or(Choice::Cancel))
+        }
+    }
+}
+
+/// Passes the answer to the page that asked.
+fn forward_answer(model: &mut Model, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+    let (page, cx) = model.current_page_mut();
+    page.on_answer(cx, kind, choice)
+}
+
+/// Checks the typed name, and keeps the dialog open until it matches.
+fn confirm_name(
+    model: &mut Model,
+    kind: DialogKind,
+    name: String,
+    input: TextInput,
+) -> Vec<Effect> {
+    if kind == DialogKind::Bookmark {
+        return add_bookmark(model, input.0.value().trim());
+    }
+    if kind == DialogKind::Student {
+        return set_student(model, input);
+    }
+    if input.0.value().trim() != name {
+        model.notice = Some(format!("That is not {name}. Type it again, or press Esc to cancel."));
+        model.dialogs.push_front(Dialog::Input { kind, name, input });
+        return Vec::new();
+    }
+    match kind {
+        DialogKind::LoseQuorum { node } => {
+            vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
+        }
+        DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
+        DialogKind::Restore | DialogKind::ChangeCa => forward_answer(model, kind, Choice::StartRun),
+        DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
+        _ => Vec::new(),
+    }
+}
+
+/// Takes the typed name, if there is one. The dialog stays open until it is valid.
+fn set_student(model: &mut Model, input: TextInput) -> Vec<Effect> {
+    let typed = Some(input.0.value().trim()).filter(|text| !text.is_empty());
+    let Ok(student) = typed.map(str::parse).transpose() else {
+        model.notice =
+            Some("Use letters, digits, spaces and .,'- for the name; at most 60.".to_owned());
+        model.dialogs.push_front(Dialog::Input {
+            kind: DialogKind::Student,
+            name: String::new(),
+            input,
+        });
+        return Vec::new();
+    };
+    model.student = student;
+    forward_answer(model, DialogKind::Student, Choice::Submit)
+}
+
+/// Saves a bookmark in the log, where it becomes a chapter of the replay.
+fn add_bookmark(model: &mut Model, name: &str) -> Vec<Effect> {
+    if name.is_empty() {
+        return Vec::new();
+    }
+    model.notice = Some(format!("\"{name}\" is now a chapter of the replay."));
+    vec![Effect::Send(RunCommand::Bookmark(name.to_owned()))]
+}

@@ -1,0 +1,142 @@
+//! The active key bindings, labeled by the current page. Command dispatch, the hint line and the
+//! help all use them.
+
+use std::borrow::Cow;
+
+use crossterm::event::KeyCode;
+
+use super::{
+    form::LetterKeys,
+    keymap::{Command, key_of},
+};
+use crate::ui::screen::{Context, Model, Overlay, predictions, replay};
+
+/// A group of enabled commands with a shared label.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyHint {
+    pub commands: &'static [Command],
+    /// An empty label hides the commands from the hint line.
+    pub label: Cow<'static, str>,
+    /// A label for each command, if the shared one cannot tell them apart in the help.
+    help: &'static [&'static str],
+}
+
+impl KeyHint {
+    #[must_use]
+    pub fn new(commands: &'static [Command], label: impl Into<Cow<'static, str>>) -> Self {
+        Self { commands, label: label.into(), help: &[] }
+    }
+
+    #[must_use]
+    pub fn with_help(self, help: &'static [&'static str]) -> Self {
+        Self { help, ..self }
+    }
+
+    /// The label of one command in the help. Empty if the page has none.
+    #[must_use]
+    pub fn help_for(&self, command: Command) -> &str {
+        let own = self.commands.iter().zip(self.help).find(|(known, _)| **known == command);
+        own.map_or(&self.label, |(_, help)| help)
+    }
+
+    #[must_use]
+    pub fn arrows_up_down(label: &'static str) -> Self {
+        Self::new(&[Command::Up, Command::Down], label)
+    }
+
+    /// The key names for the hint line, such as `↑↓` or `Enter`.
+    #[must_use]
+    pub fn keys(&self) -> String {
+        let shown = match self.commands {
+            [Command::Member(_), ..] => return "1-5".to_owned(),
+            // The remaining commands are aliases of Enter, so show only Enter.
+            [Command::Enter, ..] => self.commands.get(..1).unwrap_or_default(),
+            all => all,
+        };
+        let separator = if shown.iter().any(|c| matches!(c, Command::PageUp | Command::Faster)) {
+            " "
+        } else {
+            ""
+        };
+        let names: Vec<_> = shown.iter().filter_map(|c| key_of(*c)).map(|k| k.name).collect();
+        names.join(separator)
+    }
+}
+
+/// The active key bindings of the topmost dialog, overlay or page.
+#[must_use]
+pub fn key_hints(model: &Model) -> Vec<KeyHint> {
+    if let Some(dialog) = model.dialogs.front() {
+        return dialog.key_hints();
+    }
+    let mut key_hints = page_hints(model);
+    if let Some(overlay) = model.overlay {
+        key_hints.retain(|hint| {
+            hint.commands.iter().any(|c| matches!(c, Command::Quit | Command::Play))
+        });
+        key_hints.splice(0..0, overlay_hints(model, overlay));
+    }
+    with_global_hints(model, key_hints)
+}
+
+/// The page's own key bindings, ignoring any overlay.
+#[must_use]
+pub fn hints_without_overlay(model: &Model) -> Vec<KeyHint> {
+    with_global_hints(model, page_hints(model))
+}
+
+fn page_hints(model: &Model) -> Vec<KeyHint> {
+    if let Some(replay) = &model.replay {
+        return replay::key_hints(model, replay);
+    }
+    let mut key_hints = model.current_page().key_hints(model);
+    key_hints.extend(predictions::key_hint(model));
+    if model.current_page().letter_keys(model) == LetterKeys::StartTyping {
+        let is_letter = |command: &Command| {
+            key_of(*command)
+                .is_some_and(|key| matches!(key.code, KeyCode::Char(ch) if ch.is_alphabetic()))
+        };
+        key_hints.retain(|hint| !hint.commands.iter().any(is_letter));
+        key_hints.push(KeyHint::new(&[Command::Interrupt], "quit"));
+    }
+    key_hints
+}
+
+fn with_global_hints(model: &Model, mut key_hints: Vec<KeyHint>) -> Vec<KeyHint> {
+    if !model.typing() && !model.shell_has_focus() {
+        key_hints.push(KeyHint::new(&[Command::Help], "help"));
+    }
+    key_hints.push(KeyHint::new(&[Command::Interrupt, Command::Suspend], ""));
+    key_hints
+}
+
+fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
+    let mut key_hints = vec![KeyHint::new(&[Command::PageUp, Command::PageDown], "scroll")];
+    if overlay == Overlay::Why && model.lesson().is_some() {
+        key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "other lessons"));
+    }
+    if matches!(overlay, Overlay::Log | Overlay::Script | Overlay::Diffs) {
+        key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "node"));
+    }
+    key_hints.push(KeyHint::new(&[Command::Back], "back"));
+    key_hints.push(KeyHint::new(&[Command::Up, Command::Down], ""));
+    key_hints.push(KeyHint::new(
+        &[
+            Command::Why,
+            Command::Log,
+            Command::Table,
+            Command::Script,
+            Command::Checks,
+            Command::Diffs,
+            Command::Enter,
+        ],
+        "",
+    ));
+    key_hints
+}
+
+/// Enables bookmarks while the run log, which stores them, is still open.
+pub(crate) fn bookmark(cx: &Context) -> Option<KeyHint> {
+    let open = cx.run.started.is_some() && !cx.engine_exited && cx.replay.is_none();
+    open.then(|| KeyHint::new(&[Command::Bookmark], ""))
+}

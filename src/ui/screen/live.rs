@@ -1,0 +1,293 @@
+//! The cluster's live status. While one of its pages is open, the members are polled every few
+//! seconds with read-only client requests.
+
+pub mod exercise;
+pub mod journal;
+pub mod outlook;
+pub mod repair_shell;
+pub mod vitals;
+
+use std::time::Duration;
+
+pub use self::{exercise::Attempt, repair_shell::RepairShell};
+pub use crate::logic::status::{Health, MemberStatus, Status};
+use crate::{
+    cluster::MemberName,
+    event::{
+        observation::{MemberSeen, NodeSeen},
+        state::NodeState,
+    },
+    logic::{
+        run_view::{FRESH_MS, cluster::ClusterHealth},
+        status::DownCause,
+    },
+    runtime::history::exercises::{self, ExerciseRecord},
+    ui::screen::{Context, Effect, Job, PageId, RunCommand},
+};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct State {
+    polled_at: Option<Duration>,
+    /// The last poll has not returned yet.
+    poll_pending: bool,
+    /// The status comes from a log, not from polls.
+    is_recorded: bool,
+    /// The exercise in progress.
+    pub exercise: Option<Attempt>,
+    /// The earlier exercises of this lab, oldest first.
+    pub history: Vec<ExerciseRecord>,
+    /// A sentence about how the last exercise ended.
+    pub last_result: Option<String>,
+    /// Set while a shell is open to repair a member, or to do an exercise.
+    pub shell: Option<RepairShell>,
+    pub vitals: vitals::Vitals,
+    journal: journal::State,
+    outlook: outlook::State,
+}
+
+impl State {
+    /// Starts with the exercises of earlier runs. The last one may be in progress.
+    #[must_use]
+    pub fn resume(mut history: Vec<ExerciseRecord>) -> Self {
+        let exercise = history.pop_if(|record| record.end.is_none()).and_then(Attempt::resume);
+        Self { exercise, history, ..Self::default() }
+    }
+
+    /// The exercise in progress, if it is a fault.
+    #[must_use]
+    pub fn fault(&self) -> Option<&Attempt> {
+        self.exercise.as_ref().filter(|attempt| attempt.exercise.is_fault())
+    }
+
+    /// The exercise in progress, if it is a tutorial.
+    #[must_use]
+    pub fn tutorial(&self) -> Option<&Attempt> {
+        self.exercise.as_ref().filter(|attempt| !attempt.exercise.is_fault())
+    }
+
+    /// Whether the user is still searching for the cause of a fault.
+    #[must_use]
+    pub fn hides_cause(&self) -> bool {
+        self.exercise.as_ref().is_some_and(Attempt::hides_cause)
+    }
+}
+
+/// Whether the current page shows the status.
+fn is_visible(cx: &Context) -> bool {
+    let has_source = cx.capabilities.refresh || cx.live.is_recorded;
+    let pages = [
+        PageId::Cluster,
+        PageId::Changes,
+        PageId::Backups,
+        PageId::Connect,
+        PageId::Edit,
+        PageId::Exercises,
+    ];
+    // A drill watches the members itself.
+    let awaits_drill = cx.page == PageId::Drill && !is_drilling(cx);
+    let is_open = pages.contains(&cx.page) || awaits_drill || cx.live.shell.is_some();
+    // While a guided change waits, the run does not survey the members.
+    let is_paused = cx.running() && cx.run.guidance.pause().is_some() && cx.page != PageId::Review;
+    has_source && (is_paused || is_open && cx.run.ended.is_some() && cluster_exists(cx))
+}
+
+fn is_drilling(cx: &Context) -> bool {
+    cx.run.drill.as_ref().is_some_and(|drill| !drill.ended)
+}
+
+fn can_poll(cx: &Context) -> bool {
+    let is_injecting = cx.live.fault().is_some_and(Attempt::is_setting_up);
+    is_visible(cx) && !cx.live.is_recorded && !cx.live.poll_pending && !is_injecting
+}
+
+/// Whether there is a cluster to poll. No member responds before the first setup is done.
+fn cluster_exists(cx: &Context) -> bool {
+    let is_running = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
+    let was_up = cx.succeeded() || cx.run.was_running || cx.live.fault().is_some();
+    was_up || cx.run.nodes.iter().any(is_running)
+}
+
+/// Starts the reads that are due.
+pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
+    poll(cx).into_iter().chain(journal::tick(cx)).collect()
+}
+
+fn poll(cx: &mut Context) -> Vec<Effect> {
+    if !can_poll(cx) || time_until_poll(cx) > Duration::ZERO {
+        return Vec::new();
+    }
+    (cx.live.polled_at, cx.live.poll_pending) = (Some(cx.now), true);
+    [Effect::Job(Job::Refresh)].into_iter().chain(repair_shell::probe(cx)).collect()
+}
+
+/// The time until the next read, or until the last sighting expires.
+pub(crate) fn redraw_after(cx: &Context) -> Option<Duration> {
+    let expiry = cx.cluster().seen_ms.filter(|_| is_visible(cx));
+    let expiry = expiry.and_then(|seen_ms| (seen_ms + FRESH_MS).checked_sub(cx.clock_ms()));
+    let expiry = expiry.map(|ms| Duration::from_millis(ms + 1));
+    let poll = can_poll(cx).then(|| time_until_poll(cx));
+    [poll, journal::time_until_read(cx), expiry].into_iter().flatten().min()
+}
+
+/// The time until the next poll. A healthy verdict counts as the first poll.
+fn time_until_poll(cx: &Context) -> Duration {
+    let verdict_at = || {
+        let after = Duration::from_millis(cx.run.judged_ms.unwrap_or_default());
+        let is_healthy = cx.cluster().health == ClusterHealth::Healthy;
+        cx.run_started_at.filter(|_| is_healthy).map(|started_at| started_at + after)
+    };
+    let last = cx.live.polled_at.or_else(verdict_at);
+    last.map_or(Duration::ZERO, |last| (last + POLL_INTERVAL).saturating_sub(cx.now))
+}
+
+pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
+    cx.live.poll_pending = false;
+    if is_drilling(cx) && cx.page == PageId::Drill {
+        return Vec::new();
+    }
+    if cx.live.hides_cause() {
+        status.conceal_expiry();
+    }
+    if cx.running() {
+        if cx.run.guidance.pause().is_some() {
+            let ms = cx.clock_ms();
+            cx.run.set_sightings(ms, &status);
+        }
+        return Vec::new();
+    }
+    let health = status.health();
+    let is_news = match &cx.run.status {
+        Some((_, previous)) => !status.has_same_state(previous),
+        // The run's verdict has recorded a healthy cluster already.
+        None => health != Health::Healthy || !cx.succeeded(),
+    };
+    let record = is_news.then(|| Effect::Send(RunCommand::Record(vec![status.clone().into()])));
+    let (ms, is_first_poll) = (cx.clock_ms(), cx.run.status.is_none());
+    if health != Health::Unknown {
+        cx.live.vitals.add(ms, &status);
+    }
+    cx.run.set_status(ms, status);
+    let exercise =
+        (health != Health::Unknown).then(|| exercise::on_poll(cx, health == Health::Healthy));
+    let check = outlook::on_poll(cx, is_first_poll);
+    record.into_iter().chain(exercise.into_iter().flatten()).chain(check).collect()
+}
+
+/// Shows the status and the exercise that a recorded run has at this moment.
+pub(crate) fn follow_recording(cx: &mut Context) {
+    let exercise = cx.run.status.as_ref().and_then(|_| exercises::in_replay(&cx.run));
+    cx.live = State { is_recorded: true, ..State::resume(Vec::from_iter(exercise)) };
+}
+
+/// Whether the planner has a change for the fault that the polls show.
+#[must_use]
+pub fn can_repair(cx: &Context) -> bool {
+    outlook::current(cx).is_some_and(|outlook| outlook.can_repair)
+}
+
+/// `None` during an election, and if it is not known.
+pub(crate) fn leader(cx: &Context) -> Option<MemberName> {
+    let cluster = cx.cluster();
+    cluster.members.get(cluster.leader()?)?.name.parse().ok()
+}
+
+/// The latest status; `None` if no member could be queried, or not lately.
+#[must_use]
+pub fn status(cx: &Context) -> Option<&Status> {
+    let (_, status) = cx.run.status.as_ref().filter(|_| is_visible(cx))?;
+    (status.health() != Health::Unknown && cx.cluster().health != ClusterHealth::Unknown)
+        .then_some(status)
+}
+
+/// The last status, unless the cluster is healthy.
+#[must_use]
+pub fn if_unhealthy(cx: &Context) -> Option<&Status> {
+    status(cx).filter(|status| status.health() != Health::Healthy)
+}
+
+/// The members that are down, excluding those that only lack a quorum.
+#[must_use]
+pub fn down_members(cx: &Context) -> Vec<&MemberStatus> {
+    let members = || if_unhealthy(cx).into_iter().flat_map(|status| &status.members);
+    let unresponsive: Vec<_> = members().filter(|member| member.response.is_err()).collect();
+    if unresponsive.is_empty() {
+        members().filter(|member| !member.is_up()).collect()
+    } else {
+        unresponsive
+    }
+}
+
+/// Selects a member that is down, unless one is selected already.
+pub(crate) fn select_down_member(cx: &mut Context) {
+    let mut down = down_members(cx);
+    // Without a quorum, members that an exercise has not touched can be down too.
+    let broken = cx.live.fault().map(|fault| fault.record.nodes.as_slice()).unwrap_or_default();
+    let is_broken = |member: &&MemberStatus| broken.iter().any(|node| node.as_str() == member.name);
+    if down.iter().any(is_broken) {
+        down.retain(is_broken);
+    }
+    let is_down = |index: &usize| {
+        let name = cx.run.nodes.get(*index).map(|node| node.plan.name.as_str());
+        down.iter().any(|member| Some(member.name.as_str()) == name)
+    };
+    cx.node = [cx.node].into_iter().chain(0..cx.run.nodes.len()).find(is_down).unwrap_or(cx.node);
+}
+
+/// Why the member is down; hidden while the user searches for an injected fault.
+#[must_use]
+pub fn down_cause<'a>(cx: &Context, member: &'a MemberStatus) -> Option<&'a DownCause> {
+    member.cause.as_ref().filter(|_| !cx.live.hides_cause())
+}
+
+/// Why the member is not up, as a lower-case clause: its cause if known, or else the symptom.
+#[must_use]
+pub fn describe_problem(cx: &Context, member: &MemberStatus) -> Option<String> {
+    down_cause(cx, member).map(|cause| cause.message.clone()).or_else(|| member.problem())
+}
+
+/// The tail of etcd's log on the member `name`, if it is down.
+#[must_use]
+pub fn etcd_log<'a>(cx: &'a Context, name: &str) -> &'a [String] {
+    let down = down_members(cx).into_iter().find(|member| member.name == name);
+    down.and_then(|member| member.cause.as_ref()).map_or(&[], |cause| &cause.log)
+}
+
+/// The latest status of the member `name`.
+#[must_use]
+pub fn member<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberStatus> {
+    status(cx)?.members.iter().find(|member| member.name == name)
+}
+
+/// The database size limit in bytes: the smallest quota of any member.
+#[must_use]
+pub fn quota(cx: &Context) -> Option<u64> {
+    status(cx)?.members.iter().filter_map(|member| member.quota_bytes).min()
+}
+
+/// When the latest status arrived, as `17:04:10`.
+#[must_use]
+pub fn last_poll_time(cx: &Context) -> Option<String> {
+    cx.clock(cx.run.status.as_ref()?.0)
+}
+
+/// Whether members were down, and all are up again.
+#[must_use]
+pub fn recovered(cx: &Context) -> bool {
+    cx.run.was_unhealthy && status(cx).is_some_and(|status| status.health() == Health::Healthy)
+}
+
+/// Whether polls feed the vital signs. A log has only the polls that found a change.
+#[must_use]
+pub fn has_vitals(cx: &Context) -> bool {
+    cx.capabilities.refresh && !cx.live.is_recorded
+}
+
+/// What the member `name` last reported: to a poll, or else to the run.
+#[must_use]
+pub fn report<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberSeen> {
+    let verified =
+        || cx.run.nodes.iter().find(|node| node.plan.name.as_str() == name)?.member.as_ref();
+    member(cx, name).map_or_else(verified, |status| status.response.as_ref().ok())
+}

@@ -1,0 +1,300 @@
+//! The exercise in progress: how it begins, and how it ends.
+
+pub mod help;
+
+use crate::{
+    base::units,
+    cluster::MemberName,
+    event::{By, Hint, RunEvent, TaskOutcome},
+    logic::{
+        record::exercise::{ExerciseAction, ExerciseId},
+        training::exercise::{self, Exercise, Placeholders},
+    },
+    runtime::history::exercises::{Ending, ExerciseRecord, repaired_by},
+    ui::screen::{Context, Destination, Effect, Job, PageId, RunCommand},
+};
+
+use super::repair_shell;
+
+/// Half a minute.
+const MAX_POLLS_WITHOUT_SYMPTOM: u8 = 10;
+
+/// An exercise that has begun, and has not ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Attempt {
+    pub exercise: &'static Exercise,
+    pub record: ExerciseRecord,
+    phase: Phase,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    /// The setup script is running, so members may go down and come back.
+    SettingUp,
+    /// No poll has seen the fault yet.
+    AwaitingSymptom {
+        polls: u8,
+    },
+    Running,
+}
+
+/// Runs an exercise's scripts on the practice machines.
+#[derive(Debug)]
+pub enum ExerciseJob {
+    SetUp(Attempt),
+    Check(Attempt, MemberName),
+    CleanUp(Attempt),
+}
+
+/// Errors are lower-case clauses.
+#[derive(Debug)]
+pub enum ExerciseReport {
+    SetUp(Result<(), String>),
+    Checked {
+        exercise: &'static Exercise,
+        node: MemberName,
+        /// How many steps pass before the first that fails; `None` if the node cannot be reached.
+        passed: Option<usize>,
+    },
+    CleanedUp(Result<(), String>),
+}
+
+impl Attempt {
+    /// Continues an exercise from an earlier run. `None` if this version does not know it.
+    pub(super) fn resume(record: ExerciseRecord) -> Option<Self> {
+        Some(Self { exercise: exercise::named(&record.id.name)?, record, phase: Phase::Running })
+    }
+
+    #[must_use]
+    pub fn is_setting_up(&self) -> bool {
+        self.phase == Phase::SettingUp
+    }
+
+    /// Whether this is a fault whose answer the user has not asked for.
+    #[must_use]
+    pub fn hides_cause(&self) -> bool {
+        self.exercise.is_fault() && self.record.help_for(None) < Some(Hint::Line)
+    }
+}
+
+/// The exercises that work on these machines.
+pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> {
+    let (has_root, version) = (!cx.is_rootless, cx.version());
+    exercise::all().iter().filter(move |exercise| exercise.works_with(has_root, version))
+}
+
+/// Why no exercise can begin now.
+#[must_use]
+pub fn obstacle(cx: &Context) -> Option<&'static str> {
+    match &cx.live.exercise {
+        Some(attempt) if attempt.exercise.is_fault() => Some("Repair the current fault first."),
+        Some(_) => Some("An exercise is in progress. Finish it, or give it up under Exercises."),
+        None => super::if_unhealthy(cx).map(|_| "An exercise needs a healthy cluster."),
+    }
+}
+
+/// Sets an exercise up on random members. Without `exercise`, picks a fault as a surprise.
+pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Vec<Effect> {
+    if let Some(obstacle) = obstacle(cx) {
+        cx.notice = Some(obstacle.to_owned());
+        return Vec::new();
+    }
+    // The moment of a key press is random enough.
+    let mut seed = usize::try_from(cx.now.as_millis()).unwrap_or_default();
+    let is_surprise = exercise.is_none();
+    let mut faults = offered(cx).filter(|exercise| exercise.is_fault()).collect();
+    let Some(exercise) = exercise.or_else(|| draw(&mut faults, &mut seed)) else {
+        return Vec::new();
+    };
+    let mut names = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    let drawn = std::iter::from_fn(|| draw(&mut names, &mut seed));
+    let mut nodes: Vec<_> = drawn.take(exercise.node_count()).collect();
+    nodes.sort();
+    let is_tutorial = !exercise.is_fault();
+    let id = ExerciseId { name: exercise.name.to_owned(), is_surprise, is_tutorial };
+    let record = ExerciseRecord::new(id, exercise.title.clone(), nodes, cx.timestamp());
+    let attempt = Attempt { exercise, record, phase: Phase::SettingUp };
+    (cx.live.exercise, cx.live.last_result) = (Some(attempt.clone()), None);
+    let kind = if is_tutorial { "Exercise" } else { "Fault" };
+    let bookmark = RunCommand::Bookmark(format!("{kind}: {}", exercise.title));
+    vec![Effect::Send(bookmark), Effect::Job(Job::Exercise(ExerciseJob::SetUp(attempt)))]
+}
+
+/// Removes the item that `seed` selects, and leaves the rest of the seed for the next draw.
+fn draw<T>(items: &mut Vec<T>, seed: &mut usize) -> Option<T> {
+    let index = seed.checked_rem(items.len())?;
+    *seed /= items.len();
+    Some(items.remove(index))
+}
+
+pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect> {
+    match report {
+        ExerciseReport::SetUp(Ok(())) => return on_set_up(cx),
+        ExerciseReport::SetUp(Err(error)) => fail(cx, &error),
+        ExerciseReport::Checked { exercise, node, passed } => {
+            if repair_shell::on_probed(cx, exercise, &node, passed) {
+                return passed.map(|passed| on_steps_passed(cx, passed)).unwrap_or_default();
+            }
+        }
+        ExerciseReport::CleanedUp(Ok(())) => {}
+        ExerciseReport::CleanedUp(Err(error)) => {
+            cx.notice = Some(format!("Not cleaned up: {error}."));
+        }
+    }
+    Vec::new()
+}
+
+fn fail(cx: &mut Context, reason: &str) {
+    (cx.live.exercise, cx.notice) = (None, Some(format!("Not started: {reason}.")));
+}
+
+fn on_set_up(cx: &mut Context) -> Vec<Effect> {
+    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+    if attempt.exercise.is_fault() {
+        attempt.phase = Phase::AwaitingSymptom { polls: 0 };
+        return Vec::new();
+    }
+    attempt.phase = Phase::Running;
+    if cx.page == PageId::Exercises { resume(cx) } else { Vec::new() }
+}
+
+/// Opens the place of the exercise: the symptoms of a fault, or the shell of a tutorial.
+pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
+    let Some(attempt) = &cx.live.exercise else { return Vec::new() };
+    if attempt.exercise.is_fault() {
+        return vec![Effect::Open(Destination::Page(PageId::Cluster))];
+    }
+    let index = cx.run.nodes.iter().position(|node| attempt.record.nodes.contains(&node.plan.name));
+    let Some(index) = index.filter(|_| !attempt.is_setting_up()) else { return Vec::new() };
+    cx.node = index;
+    vec![Effect::Open(Destination::Shell)]
+}
+
+/// Whether the selected node has a tutorial to work on.
+pub(crate) fn has_tutorial_on_selected(cx: &Context) -> bool {
+    cx.live.tutorial().zip(cx.selected()).is_some_and(|(attempt, node)| {
+        !attempt.is_setting_up() && attempt.record.nodes.contains(&node.plan.name)
+    })
+}
+
+/// Applies `action` to the exercise, and logs it.
+fn record(cx: &mut Context, action: &ExerciseAction) -> Option<Effect> {
+    let time = cx.timestamp();
+    let record = &mut cx.live.exercise.as_mut()?.record;
+    record.apply(action, time);
+    let entry = |node: &MemberName| {
+        let (own, task) = (node.clone(), record.id.task());
+        let event = match *action {
+            ExerciseAction::Helped { hint, .. } => RunEvent::Hinted { node: own, task, hint },
+            ExerciseAction::DoneByHand | ExerciseAction::GivenUp => {
+                RunEvent::TaskUndone { node: own, task, outcome: TaskOutcome::Changed, took_ms: 0 }
+            }
+            _ => RunEvent::Unknown,
+        };
+        record.id.entry(node, action.clone(), event)
+    };
+    // Like the setup, its failure and its end concern each node.
+    let is_over = record.end.is_some() || *action == ExerciseAction::SetupFailed;
+    let nodes = record.nodes.iter().take(if is_over { usize::MAX } else { 1 });
+    Some(Effect::Send(RunCommand::Record(nodes.map(entry).collect())))
+}
+
+fn on_steps_passed(cx: &mut Context, passed: usize) -> Vec<Effect> {
+    let Some(attempt) = cx.live.tutorial() else { return Vec::new() };
+    let (steps, is_done) =
+        (attempt.record.steps_passed..passed, passed == attempt.exercise.steps.len());
+    let mut effects: Vec<_> =
+        steps.filter_map(|step| record(cx, &ExerciseAction::StepPassed { step })).collect();
+    if is_done {
+        effects.extend(end_with(cx, &ExerciseAction::DoneByHand));
+    }
+    effects
+}
+
+/// Ends a fault if a poll finds the cluster healthy again: no run has repaired it, so the user has.
+pub(super) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
+    let fault = cx.live.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault());
+    let Some(attempt) = fault else { return Vec::new() };
+    match (attempt.phase, is_healthy) {
+        (Phase::AwaitingSymptom { .. }, false) => attempt.phase = Phase::Running,
+        (Phase::AwaitingSymptom { polls: MAX_POLLS_WITHOUT_SYMPTOM }, true) => {
+            let failed = record(cx, &ExerciseAction::SetupFailed);
+            fail(cx, "the fault had no effect");
+            return Vec::from_iter(failed);
+        }
+        (Phase::AwaitingSymptom { polls }, true) => {
+            attempt.phase = Phase::AwaitingSymptom { polls: polls + 1 };
+        }
+        (Phase::Running, true) => return end_with(cx, &ExerciseAction::DoneByHand),
+        _ => {}
+    }
+    Vec::new()
+}
+
+/// Forgets the exercises of earlier runs if the machines have been replaced since.
+pub(crate) fn on_surveyed(cx: &mut Context) {
+    let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
+    if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
+        (cx.live.exercise, cx.live.history) = (None, Vec::new());
+    }
+}
+
+/// Ends a fault from an earlier run if this one has succeeded.
+pub(crate) fn on_verdict(cx: &mut Context) -> Vec<Effect> {
+    let end = cx.succeeded().then(|| (Ending::Done(repaired_by(&cx.run)), cx.timestamp()));
+    if let Some(attempt) = cx.live.exercise.as_mut().filter(|attempt| attempt.exercise.is_fault()) {
+        attempt.record.end = end;
+    }
+    finish(cx)
+}
+
+pub(crate) fn give_up(cx: &mut Context) -> Vec<Effect> {
+    end_with(cx, &ExerciseAction::GivenUp)
+}
+
+fn end_with(cx: &mut Context, action: &ExerciseAction) -> Vec<Effect> {
+    record(cx, action).into_iter().chain(finish(cx)).collect()
+}
+
+/// Moves an exercise that has ended into the history, and cleans up after it.
+fn finish(cx: &mut Context) -> Vec<Effect> {
+    let attempt = cx.live.exercise.take_if(|attempt| attempt.record.end.is_some());
+    let Some(attempt @ Attempt { record: ExerciseRecord { end: Some((ending, time)), .. }, .. }) =
+        attempt
+    else {
+        return Vec::new();
+    };
+    let ms = u64::try_from(time.duration_since(attempt.record.started_at).as_millis());
+    let (took, title) = (units::elapsed(ms.unwrap_or_default()), &attempt.exercise.title);
+    let (result, subject) = match ending {
+        Ending::GivenUp => ("Given up".to_owned(), "exercise"),
+        Ending::Done(By::Person) if attempt.record.id.is_tutorial => {
+            ("Done".to_owned(), "exercise")
+        }
+        Ending::Done(_) => (format!("Repaired {}", ending.label()), "fault"),
+    };
+    cx.live.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));
+    cx.live.history.push(attempt.record.clone());
+    let cleanup = Effect::Job(Job::Exercise(ExerciseJob::CleanUp(attempt)));
+    vec![Effect::Send(RunCommand::Bookmark(result)), cleanup]
+}
+
+/// Fills in the names and addresses for a shell on `node`.
+#[must_use]
+pub fn fill(cx: &Context, node: &MemberName, text: &str) -> String {
+    let members: Vec<_> =
+        cx.run.nodes.iter().map(|own| (&own.plan.name, own.plan.address)).collect();
+    Placeholders::new(node, &members, cx.version()).fill(text)
+}
+
+/// What to do about the fault in progress, until the user asks for help.
+#[must_use]
+pub fn status_line(cx: &Context) -> Option<&'static str> {
+    Some(match cx.live.fault()?.phase {
+        Phase::SettingUp | Phase::AwaitingSymptom { .. } => {
+            "Breaking it now. It takes a moment to show."
+        }
+        Phase::Running if super::if_unhealthy(cx).is_none() => "Asking the members how they are.",
+        Phase::Running => "Find out what is wrong: s opens a shell there. Press h for help.",
+    })
+}

@@ -1,0 +1,76 @@
+//! The help in an exercise: a hint, and then a fault's answer or a step's command. The log records
+//! each one.
+
+use super::{fill, record};
+use crate::{
+    cluster::MemberName,
+    event::Hint,
+    logic::record::exercise::ExerciseAction,
+    ui::screen::{
+        Context, Effect,
+        live::{self, repair_shell},
+    },
+};
+
+/// The step that help is about, and the most help that was opened for it. A fault has no step.
+fn subject(cx: &Context) -> Option<(Option<usize>, Option<Hint>)> {
+    let attempt = cx.live.exercise.as_ref()?;
+    let step =
+        if attempt.exercise.is_fault() { None } else { Some(repair_shell::open_step(cx)?.0) };
+    Some((step, attempt.record.help_for(step)))
+}
+
+/// The help that `h` gives next.
+#[must_use]
+pub fn next(cx: &Context) -> Option<Hint> {
+    let (_, opened) = subject(cx)?;
+    [Hint::Hint, Hint::Line].into_iter().find(|help| Some(*help) > opened)
+}
+
+/// The key hint for `h`.
+#[must_use]
+pub fn next_label(cx: &Context) -> Option<&'static str> {
+    Some(match next(cx)? {
+        Hint::Hint => "hint",
+        _ if cx.live.fault().is_some() => "answer",
+        _ => "command",
+    })
+}
+
+pub(crate) fn give(cx: &mut Context) -> Vec<Effect> {
+    let help = next(cx).zip(subject(cx));
+    let action = help.map(|(hint, (step, _))| ExerciseAction::Helped { hint, step });
+    action.and_then(|action| record(cx, &action)).into_iter().collect()
+}
+
+/// Counts the command that quorate has typed for the user as help.
+pub(crate) fn on_command_typed(cx: &mut Context) -> Option<Effect> {
+    let step = Some(repair_shell::open_step(cx)?.0);
+    let is_new = cx.live.exercise.as_ref()?.record.help_for(step) < Some(Hint::Line);
+    is_new.then(|| record(cx, &ExerciseAction::Helped { hint: Hint::Line, step }))?
+}
+
+/// The most help that was opened for the open step of a tutorial.
+#[must_use]
+pub fn opened_for_step(cx: &Context) -> Option<Hint> {
+    subject(cx)?.1
+}
+
+/// The hint or the answer of the fault in progress, with its label, once the user has asked.
+#[must_use]
+pub fn for_fault(cx: &Context) -> Option<String> {
+    let attempt = cx.live.fault()?;
+    let text = match attempt.record.help_for(None)? {
+        Hint::Hint => format!("Hint: {}", attempt.exercise.fault.as_ref()?.hint),
+        Hint::Line | Hint::Done => format!("Answer: {}", attempt.exercise.conclusion),
+    };
+    Some(fill(cx, node_to_inspect(cx, &attempt.record.nodes)?, &text))
+}
+
+/// The selected node, where a shell opens, unless the fault is elsewhere.
+fn node_to_inspect<'a>(cx: &Context, broken: &'a [MemberName]) -> Option<&'a MemberName> {
+    let (selected, down) = (cx.selected().map(|node| &node.plan.name), live::down_members(cx));
+    broken.iter().min_by_key(|node| {
+        (!down.iter().any(|member| member.name == node.as_str()), Some(*node) != selected)
+    })
+}

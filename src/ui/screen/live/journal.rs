@@ -1,0 +1,88 @@
+//! Follows etcd's journal on the selected node, while the screen shows it.
+
+use std::time::Duration;
+
+use crate::{
+    cluster::MemberName,
+    logic::survey::journal::JournalTail,
+    ui::screen::{Context, Effect, Job, Overlay, PageId, health::shows_failure},
+};
+
+/// The pause between two reads: while the journal fills the page, and while it is one panel.
+const INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(3));
+/// The pause after a failed login, which a server may count toward a ban.
+const RETRY_INTERVAL: Duration = Duration::from_mins(1);
+/// The smallest window with a journal panel, in rows.
+pub(crate) const MIN_ROWS_FOR_PANEL: u16 = 32;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct State {
+    node: Option<MemberName>,
+    /// The error is a lower-case clause. `None` until the first read has ended.
+    tail: Option<Result<JournalTail, String>>,
+    read_at: Duration,
+    is_pending: bool,
+}
+
+/// Whether `l` shows etcd's journal on this page. Elsewhere, it shows quorate's output.
+#[must_use]
+pub fn is_available(cx: &Context) -> bool {
+    let is_about_etcd =
+        cx.page == PageId::Drill || cx.page == PageId::Cluster && !shows_failure(cx);
+    is_about_etcd && cx.capabilities.refresh && cx.replay.is_none()
+}
+
+/// Whether a large window may show the journal unasked. It would give a fault away.
+#[must_use]
+pub fn has_panel(cx: &Context) -> bool {
+    is_available(cx) && !cx.live.hides_cause()
+}
+
+/// The time until the next read, if one is scheduled.
+pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
+    let (state, node) = (&cx.live.journal, &cx.selected()?.plan.name);
+    let interval = match cx.overlay {
+        Some(Overlay::Log) if is_available(cx) => INTERVALS.0,
+        None if has_panel(cx) && cx.window.1 >= MIN_ROWS_FOR_PANEL => INTERVALS.1,
+        _ => return None,
+    };
+    if state.node.as_ref() != Some(node) {
+        return Some(Duration::ZERO);
+    }
+    // New entries would move the lines that the user has scrolled to.
+    let is_scrolled = cx.overlay.is_some() && cx.scroll_offset > 0 && state.tail.is_some();
+    let interval = if matches!(state.tail, Some(Err(_))) { RETRY_INTERVAL } else { interval };
+    (!state.is_pending && !is_scrolled).then(|| (state.read_at + interval).saturating_sub(cx.now))
+}
+
+/// Starts a read if one is due.
+pub(super) fn tick(cx: &mut Context) -> Option<Effect> {
+    time_until_read(cx).filter(Duration::is_zero)?;
+    let node = cx.selected()?.plan.name.clone();
+    let state = &mut cx.live.journal;
+    if state.node.replace(node.clone()).as_ref() != Some(&node) {
+        state.tail = None;
+    }
+    state.is_pending = true;
+    let cursor = state.tail.iter().flatten().map(|tail| tail.cursor.clone()).collect();
+    Some(Effect::Job(Job::ReadJournal { node, cursor }))
+}
+
+pub(crate) fn on_read(
+    cx: &mut Context,
+    node: &MemberName,
+    tail: Result<Option<JournalTail>, String>,
+) {
+    let state = &mut cx.live.journal;
+    if state.node.as_ref() == Some(node) {
+        state.tail = tail.transpose().or(state.tail.take());
+        (state.read_at, state.is_pending) = (cx.now, false);
+    }
+}
+
+/// The selected node's journal; `None` until it has been read.
+#[must_use]
+pub fn tail(cx: &Context) -> Option<&Result<JournalTail, String>> {
+    let (state, node) = (&cx.live.journal, &cx.selected()?.plan.name);
+    state.tail.as_ref().filter(|_| state.node.as_ref() == Some(node))
+}

@@ -1,0 +1,111 @@
+//! Whether quorate can repair the fault that the polls show. A poll cannot tell, so a read-only check
+//! runs in the background, and asks the planner.
+
+use std::time::Duration;
+
+use crate::{
+    event::{Ended, Intent},
+    logic::{
+        findings::Fix,
+        run_view::{Repair, RunView, cluster::MemberState},
+        training::exercise,
+    },
+    ui::screen::{Context, Effect, Job},
+};
+
+/// The pause before the same fault is checked again, in case the user has fixed a part of it.
+const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
+
+/// What a check has found out about the way back to a healthy cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Outlook {
+    /// The planner has a change that helps.
+    pub can_repair: bool,
+    /// Only a backup brings the data back.
+    pub needs_restore: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct State {
+    /// The members' states when the last check began.
+    fault: Vec<MemberState>,
+    /// `None` until the first check of `fault` has ended.
+    outlook: Option<Outlook>,
+    checked_at: Option<Duration>,
+    is_pending: bool,
+}
+
+impl Outlook {
+    #[must_use]
+    pub fn of(check: &RunView) -> Self {
+        let can_repair = check.repair() != Repair::Nothing;
+        Self { can_repair, needs_restore: check.fixes().contains(&Fix::Restore) }
+    }
+}
+
+fn fault(cx: &Context) -> Vec<MemberState> {
+    cx.cluster().members.iter().map(|member| member.state).collect()
+}
+
+/// An exercise knows its fault. After an `up` that has failed, another would end the same.
+fn needs_check(cx: &Context) -> bool {
+    let has_failed = matches!(cx.run.ended, Some(Ended::Refused | Ended::Incomplete));
+    cx.capabilities.rerun
+        && super::if_unhealthy(cx).is_some()
+        && cx.live.fault().is_none()
+        && !(has_failed && cx.run.has_intent(Intent::Up))
+}
+
+/// Starts a check if a poll shows a fault that has not been checked lately.
+pub(super) fn on_poll(cx: &mut Context, is_first_poll: bool) -> Option<Effect> {
+    let (fault, now, needs_check) = (fault(cx), cx.now, needs_check(cx));
+    let failed_check = is_first_poll && cx.run.has_intent(Intent::Check) && !cx.succeeded();
+    let known = failed_check.then(|| Outlook::of(&cx.run));
+    let state = &mut cx.live.outlook;
+    if state.is_pending {
+        return None;
+    }
+    if !needs_check {
+        *state = State::default();
+        return None;
+    }
+    if state.fault != fault {
+        *state = State { fault, outlook: known, checked_at: known.map(|_| now), is_pending: false };
+    }
+    state.is_pending = state.checked_at.is_none_or(|last| now >= last + RECHECK_INTERVAL);
+    state.is_pending.then_some(Effect::Job(Job::CheckRepair))
+}
+
+pub(crate) fn on_checked(cx: &mut Context, outlook: Outlook) {
+    let state = &mut cx.live.outlook;
+    (state.outlook, state.checked_at, state.is_pending) = (Some(outlook), Some(cx.now), false);
+}
+
+/// The outlook for the current fault; `None` if there is no fault, or while it is not known.
+#[must_use]
+pub fn current(cx: &Context) -> Option<Outlook> {
+    super::if_unhealthy(cx)?;
+    if let Some(attempt) = cx.live.fault() {
+        // The repair of a surprise would give it away, and so would the need for a backup.
+        let is_known = !attempt.hides_cause();
+        let repair =
+            attempt.exercise.repair().filter(|_| is_known || !attempt.record.id.is_surprise);
+        return Some(Outlook {
+            can_repair: repair == Some(exercise::Repair::Up),
+            needs_restore: repair == Some(exercise::Repair::Restore) && is_known,
+        });
+    }
+    cx.live.outlook.outlook.filter(|_| cx.live.outlook.fault == fault(cx))
+}
+
+/// Whether the outlook is still being worked out.
+#[must_use]
+pub fn is_pending(cx: &Context) -> bool {
+    cx.capabilities.refresh && needs_check(cx) && current(cx).is_none()
+}
+
+/// Whether this replays an older version, which offered a repair for any fault outside an exercise.
+#[must_use]
+pub fn offered_repair_unchecked(cx: &Context) -> bool {
+    cx.run.has_legacy_polls() && cx.live.fault().is_none()
+}

@@ -1,0 +1,136 @@
+//! The checklist of a shell that was opened to repair a member, or to do an exercise.
+
+use super::exercise::{self, ExerciseJob};
+use crate::{
+    cluster::MemberName,
+    event::state::NodeState,
+    logic::training::exercise::{Exercise, ExerciseStep, Repair},
+    ui::screen::{Context, Effect, Job},
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RepairShell {
+    node: MemberName,
+    /// The exercise on this node, unless it hides its cause. It stays after its end.
+    exercise: Option<&'static Exercise>,
+    /// How many of its steps pass before the first that fails; `None` if that is not known.
+    passed: Option<usize>,
+    probe_pending: bool,
+}
+
+/// A row of the checklist.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Check {
+    pub goal: &'static str,
+    /// `None` until it was checked.
+    pub passed: Option<bool>,
+    /// What is wrong, as a lower-case clause; can be empty.
+    pub problem: String,
+}
+
+impl RepairShell {
+    pub(crate) fn new(node: MemberName) -> Self {
+        Self { node, exercise: None, passed: None, probe_pending: false }
+    }
+}
+
+/// Runs the exercise's checks on the node, unless the last ones are still running.
+pub(crate) fn probe(cx: &mut Context) -> Option<Effect> {
+    let shell = cx.live.shell.as_mut().filter(|shell| !shell.probe_pending)?;
+    let attempt = cx.live.exercise.as_ref();
+    let attempt = attempt.filter(|a| !a.hides_cause() && a.record.nodes.contains(&shell.node))?;
+    (shell.exercise, shell.probe_pending) = (Some(attempt.exercise), true);
+    Some(Effect::Job(Job::Exercise(ExerciseJob::Check(attempt.clone(), shell.node.clone()))))
+}
+
+/// Returns false if the result is for a shell that has been closed.
+pub(super) fn on_probed(
+    cx: &mut Context,
+    exercise: &Exercise,
+    node: &MemberName,
+    passed: Option<usize>,
+) -> bool {
+    let shell = cx.live.shell.as_mut();
+    let Some(shell) = shell.filter(|shell| shell.node == *node && shell.exercise == Some(exercise))
+    else {
+        return false;
+    };
+    (shell.passed, shell.probe_pending) = (passed, false);
+    true
+}
+
+/// The tutorial that is done in this shell.
+#[must_use]
+pub fn tutorial(cx: &Context) -> Option<&'static Exercise> {
+    cx.live.shell.as_ref()?.exercise.filter(|exercise| !exercise.is_fault())
+}
+
+/// The guided repair for this shell's fault, once the user knows the cause.
+#[must_use]
+pub fn guided_repair(cx: &Context) -> Option<Repair> {
+    cx.live.shell.as_ref()?.exercise?.guided_repair()
+}
+
+/// The command that points etcdctl to a member that is up, if the shell's own does not answer.
+#[must_use]
+pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
+    let own = super::member(cx, cx.live.shell.as_ref()?.node.as_str())?;
+    let is_up = |node: &&NodeState| {
+        super::member(cx, node.plan.name.as_str()).is_some_and(super::MemberStatus::is_up)
+    };
+    let url = cx.run.nodes.iter().find(is_up)?.plan.address.client_url();
+    let is_needed = cx.practice() && tutorial(cx).is_none() && own.response.is_err();
+    is_needed.then(|| format!("export ETCDCTL_ENDPOINTS={url}  # a member that is up"))
+}
+
+/// The steps of a tutorial; or else those of a fault, and then the checks that every member has to pass.
+#[must_use]
+pub fn checklist(cx: &Context) -> Vec<Check> {
+    let Some(shell) = &cx.live.shell else { return Vec::new() };
+    let member = super::member(cx, shell.node.as_str());
+    let is_up = member.map(super::MemberStatus::is_up);
+    let is_repair = tutorial(cx).is_none();
+    // There are other ways to a member that serves, and each of them counts.
+    let passed = if is_repair && is_up == Some(true) { Some(usize::MAX) } else { shell.passed };
+    let steps = shell.exercise.iter().flat_map(|exercise| &exercise.steps);
+    let own = steps.enumerate().map(|(index, step)| Check {
+        goal: &step.goal,
+        passed: passed.filter(|passed| index <= *passed).map(|passed| index < passed),
+        problem: String::new(),
+    });
+    let answers = member.map(|member| member.response.is_ok());
+    let problem = member.and_then(|member| super::describe_problem(cx, member)).unwrap_or_default();
+    let (unanswered, isolated) =
+        if answers == Some(true) { (String::new(), problem) } else { (problem, String::new()) };
+    let common = [
+        Check { goal: "answers clients", passed: answers, problem: unanswered },
+        Check { goal: "is part of the quorum", passed: is_up, problem: isolated },
+    ];
+    own.chain(common.into_iter().filter(|_| is_repair)).collect()
+}
+
+/// The first step of the exercise that fails its check, with its index.
+#[must_use]
+pub fn open_step(cx: &Context) -> Option<(usize, &'static ExerciseStep)> {
+    let shell = cx.live.shell.as_ref().filter(|_| !is_done(cx))?;
+    let index = shell.passed?;
+    Some((index, shell.exercise?.steps.get(index)?))
+}
+
+/// Fills in the names and addresses for this shell.
+#[must_use]
+pub fn fill(cx: &Context, text: &str) -> Option<String> {
+    Some(exercise::fill(cx, &cx.live.shell.as_ref()?.node, text))
+}
+
+/// The command for the open step.
+#[must_use]
+pub fn next_command(cx: &Context) -> Option<String> {
+    fill(cx, open_step(cx)?.1.command.as_ref()?)
+}
+
+/// Whether the tutorial is done, or else whether the shell's member is up.
+#[must_use]
+pub fn is_done(cx: &Context) -> bool {
+    cx.live.shell.is_some() && checklist(cx).iter().all(|check| check.passed == Some(true))
+}

@@ -1,0 +1,60 @@
+//! A few minutes of the cluster's vital signs, taken from the polls.
+
+use std::collections::VecDeque;
+
+use crate::logic::status::{MemberStatus, Status};
+
+/// Five minutes of polls.
+pub const MAX_SAMPLES: usize = 100;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Vitals {
+    /// Oldest first.
+    samples: VecDeque<Sample>,
+}
+
+/// One poll. `None` is a value that could not be measured.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Sample {
+    pub ms: u64,
+    /// The slowest linearizable read.
+    pub read_us: Option<u64>,
+    /// Since the poll before.
+    pub writes_per_minute: Option<u64>,
+    /// The members that are up, and all members. While none serves, those that answer count as up,
+    /// as they do in the picture.
+    pub members: (usize, usize),
+    pub can_write: bool,
+    revision: Option<u64>,
+}
+
+impl Vitals {
+    pub fn add(&mut self, ms: u64, status: &Status) {
+        let up = || status.members.iter().filter(|member| MemberStatus::is_up(member));
+        let revision = up().filter_map(|member| member.readings.revision).max();
+        let rate = |last: &Sample| {
+            // A restore can lower the revision.
+            let writes = revision?.checked_sub(last.revision?)?;
+            writes.saturating_mul(60_000).checked_div(ms.checked_sub(last.ms)?)
+        };
+        let answering = || status.members.iter().filter(|member| member.response.is_ok()).count();
+        let up_count = Some(up().count()).filter(|serving| *serving > 0).unwrap_or_else(answering);
+        let sample = Sample {
+            ms,
+            read_us: up().filter_map(|member| member.readings.read_us).max(),
+            writes_per_minute: self.samples.back().and_then(rate),
+            members: (up_count, status.members.len()),
+            can_write: matches!(status.health(), super::Health::Healthy | super::Health::Degraded),
+            revision,
+        };
+        if self.samples.len() == MAX_SAMPLES {
+            self.samples.pop_front();
+        }
+        self.samples.push_back(sample);
+    }
+
+    #[must_use]
+    pub fn samples(&self) -> &VecDeque<Sample> {
+        &self.samples
+    }
+}

@@ -1,0 +1,77 @@
+//! The list of steps in the header's second row.
+
+use std::cmp::Ordering;
+
+use crate::{
+    event::{Ended, Step, StepOutcome, state::NodeState},
+    logic::run_view::changes::ChangeRow,
+    ui::screen::Context,
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StepStatus {
+    Done,
+    Current,
+    Pending,
+    Failed,
+}
+
+impl StepStatus {
+    /// The status of the step at `index`, if `current` is the index of the current one.
+    pub(crate) fn for_index(index: usize, current: usize) -> Self {
+        match index.cmp(&current) {
+            Ordering::Less => Self::Done,
+            Ordering::Equal => Self::Current,
+            Ordering::Greater => Self::Pending,
+        }
+    }
+}
+
+pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    let has_failed_step = cx.run.nodes.iter().any(NodeState::failed) && cx.run.ended.is_some();
+    if cx.run.changes.is_empty() || has_failed_step {
+        for_steps(cx, cx.step())
+    } else {
+        for_change(cx)
+    }
+}
+
+/// A change repeats the setup's steps for each member, so they would show no progress.
+fn for_change(cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    let titles = [Step::Preflight.title(), "Changes", Step::Verify.title()];
+    let is_changed = cx.run.changes.rows().iter().all(ChangeRow::is_finished);
+    let current = if cx.succeeded() { titles.len() } else { 1 + usize::from(is_changed) };
+    let status = |index| match StepStatus::for_index(index, current) {
+        StepStatus::Current if cx.run.ended.is_some() => StepStatus::Failed,
+        status => status,
+    };
+    titles.into_iter().enumerate().map(|(index, title)| (status(index), title)).collect()
+}
+
+/// The run's steps, with `current` marked.
+pub(crate) fn for_steps(cx: &Context, current: Option<Step>) -> Vec<(StepStatus, &'static str)> {
+    let steps = cx.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
+    steps.iter().map(|step| (status(cx, *step, current), step.title())).collect()
+}
+
+fn status(cx: &Context, step: Step, current: Option<Step>) -> StepStatus {
+    // A refused run never got past preflight.
+    if cx.run.ended == Some(Ended::Refused) {
+        return if step == Step::Preflight { StepStatus::Failed } else { StepStatus::Pending };
+    }
+    let is_failure = |outcome| matches!(outcome, StepOutcome::Failed | StepOutcome::Differs);
+    let stopped = cx.run.ended.is_some() && !cx.succeeded();
+    let failed = |step| cx.run.nodes.iter().any(|n| n.outcome(step).is_some_and(is_failure));
+    if failed(step) {
+        StepStatus::Failed
+    } else if current.is_none_or(|current| step < current) {
+        StepStatus::Done
+    } else if stopped && Step::BOOTSTRAP.into_iter().any(failed) {
+        // Members that were still waiting for their turn have not failed.
+        StepStatus::Pending
+    } else if current == Some(step) {
+        if stopped { StepStatus::Failed } else { StepStatus::Current }
+    } else {
+        StepStatus::Pending
+    }
+}

@@ -1,0 +1,85 @@
+//! The order of the wizard's pages, and moving between them.
+//!
+//! Pages with nothing to ask are skipped and shown as done. Going back never loses an answer.
+
+use super::breadcrumbs::StepStatus;
+use crate::ui::screen::{
+    Context, Effect, OpenedFrom, PageId,
+    answers::{
+        access, certificates, etcd,
+        nodes::{self, LoginResult},
+    },
+};
+
+/// The pages between Welcome and Review, in order, with their breadcrumb labels.
+pub(crate) const PAGES: &[(PageId, &str)] = &[
+    (PageId::Nodes, "Nodes"),
+    (PageId::Access, "Access"),
+    (PageId::Certificates, "Certificates"),
+    (PageId::Etcd, "etcd"),
+];
+
+/// Whether the current page belongs to the wizard, including its final review.
+pub(crate) fn is_open(cx: &Context) -> bool {
+    let in_review = cx.page == PageId::Review && cx.capabilities.back == Some(OpenedFrom::Pages);
+    in_review || page_index(cx.page).is_some()
+}
+
+/// The wizard skips pages that need no input.
+fn needs_input(cx: &Context, page: PageId) -> bool {
+    page != PageId::Access || access::has_prompts(cx)
+}
+
+/// The page's index in `PAGES`.
+pub(crate) fn page_index(page: PageId) -> Option<usize> {
+    PAGES.iter().position(|(p, _)| *p == page)
+}
+
+pub(crate) fn go_to(cx: &mut Context, page: PageId) -> Vec<Effect> {
+    cx.page = page;
+    if page == PageId::Access {
+        return access::open(cx);
+    }
+    // Logins are tried as soon as there are rows; rows already tried are skipped.
+    let mut effects = nodes::start_logins(cx);
+    if page == PageId::Certificates {
+        effects.extend(certificates::on_open(cx));
+    }
+    effects
+}
+
+/// Opens the next page with something to ask; after the last one, saves the cluster.
+pub(crate) fn go_forward(cx: &mut Context) -> Vec<Effect> {
+    let from = page_index(cx.page).map_or(0, |index| index + 1);
+    let mut after = PAGES.iter().skip(from).map(|(page, _)| *page);
+    match after.find(|page| needs_input(cx, *page)) {
+        Some(page) => go_to(cx, page),
+        None => etcd::save(cx),
+    }
+}
+
+/// Opens the previous page with something to ask, or Welcome if there is none.
+pub(crate) fn go_back(cx: &mut Context) -> Vec<Effect> {
+    let to = page_index(cx.page).unwrap_or_default();
+    let mut before = PAGES.iter().take(to).rev().map(|(page, _)| *page);
+    match before.find(|page| needs_input(cx, *page)) {
+        Some(PageId::Access) => return access::open(cx),
+        Some(page) => cx.page = page,
+        None => cx.page = PageId::Welcome,
+    }
+    Vec::new()
+}
+
+/// The wizard's steps and their status. Pages with nothing to ask count as done.
+pub(crate) fn breadcrumbs(cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    let after = [(PageId::Review, "Review"), (PageId::Run, "Run")];
+    let pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
+    let current = pages.iter().position(|(page, _)| *page == cx.page).unwrap_or_default();
+    // Whether the Access page needs input is unknown until one login has succeeded.
+    let any_logged_in = cx.nodes.logins.values().any(|t| matches!(t, LoginResult::LoggedIn { .. }));
+    let status = |index: usize, page: PageId| match StepStatus::for_index(index, current) {
+        StepStatus::Pending if any_logged_in && !needs_input(cx, page) => StepStatus::Done,
+        status => status,
+    };
+    pages.into_iter().enumerate().map(|(index, (page, name))| (status(index, page), name)).collect()
+}

@@ -1,0 +1,66 @@
+//! The operations that menus offer, and their labels.
+
+use super::Context;
+use crate::logic::{
+    script::quote,
+    steps::{Operation, OperationKind, request::Defragment},
+};
+
+pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact);
+
+/// The operations under *Make changes*, in menu order.
+#[must_use]
+pub fn menu(cx: &Context) -> Vec<Operation> {
+    let restart = Operation::Restart { before_ms: cx.timestamp().as_millisecond() };
+    let replace = cx.selected().map(|node| Operation::Replace(node.plan.name.clone()));
+    let defragment = Operation::Defragment(Defragment::KeepHistory);
+    [Operation::Apply, restart].into_iter().chain(replace).chain([defragment, COMPACT]).collect()
+}
+
+/// The title, and the operation's purpose or cost.
+#[must_use]
+pub fn label(operation: &Operation) -> (String, &'static str) {
+    let (title, description) = match operation {
+        Operation::Apply => ("Apply the cluster file", "after you have edited cluster.toml"),
+        Operation::Restart { .. } => ("Restart all members", "one at a time; writes continue"),
+        Operation::Replace(node) => {
+            return (format!("Replace {node}"), "once its new machine is up");
+        }
+        Operation::Recover => {
+            ("Continue with the newest data", "what only the lost members had is gone")
+        }
+        Operation::Restore(_) => ("Restore a backup", "later writes are lost"),
+        Operation::Defragment(Defragment::KeepHistory) => {
+            ("Defragment", "frees unused space, one member at a time")
+        }
+        Operation::Defragment(Defragment::Compact) => {
+            ("Compact and defragment", "discards old revisions to free space")
+        }
+        Operation::Reset { .. } => ("Reset the cluster", "confirm by typing the cluster's name"),
+    };
+    (title.to_owned(), description)
+}
+
+/// The command line that repeats this run's operation.
+#[must_use]
+pub fn command(cx: &Context) -> String {
+    let (operation, kind) = (&cx.request.operation, cx.run.operation_kind());
+    let file = operation.snapshot().map(|snapshot| snapshot.file.path.to_string_lossy());
+    // A replay has no request.
+    let subject = match kind {
+        OperationKind::Restore => {
+            Some(file.map_or("FILE".into(), |file| quote(&file).into_owned()))
+        }
+        OperationKind::Replace => {
+            Some(operation.replaced().map_or("NODE".into(), ToString::to_string))
+        }
+        _ => None,
+    };
+    let mut words = vec!["quorate".to_owned(), kind.subcommand().to_owned()];
+    words.extend(subject.into_iter().chain([cx.cluster_arg()]));
+    words.extend((*operation == COMPACT).then(|| "--compact".to_owned()));
+    if matches!(kind, OperationKind::Restore | OperationKind::Recover) {
+        words.extend(cx.request.consents.gone.iter().map(|name| format!("--gone {name}")));
+    }
+    words.join(" ")
+}

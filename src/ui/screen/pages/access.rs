@@ -1,0 +1,243 @@
+//! The page for SSH access: host keys, passwords and passphrases.
+
+pub(crate) mod status;
+pub(crate) mod view;
+
+use std::time::Duration;
+
+use ratatui::buffer::Buffer;
+use tui_input::InputRequest;
+
+use crate::{
+    event::words::number,
+    runtime::ssh::prompt::{PresentedHostKey, Prompt},
+    ui::screen::{
+        BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
+        answers::{
+            access::{
+                Focus, edit, is_typing_secret, leave, on_key_compared, on_user_edited, paste,
+                retry_failed, rows, secrets, unconfirmed_count,
+            },
+            nodes::{self, LoginResult},
+        },
+        input::{
+            form::{Form, LetterKeys},
+            keymap::Command,
+        },
+        widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    },
+};
+
+/// The Access page. Its state is in [`Context::access`].
+#[derive(Debug, Default)]
+pub struct Access;
+
+impl Page for Access {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let navigation = [
+            KeyHint::new(&[Command::Up, Command::Down], "row"),
+            KeyHint::new(&[Command::Next, Command::Previous], ""),
+        ];
+        if cx.access.form.editing() {
+            let mut key_hints = vec![KeyHint::new(&[Command::Enter], "keep")];
+            key_hints.extend(navigation);
+            key_hints.push(KeyHint::new(&[Command::Back], "undo"));
+            return key_hints;
+        }
+        if is_typing_secret(cx) {
+            let secret = cx.access.secrets.front();
+            let typed = secret.is_some_and(|s| !s.input.0.value().is_empty());
+            let passphrase = secret.is_some_and(|s| matches!(s.prompt, Prompt::Passphrase { .. }));
+            // A passphrase can be skipped, but a password is required.
+            let label = if typed { "continue" } else { "skip" };
+            let enter = (typed || passphrase).then(|| KeyHint::new(&[Command::Enter], label));
+            let mut key_hints = vec![enter.unwrap_or_else(|| KeyHint::new(&[Command::Enter], ""))];
+            key_hints.extend(navigation);
+            key_hints.push(KeyHint::new(&[Command::Back], if typed { "undo" } else { "back" }));
+            return key_hints;
+        }
+        let label = match &cx.access.focus {
+            Focus::Continue => Some("continue"),
+            Focus::Login => Some("edit"),
+            Focus::Secret => None,
+            Focus::Row(name) => key_to_compare(cx, name).map(|_| "compare"),
+        };
+        let enter = label.map(|label| KeyHint::new(&[Command::Enter], label));
+        let mut key_hints: Vec<_> = enter.into_iter().collect();
+        key_hints.extend(navigation);
+        key_hints.extend([
+            KeyHint::new(&[Command::Retry], "again"),
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Back], "back"),
+            KeyHint::new(&[Command::Quit], "quit"),
+        ]);
+        key_hints
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let access = &cx.access;
+        match &access.focus {
+            Focus::Secret => match access.secrets.front().map(|secret| &secret.prompt) {
+                Some(Prompt::Passphrase { .. }) => {
+                    "Kept in memory only. Leave it empty to try another way to log in.".to_owned()
+                }
+                _ => "Kept in memory only: never written to disk, logged or recorded.".to_owned(),
+            },
+            Focus::Login => status::login_status(cx),
+            Focus::Row(_) => status::selected_row(cx)
+                .map_or_else(String::new, |row| status::row_status(&row, cx)),
+            Focus::Continue => {
+                let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+                let count_logins = |predicate: fn(&LoginResult) -> bool| {
+                    members
+                        .iter()
+                        .filter(|(_, a)| cx.nodes.logins.get(a).is_some_and(predicate))
+                        .count()
+                };
+                let logged_in = count_logins(|login| matches!(login, LoginResult::LoggedIn { .. }));
+                let pending = count_logins(|login| *login == LoginResult::Pending);
+                match unconfirmed_count(cx) {
+                    0 if logged_in == members.len() => {
+                        format!(
+                            "Logged in to all {}, with root access. Nothing was changed.",
+                            number(logged_in)
+                        )
+                    }
+                    0 if pending > 0 => {
+                        format!(
+                            "Logged in to {logged_in} of {}. Trying {pending} more.",
+                            members.len()
+                        )
+                    }
+                    _ => format!(
+                        "Logged in to {logged_in} of {}. You will be asked about the rest before the run.",
+                        members.len()
+                    ),
+                }
+            }
+        }
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Up | Command::Previous => move_focus(cx, false),
+            Command::Down | Command::Next => move_focus(cx, true),
+            Command::Retry => return retry_failed(cx),
+            Command::Back if secrets::clear(cx) => {}
+            Command::Back => {
+                let mut effects = leave(cx);
+                effects.push(Effect::Open(Destination::Previous));
+                return effects;
+            }
+            Command::Quit | Command::Interrupt => {
+                let mut effects = leave(cx);
+                effects.push(Effect::Exit(Exit::Quit));
+                return effects;
+            }
+            Command::Enter => return on_enter(cx),
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        Some(draft::draw)
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "Is it the right key?".to_owned()
+    }
+
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        sidebar::paragraphs(writer, &view::key_help(), skip);
+    }
+
+    fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
+        Some(&mut cx.access.form).filter(|_| cx.access.focus == Focus::Login)
+    }
+
+    fn letter_keys(&self, cx: &Context) -> LetterKeys {
+        if cx.access.form.editing() || is_typing_secret(cx) {
+            LetterKeys::Type
+        } else if cx.access.focus == Focus::Login {
+            LetterKeys::StartTyping
+        } else {
+            LetterKeys::Command
+        }
+    }
+
+    fn type_in(&mut self, cx: &mut Context, request: InputRequest) {
+        if cx.access.form.editing() {
+            cx.access.form.edit(request);
+        } else {
+            edit(cx, request);
+        }
+    }
+
+    fn on_edit(&mut self, cx: &mut Context, _: usize, before: &str) -> Vec<Effect> {
+        on_user_edited(cx, before)
+    }
+
+    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+        paste(cx, text)
+    }
+
+    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        match kind {
+            DialogKind::HostKey(presented) => {
+                on_key_compared(cx, &presented, choice == Choice::Accept)
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn redraw_after(&self, cx: &Context) -> Option<Duration> {
+        status::redraw_after(cx)
+    }
+}
+
+fn on_enter(cx: &mut Context) -> Vec<Effect> {
+    let name = match &cx.access.focus {
+        Focus::Continue => {
+            let mut effects = leave(cx);
+            effects.push(Effect::Open(Destination::Next));
+            return effects;
+        }
+        Focus::Secret => return secrets::submit(cx),
+        Focus::Login => {
+            cx.access.form.begin();
+            return Vec::new();
+        }
+        Focus::Row(name) => name.clone(),
+    };
+    if let Some(presented) = key_to_compare(cx, &name).cloned() {
+        cx.dialogs.push_front(Dialog::host_key(presented));
+    }
+    Vec::new()
+}
+
+/// The row's host key, if there is something to compare.
+fn key_to_compare<'a>(cx: &'a Context, name: &str) -> Option<&'a PresentedHostKey> {
+    let row = rows(cx).into_iter().find(|row| row.name == name)?;
+    row.key.filter(|key| key.has_details()).map(|key| &key.presented)
+}
+
+/// Selects the next item if `forward`, otherwise the previous one.
+fn move_focus(cx: &mut Context, forward: bool) {
+    let mut items: Vec<_> = rows(cx).into_iter().map(|row| Focus::Row(row.name)).collect();
+    items.push(Focus::Login);
+    if !cx.access.secrets.is_empty() {
+        items.push(Focus::Secret);
+    }
+    items.push(Focus::Continue);
+    let current = items.iter().position(|item| *item == cx.access.focus).unwrap_or_default();
+    let next = if forward { current + 1 } else { current.saturating_sub(1) };
+    if let Some(item) = items.into_iter().nth(next) {
+        cx.access.focus = item;
+    }
+    cx.access.focus_moved = true;
+}

@@ -1,0 +1,88 @@
+//! The status line of the Access page.
+
+use std::time::Duration;
+
+use crate::{
+    runtime::ssh::prompt::HostKeyStatus,
+    ui::screen::{
+        Context, Overlay,
+        answers::{
+            access::{Focus, Row, is_refused, rows},
+            nodes::LoginResult,
+        },
+    },
+};
+
+pub(super) fn selected_row(cx: &Context) -> Option<Row<'_>> {
+    let Focus::Row(name) = &cx.access.focus else { return None };
+    rows(cx).into_iter().find(|row| row.name == *name)
+}
+
+const MINUTE: u64 = 60;
+const HOUR: u64 = 60 * MINUTE;
+
+fn format_age(age: Duration) -> String {
+    match age.as_secs() {
+        0 => "just now".to_owned(),
+        s @ 1..MINUTE => format!("{s} s ago"),
+        s @ MINUTE..HOUR => format!("{} min ago", s / MINUTE),
+        s => format!("{} h ago", s / HOUR),
+    }
+}
+
+/// The time until the key age in the status line changes; `None` if no age is shown.
+pub(super) fn redraw_after(cx: &Context) -> Option<Duration> {
+    let covered = cx.notice.is_some()
+        || !cx.dialogs.is_empty()
+        || cx.overlay.is_some_and(|overlay| overlay != Overlay::Why);
+    let age = key_age(&selected_row(cx).filter(|_| !covered)?, cx)?;
+    let unit = match age.as_secs() {
+        0..MINUTE => 1,
+        MINUTE..HOUR => MINUTE,
+        _ => HOUR,
+    };
+    let into_unit = Duration::new(age.as_secs() % unit, age.subsec_nanos());
+    Some(Duration::from_secs(unit).saturating_sub(into_unit))
+}
+
+/// How long ago the host showed its key; `None` if the status line does not mention it.
+fn key_age(row: &Row<'_>, cx: &Context) -> Option<Duration> {
+    let key = row.key.filter(|key| key.is_unconfirmed() && !key.differs())?;
+    Some(cx.now.saturating_sub(key.presented_at))
+}
+
+/// The status line for a machine's row.
+pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
+    let name = &row.name;
+    let failed = matches!(row.login, Some(LoginResult::Failed { .. }));
+    match row.key.map(|key| (key, &key.presented.status)) {
+        Some((key, _)) if key.differs() => {
+            format!("The key of {name} is not what you pasted. Nothing is sent to it.")
+        }
+        Some((key, _)) if key.is_unconfirmed() => {
+            let ago = format_age(key_age(row, cx).unwrap_or_default());
+            format!("{name} showed this key {ago}. Nothing secret has been sent to it.")
+        }
+        Some((_, HostKeyStatus::Changed { .. })) => {
+            format!("The key of {name} has CHANGED. Nothing is sent to it. Enter shows both.")
+        }
+        Some((_, HostKeyStatus::Revoked(_))) => format!("The key of {name} is revoked."),
+        _ if failed => format!("Cannot log in to {name}; its row shows why. r tries again."),
+        Some((_, HostKeyStatus::Known(location))) => {
+            format!("The key of {name} is known: {}.", cx.describe_location(location))
+        }
+        Some(_) => format!("You accepted the key of {name}. It is saved as ssh does it."),
+        None => format!("{name} has not shown its key yet."),
+    }
+}
+
+/// The status line for the SSH user field.
+pub(super) fn login_status(cx: &Context) -> String {
+    if cx.access.form.editing() {
+        "Enter tries it on all machines; Esc undoes it.".to_owned()
+    } else if is_refused(cx) {
+        "Login refused? Type another user, for all machines.".to_owned()
+    } else {
+        "One user for all machines. Left empty, ssh decides. Type to change it.".to_owned()
+    }
+}

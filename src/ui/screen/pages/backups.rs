@@ -1,0 +1,188 @@
+//! The Backups page: saves a backup, lists the existing ones, and rehearses or restores one.
+
+mod view;
+
+use ratatui::buffer::Buffer;
+
+use crate::{
+    logic::{
+        findings::Fix,
+        run_view::cluster::ClusterHealth,
+        steps::{
+            Operation,
+            backup::status::{BackupEntry, BackupStatus},
+        },
+        training::lesson,
+    },
+    ui::screen::{
+        Context, Destination, Effect, Exit, Job, Page, PageId,
+        backups::{self, BackupJob, BackupReport},
+        input::{key_hints::KeyHint, keymap::Command},
+        live::outlook,
+        widgets::{self, layout::Parts, row_writer::RowWriter, theme::Theme},
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Backups {
+    /// The selected backup; `None` selects *Back up now*. A new listing never changes it to another.
+    selected: Option<BackupEntry>,
+    action: BackupAction,
+    /// The cluster has lost its data, so the first listing selects the newest backup's restore.
+    suggests_restore: bool,
+    job: Option<RunningJob>,
+    /// The result of the last job.
+    result: Option<Result<String, String>>,
+}
+
+/// What Enter does with the selected backup.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum BackupAction {
+    #[default]
+    Rehearse,
+    Restore,
+}
+
+#[derive(Debug)]
+struct RunningJob {
+    label: &'static str,
+    /// The bytes transferred so far, and the total.
+    progress: Option<(u64, u64)>,
+}
+
+fn entries(cx: &Context) -> &[BackupEntry] {
+    backups::listing(cx).map_or(&[], |(status, _)| &status.backups)
+}
+
+/// Whether a backup is the way back: a check or the exercise says so, or no member is left to back up.
+fn needs_restore(cx: &Context) -> bool {
+    let cluster = cx.cluster();
+    outlook::current(cx).is_some_and(|outlook| outlook.needs_restore)
+        || cluster.health != ClusterHealth::Healthy && cx.run.fixes().contains(&Fix::Restore)
+        || cluster.health == ClusterHealth::NoQuorum && cluster.up() == 0
+}
+
+impl Backups {
+    pub(crate) fn on_progress(&mut self, bytes: u64, total: u64) {
+        if let Some(job) = &mut self.job {
+            job.progress = Some((bytes, total));
+        }
+    }
+
+    pub(crate) fn on_report(&mut self, cx: &mut Context, report: BackupReport) -> Vec<Effect> {
+        match report {
+            BackupReport::Listed { status, now_unix } => {
+                self.selected.take_if(|selected| !status.backups.contains(selected));
+                if std::mem::take(&mut self.suggests_restore) {
+                    self.suggest_restore(&status);
+                }
+                backups::on_listed(cx, status, now_unix);
+            }
+            BackupReport::Finished(result) => {
+                (self.job, self.result) = (None, Some(result));
+                return vec![Effect::Job(Job::Backup(BackupJob::List))];
+            }
+            BackupReport::Opened(snapshot) => {
+                return cx.start(Operation::Restore(snapshot));
+            }
+        }
+        Vec::new()
+    }
+
+    fn suggest_restore(&mut self, status: &BackupStatus) {
+        if let Some(newest) = status.last_good().or(status.backups.first()) {
+            (self.selected, self.action) = (Some(newest.clone()), BackupAction::Restore);
+        }
+    }
+
+    fn selected_index(&self, cx: &Context) -> Option<usize> {
+        entries(cx).iter().position(|entry| Some(entry) == self.selected.as_ref())
+    }
+
+    fn start_job(&mut self) -> Vec<Effect> {
+        let (label, job) = match (self.selected.clone(), self.action) {
+            (None, _) => ("Saving", BackupJob::Take),
+            (Some(entry), BackupAction::Rehearse) => ("Rehearsing", BackupJob::Rehearse(entry)),
+            (Some(entry), BackupAction::Restore) => ("Verifying", BackupJob::Open(entry)),
+        };
+        (self.job, self.result) = (Some(RunningJob { label, progress: None }), None);
+        vec![Effect::Job(Job::Backup(job))]
+    }
+}
+
+impl Page for Backups {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        let mut key_hints = Vec::new();
+        if self.job.is_none() {
+            let label = match (&self.selected, self.action) {
+                (None, _) => "back up",
+                (_, BackupAction::Rehearse) => "rehearse",
+                (_, BackupAction::Restore) => "see the plan",
+            };
+            key_hints.push(KeyHint::new(&[Command::Enter], label));
+            key_hints.push(KeyHint::arrows_up_down("choose"));
+            if self.selected.is_some() {
+                key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "action"));
+            }
+            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
+        key_hints
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        match (&self.selected, self.action) {
+            _ if self.job.is_some() => "This does not change the cluster.",
+            (None, _) => "Clients can keep writing during a backup.",
+            (_, BackupAction::Rehearse) => {
+                "Restores it into a scratch etcd on one node. The cluster is not touched."
+            }
+            (_, BackupAction::Restore) => "Shows what a restore would lose, and asks first.",
+        }
+        .to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        self.suggests_restore = false;
+        let index = self.selected_index(cx);
+        let entry = |index: usize| entries(cx).get(index).cloned();
+        match command {
+            Command::Up => self.selected = index.and_then(|index| entry(index.checked_sub(1)?)),
+            Command::Down => {
+                self.selected = entry(index.map_or(0, |index| index + 1)).or(self.selected.take());
+            }
+            Command::Left => self.action = BackupAction::Rehearse,
+            Command::Right => self.action = BackupAction::Restore,
+            Command::Enter => return self.start_job(),
+            Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        *self = Self { suggests_restore: needs_restore(cx), ..Self::default() };
+        if let Some((status, _)) = backups::listing(cx).filter(|_| self.suggests_restore) {
+            self.suggest_restore(status);
+        }
+        vec![Effect::Job(Job::Backup(BackupJob::List))]
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        lesson::backups().title.to_owned()
+    }
+
+    fn draw_sidebar(&self, _: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        widgets::lesson::sections(&lesson::backups(), theme, writer, true, skip);
+    }
+
+    fn wants_picture(&self) -> bool {
+        false
+    }
+}

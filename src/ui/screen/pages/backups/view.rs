@@ -1,0 +1,119 @@
+//! Draws the age of the last backup, the running job, and the list of backups.
+
+use ratatui::text::{Line, Span};
+
+use super::{BackupAction, Backups, RunningJob, entries};
+use crate::{
+    base::units::{self, age},
+    event::words::count,
+    logic::steps::backup::status::BackupEntry,
+    ui::screen::{
+        Context, backups,
+        widgets::{
+            buttons::choice,
+            cluster_overview,
+            panel::{FRAME_COLUMNS, Panel},
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
+    },
+};
+
+const NOTE_WIDTH: usize = 15;
+/// The columns of a row beside the place: pointer, age, size, note and buttons.
+const FIXED_WIDTH: usize = 2 + 10 + 9 + 2 + NOTE_WIDTH + 19;
+pub(super) fn draw(page: &Backups, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let listing = backups::listing(cx);
+    let headline = listing.map(|(status, now)| status.headline(now));
+    writer.wrapped(" ", " ", headline.as_deref().unwrap_or("Looking for backups."), theme.strong);
+    if let Some(warning) = listing.and_then(|(status, _)| status.warning()) {
+        writer.put(1, theme.warning());
+        writer.wrapped("   ", "   ", &warning, theme.plain);
+    }
+    let footer = footer(page, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
+    let rows = 3 + entries(cx).len() + footer.len();
+    let summary = listing.map(|_| count(entries(cx).len(), "backup")).unwrap_or_default();
+    let panel = Panel::new("Backups").summary(summary).active(true);
+    draw_list(page, cx, theme, footer, panel.around(theme, &mut writer, rows));
+    cluster_overview::draw(cx, theme, &mut writer);
+}
+
+fn draw_list(
+    page: &Backups,
+    cx: &Context,
+    theme: &Theme,
+    footer: Vec<Line<'_>>,
+    mut writer: RowWriter<'_>,
+) {
+    let entry = ("Back up now".to_owned(), "saves a verified snapshot on this computer".to_owned());
+    choice(&mut writer, theme, page.selected.is_none(), entry, 19);
+    writer.take(1);
+    if let Some((_, now)) = backups::listing(cx).filter(|_| !entries(cx).is_empty()) {
+        let widest = entries(cx).iter().map(|entry| text::width(entry.place())).max();
+        let place_width =
+            widest.unwrap_or_default().min(writer.width().saturating_sub(FIXED_WIDTH)).max(5);
+        writer.line(theme.muted(format!("  {:>8}  {:>7}  WHERE", "AGE", "SIZE")));
+        let selected = page.selected_index(cx).unwrap_or(0);
+        let visible = writer.visible(entries(cx).len(), selected, footer.len());
+        for entry in entries(cx).get(visible).into_iter().flatten() {
+            writer.line(row(page, entry, now, place_width, theme));
+        }
+    }
+    for line in footer {
+        writer.line(line);
+    }
+}
+
+/// The selected file's path, and the job or its result.
+fn footer(page: &Backups, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let path = page.selected.as_ref().map_or("", |entry| &entry.path);
+    let mut lines = vec![Line::from(theme.muted(text::fit_end(path, width)))];
+    lines.extend(page.job.as_ref().map(|job| job_line(job, theme)));
+    if let Some(result @ (Ok(message) | Err(message))) = &page.result {
+        let symbol = if result.is_ok() { theme.ok() } else { theme.error() };
+        let leads = std::iter::once(symbol).chain(std::iter::repeat(" ".into()));
+        let rows = leads.zip(text::wrap(message, width.saturating_sub(2), "", ""));
+        lines.extend(rows.map(|(lead, row)| Line::from(vec![lead, format!(" {row}").into()])));
+    }
+    lines
+}
+
+fn row(
+    page: &Backups,
+    entry: &BackupEntry,
+    now_unix: i64,
+    place_width: usize,
+    theme: &Theme,
+) -> Line<'static> {
+    let is_selected = page.selected.as_ref() == Some(entry);
+    let cells = format!(
+        "{:>8}  {:>7}  {}  ",
+        age(now_unix.saturating_sub(entry.taken_unix)),
+        units::bytes(entry.bytes),
+        text::pad_to_width(&text::fit_end(entry.place(), place_width), place_width),
+    );
+    let (note, note_style) =
+        entry.caveat().map_or((entry.occasion(), theme.dim), |caveat| (caveat, theme.warn));
+    let (pointer, style) = theme.pointer(is_selected);
+    let note = Span::styled(text::pad_to_width(note, NOTE_WIDTH), note_style);
+    let mut line = Line::from(vec![pointer, Span::styled(cells, style), note]);
+    let actions = [(BackupAction::Rehearse, "Rehearse"), (BackupAction::Restore, "Restore")];
+    for (action, title) in actions.into_iter().filter(|_| is_selected) {
+        line.push_span(if action == page.action {
+            Span::styled(format!("[{title}]"), theme.selected)
+        } else {
+            format!(" {title} ").into()
+        });
+    }
+    line
+}
+
+fn job_line(job: &RunningJob, theme: &Theme) -> Line<'static> {
+    let mut line = Line::from(vec![theme.running(), format!(" {}  ", job.label).into()]);
+    if let Some((bytes, total)) = job.progress {
+        line.extend(theme.progress_bar(bytes, total));
+        line.push_span(format!("  {}", text::bytes_of(bytes, Some(total))));
+    }
+    line
+}

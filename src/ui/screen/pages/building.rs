@@ -1,0 +1,167 @@
+//! The progress page for building practice machines, with an interactive quorum demo.
+
+pub(crate) mod view;
+
+use std::time::Duration;
+
+use ratatui::buffer::Buffer;
+
+use crate::ui::screen::{
+    BottomPane, Context, Effect, Exit, Page, StepStatus,
+    input::{key_hints::KeyHint, keymap::Command},
+    widgets::{layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
+};
+
+/// Progress of the build, and the example members to switch on and off meanwhile.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Building {
+    pub percent: u8,
+    /// The current task, as shown on screen.
+    pub task: String,
+    /// The value of `Context::now` when the build began.
+    pub started_at: Option<Duration>,
+    /// `None` while the build is running. An error can have several lines.
+    pub ended: Option<Result<(), String>>,
+    /// Which of the five example members are up.
+    pub members_up: [bool; 5],
+    /// The machines exist, and only have to be started.
+    pub exist: bool,
+}
+
+impl Default for Building {
+    fn default() -> Self {
+        Self {
+            percent: 0,
+            task: String::new(),
+            started_at: None,
+            ended: None,
+            members_up: [true; 5],
+            exist: false,
+        }
+    }
+}
+
+/// Explains whether the demo's members have a quorum.
+#[must_use]
+pub fn verdict(up: &[bool; 5]) -> &'static str {
+    match up.iter().filter(|up| **up).count() {
+        5 => "5 of 5 up: there is a quorum. Two can fail, and writes still succeed.",
+        4 => "4 of 5 up: there is a quorum. One more can fail, and writes still succeed.",
+        3 => "3 of 5 up: there is a quorum. Writes succeed. Lose one more member and they stop.",
+        0 => "All down: no reads, no writes. Your data is safe on the five disks.",
+        _ => "No quorum: writes stop. Your data is safe; switch members back on.",
+    }
+}
+
+impl Building {
+    /// Updates the progress. The percentage never goes down.
+    pub(crate) fn set_progress(&mut self, cx: &Context, percent: u8, task: String) {
+        self.started_at.get_or_insert(cx.now);
+        (self.percent, self.task) = (percent.max(self.percent), task);
+    }
+
+    pub(crate) fn on_finished(&mut self, result: Result<(), String>) {
+        if result.is_ok() {
+            self.percent = 100;
+        }
+        self.ended = Some(result);
+    }
+
+    /// The estimated time left, once there is enough progress to tell.
+    #[must_use]
+    pub fn time_left(&self, cx: &Context) -> Option<Duration> {
+        let elapsed = cx.now.checked_sub(self.started_at?)?;
+        let percent = u32::from(self.percent);
+        (self.ended.is_none() && (5..100).contains(&percent) && elapsed.as_secs() >= 3)
+            .then(|| elapsed * (100 - percent) / percent)
+    }
+}
+
+impl Page for Building {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        let members = &[
+            Command::Member(1),
+            Command::Member(2),
+            Command::Member(3),
+            Command::Member(4),
+            Command::Member(5),
+        ];
+        let mut key_hints = vec![KeyHint::new(members, "switch members")];
+        match &self.ended {
+            Some(Ok(())) => key_hints.insert(0, KeyHint::new(&[Command::Enter], "continue")),
+            Some(Err(_)) => {
+                key_hints = vec![
+                    KeyHint::new(&[Command::Enter], "back to the start"),
+                    KeyHint::new(&[Command::Back], "back"),
+                ];
+            }
+            None => {}
+        }
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
+        key_hints
+    }
+
+    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Member(number) => {
+                let index = usize::from(number).saturating_sub(1);
+                if let Some(up) = self.members_up.get_mut(index) {
+                    *up = !*up;
+                }
+                Vec::new()
+            }
+            Command::Enter if self.ended == Some(Ok(())) => {
+                vec![Effect::Exit(Exit::MenuChoice)]
+            }
+            Command::Enter | Command::Back => vec![Effect::Exit(Exit::Back)],
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
+            _ => Vec::new(),
+        }
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        match &self.ended {
+            Some(Ok(())) => "Ready. Press Enter when you are.",
+            Some(Err(_)) => "Nothing half-built is left behind.",
+            None if self.exist => "Starting the machines. Play while you wait; q cancels.",
+            None => "Building the machines. Play while you wait; q cancels.",
+        }
+        .to_owned()
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "Why five?".to_owned()
+    }
+
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        sidebar::paragraphs(writer, &sidebar::quorum_help(), skip);
+    }
+
+    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+        vec![(StepStatus::Done, "Welcome"), (StepStatus::Current, "Machines")]
+    }
+
+    fn wants_picture(&self) -> bool {
+        false
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        Some(overview::draw)
+    }
+}
+
+#[test]
+fn three_of_five_are_enough_and_two_are_not() {
+    let mut up = [true; 5];
+    for (off, quorum) in [(0, true), (1, true), (2, false), (3, false), (4, false)] {
+        if let Some(member) = up.get_mut(off) {
+            *member = false;
+        }
+        assert_eq!(verdict(&up).contains(": there is a quorum"), quorum, "{up:?}");
+    }
+}

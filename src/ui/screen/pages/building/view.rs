@@ -1,0 +1,77 @@
+//! Draws the progress bar, and the five members to switch on and off.
+
+use std::time::Duration;
+
+use ratatui::text::{Line, Span};
+
+use crate::ui::screen::{
+    Context,
+    pages::building::{Building, verdict},
+    widgets::{
+        layout::{split_left, split_right},
+        panel::{Emphasis, Panel},
+        row_writer::RowWriter,
+        sketch, text,
+        theme::Theme,
+    },
+};
+
+/// The size of a member's box, in columns and rows.
+const BOX_SIZE: (u16, usize) = (12, 3);
+/// The least width of the game beside its picture, in columns.
+const GAME_WIDTH: u16 = 78;
+
+pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    if let Some(Err(error)) = &page.ended {
+        let panel = Panel::new("The machines could not be built").symbol(theme.error());
+        let mut writer = panel.emphasis(Emphasis::Failed).fill(theme, &mut writer, 0);
+        return error.lines().for_each(|line| writer.wrapped("", "  ", line, theme.plain));
+    }
+    let title = format!("{} the machines", if page.exist { "Starting" } else { "Building" });
+    let panel =
+        Panel::new(title).summary(page.time_left(cx).map(format_estimate).unwrap_or_default());
+    let mut progress = panel.active(page.ended.is_none()).around(theme, &mut writer, 2);
+    let role = if page.ended.is_some() { theme.good } else { theme.busy };
+    let [done, rest] =
+        theme.bar(page.percent.into(), 100, progress.width().saturating_sub(6), role);
+    progress.line(Line::from(vec![done, rest, format!(" {:>4}%", page.percent).into()]));
+    progress.line(match page.ended {
+        Some(_) => Line::from(vec![theme.ok(), " the machines are up".into()]),
+        None => theme.muted(text::fit(&page.task, progress.width())).into(),
+    });
+    let (area, buf) = writer.take(writer.rows_left());
+    let picture_width = area.width.saturating_sub(GAME_WIDTH).min(area.width * 2 / 5);
+    let (game, picture) = split_right(area, if picture_width < 30 { 0 } else { picture_width });
+    draw_game(page, theme, &mut Panel::new("While you wait").draw(theme, game, buf));
+    sketch::draw_example(cx, theme, &page.members_up, picture, buf);
+}
+
+fn draw_game(page: &Building, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let gap = writer.rows_left().saturating_sub(BOX_SIZE.1 + 3) / 4;
+    writer.take(gap);
+    writer.paragraph("Press 1 to 5 to switch members off and on. When do writes still succeed?");
+    writer.take(gap);
+    let (mut rest, buf) = writer.take(BOX_SIZE.1);
+    let width = rest.width / 5;
+    for (number, is_up) in (1..).zip(page.members_up) {
+        let column;
+        (column, rest) = split_left(rest, width);
+        let (emphasis, state) = if is_up {
+            (Emphasis::Normal, Span::styled("● up", theme.good))
+        } else {
+            (Emphasis::Failed, Span::styled("✗ off", theme.bad))
+        };
+        let (area, _) = split_left(column, BOX_SIZE.0);
+        Panel::new(format!("{number}")).emphasis(emphasis).draw(theme, area, buf).line(state);
+    }
+    writer.take(gap);
+    writer.wrapped("", "", verdict(&page.members_up), theme.strong);
+}
+
+/// From 90 seconds on, minutes are precise enough.
+fn format_estimate(remaining: Duration) -> String {
+    match remaining.as_secs() {
+        s @ ..90 => format!("about {s} s"),
+        s => format!("about {} min", (s + 30) / 60),
+    }
+}

@@ -1,0 +1,607 @@
+//! Doing a step by hand: the command to type, a checklist and a shell on one screen.
+//!
+//! This page only holds the terminal emulator. The engine probes the node and diagnoses mistakes.
+
+mod keys;
+mod recording;
+mod repair;
+mod tutorial;
+pub(crate) mod view;
+
+use std::fmt;
+
+pub use self::keys::{encode_key, encode_paste};
+use ratatui::{buffer::Buffer, layout::Rect};
+
+use super::PageId;
+use crate::{
+    cluster::MemberName,
+    event::{
+        By, Finding, Hint, RunEvent, Step, TaskOutcome,
+        state::{Link, NodeState, TaskState, WatchState},
+        words::number,
+    },
+    logic::{
+        record::{Detail, Entry, guidance::Part},
+        run_view::guidance::Checklist,
+        training::{checklist::checklist_item, exercise::Repair},
+    },
+    ui::screen::{
+        Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
+        input::{key_hints::KeyHint, keymap::Command},
+        live::{RepairShell, exercise::help, repair_shell},
+        widgets::{
+            layout::{Extras, Parts, split_top},
+            lesson,
+            panel::Panel,
+            row_writer::RowWriter,
+            theme::Theme,
+        },
+    },
+};
+
+/// Rows of the page body in an 80×24 terminal.
+const BODY_ROWS: u16 = 19;
+/// Rows above the shell at 80×24: command, checklist, problems, and the shell's title line.
+const LESSON_ROWS: u16 = 9;
+
+/// Rows above an enlarged shell: the next task, and the shell's title line.
+const MIN_LESSON_ROWS: u16 = 2;
+
+/// The step being done by hand, and the shell for it.
+#[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
+pub struct ByHand {
+    /// `None` while the page is closed.
+    pub node: Option<MemberName>,
+    /// `None` in a shell for a repair.
+    pub step: Option<Step>,
+    /// The page that Enter and Esc return to.
+    pub return_to: PageId,
+    /// The shell has sent output.
+    pub has_output: bool,
+    /// Whether the shell has keyboard focus.
+    pub in_shell: bool,
+    /// How the shell ended, if it has.
+    pub ended: Option<String>,
+    /// The latest help given for the first open task.
+    pub hint: Option<Hint>,
+    /// The ID of the task that `hint` applies to.
+    pub hinted_task: Option<String>,
+    pub is_replay: bool,
+    pub is_enlarged: bool,
+    has_prompted: bool,
+    /// Set while the shell's screen goes into the log.
+    pub recording: Option<recording::Recording>,
+    pub shell: Emulator,
+}
+
+/// A terminal emulator: the only place where escape sequences from a node take effect.
+pub struct Emulator(vt100::Parser);
+
+impl Emulator {
+    #[must_use]
+    pub fn screen(&self) -> &vt100::Screen {
+        self.0.screen()
+    }
+}
+
+impl Default for Emulator {
+    fn default() -> Self {
+        Self(vt100::Parser::new(10, 77, 0))
+    }
+}
+
+impl fmt::Debug for Emulator {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Emulator(…)")
+    }
+}
+
+impl ByHand {
+    /// Rows above the shell.
+    fn lesson_rows(&self, cx: &Context) -> u16 {
+        match cx.window.1.saturating_sub(5) {
+            body if self.is_enlarged => MIN_LESSON_ROWS.min(body / 2),
+            body @ ..BODY_ROWS => body / 2,
+            body => LESSON_ROWS + (body - BODY_ROWS) / 3,
+        }
+    }
+
+    /// The shell's size in rows and columns. At least 2×2, because emulators cannot handle less.
+    fn shell_size(&self, cx: &Context) -> (u16, u16) {
+        let extras = Extras { sidebar: true, ..Extras::default() };
+        let body = Parts::new(Rect::new(0, 0, cx.window.0, cx.window.1), extras).body;
+        let shell = Panel::inner(split_top(body, self.lesson_rows(cx)).1);
+        (shell.height.max(2), shell.width.max(2))
+    }
+
+    /// Opens a shell on the node, and starts checking the step there.
+    pub(crate) fn open(&mut self, cx: &mut Context, node: MemberName, step: Step) -> Vec<Effect> {
+        self.open_shell(cx, node, Some(step))
+    }
+
+    /// Opens a shell on the selected node, with the checklist for getting its member back up.
+    pub(crate) fn open_repair(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let Some(node) = cx.selected().map(|node| node.plan.name.clone()) else {
+            return Vec::new();
+        };
+        cx.live.shell = Some(RepairShell::new(node.clone()));
+        self.open_shell(cx, node, None).into_iter().chain(repair_shell::probe(cx)).collect()
+    }
+
+    fn open_shell(
+        &mut self,
+        cx: &mut Context,
+        node: MemberName,
+        step: Option<Step>,
+    ) -> Vec<Effect> {
+        let from = std::mem::replace(&mut cx.page, PageId::ByHand);
+        cx.overlay = None;
+        cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
+        *self = Self { node: Some(node), step, return_to: from, in_shell: true, ..Self::default() };
+        let (rows, columns) = self.shell_size(cx);
+        self.shell = Emulator(vt100::Parser::new(rows, columns, 0));
+        let node = self.node.clone();
+        let shell = node.map(|node| Effect::OpenShell { node, rows, columns });
+        shell.into_iter().chain(self.watch(cx)).collect()
+    }
+
+    fn watch(&self, cx: &Context) -> Option<Effect> {
+        let (node, step) = (self.node.clone()?, self.step?);
+        let can_watch = cx.accepts_commands() && step != Step::Preflight;
+        can_watch.then(|| Effect::Send(RunCommand::Watch { nodes: vec![node], step }))
+    }
+
+    /// Resizes the shell along with the terminal.
+    pub(crate) fn resize(&mut self, cx: &mut Context) -> Vec<Effect> {
+        if cx.page != PageId::ByHand {
+            return Vec::new();
+        }
+        let (rows, columns) = self.shell_size(cx);
+        self.shell.0.screen_mut().set_size(rows, columns);
+        vec![Effect::ResizeShell { rows, columns }]
+    }
+
+    /// Shows output from the shell.
+    pub(crate) fn on_output(&mut self, bytes: &[u8]) {
+        self.has_output = true;
+        self.shell.0.process(bytes);
+    }
+
+    /// Types the first command of a repair, once the shell has printed its first prompt.
+    pub(crate) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
+        let screen = self.shell.screen();
+        let (row, column) = screen.cursor_position();
+        if self.has_prompted
+            || !screen.contents_between(row, 0, row, column).trim_end().ends_with('#')
+        {
+            return Vec::new();
+        }
+        self.has_prompted = true;
+        let command = repair_shell::redirect_etcdctl(cx);
+        command
+            .map(|command| Effect::ShellInput((command + "\r").into_bytes()))
+            .into_iter()
+            .collect()
+    }
+
+    /// Handles an event of the run. After quorate has run or undone the step, it is checked again.
+    pub(crate) fn on_event(&mut self, cx: &mut Context, event: &RunEvent) -> Vec<Effect> {
+        let is_this_node = |node: &MemberName| self.node.as_ref() == Some(node);
+        let recheck = match event {
+            RunEvent::StepUndone { node, .. }
+            | RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } => {
+                is_this_node(node)
+            }
+            // quorate has taken the step over, which ends the checks.
+            RunEvent::StepEnded { node, step, by: By::Quorate, .. } => {
+                let is_by_quorate = self.checklist(cx).is_some_and(|list| list.mode.is_none());
+                is_this_node(node) && self.step == Some(*step) && is_by_quorate
+            }
+            _ => false,
+        };
+        let first = self.open_task(cx).map(|t| t.plan.id.to_string());
+        if first != self.hinted_task {
+            (self.hint, self.hinted_task) = (None, first);
+        }
+        (recheck && cx.page == PageId::ByHand)
+            .then(|| self.watch(cx))
+            .flatten()
+            .into_iter()
+            .collect()
+    }
+
+    /// Sends input to the shell. Enter may have completed a task, so it triggers a check.
+    pub(crate) fn send_input(&self, cx: &Context, bytes: Vec<u8>) -> Vec<Effect> {
+        if bytes.is_empty() {
+            return Vec::new();
+        }
+        let submitted = bytes.contains(&b'\r') && self.watch_state(cx).is_some();
+        let recheck = submitted.then_some(Effect::Send(RunCommand::Recheck { delayed: true }));
+        std::iter::once(Effect::ShellInput(bytes)).chain(recheck).collect()
+    }
+
+    /// The node that the step is done on.
+    #[must_use]
+    pub fn node<'a>(&self, cx: &'a Context) -> Option<&'a NodeState> {
+        cx.run.node(self.node.as_ref()?)
+    }
+
+    /// The step's tasks on this node, in order.
+    #[must_use]
+    pub fn tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
+        let Some((node, step)) = self.node(cx).zip(self.step) else { return Vec::new() };
+        node.tasks.iter().filter(|task| cx.run.is_planned(&node.plan.name, step, task)).collect()
+    }
+
+    /// The tasks on the checklist: all but quorate's own bookkeeping.
+    #[must_use]
+    pub fn listed_tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
+        let is_listed = |task: &&TaskState| {
+            !self.is_automatic(cx, task) || checklist_item(&task.plan.id).is_some()
+        };
+        self.tasks(cx).into_iter().filter(is_listed).collect()
+    }
+
+    fn checklist<'a>(&self, cx: &'a Context) -> Option<&'a Checklist> {
+        cx.run.guidance.checklist(self.node.as_ref()?, self.step?)
+    }
+
+    fn is_automatic(&self, cx: &Context, task: &TaskState) -> bool {
+        self.checklist(cx).is_some_and(|checklist| checklist.is_automatic(&task.plan.id.name))
+    }
+
+    /// Whether the results of the checks describe the node as it is now.
+    fn is_current(&self, cx: &Context) -> bool {
+        let is_lost = self.node(cx).is_some_and(|node| matches!(node.link, Link::Lost(_)));
+        // Only a change that is done by hand checks its finished steps again.
+        let is_past =
+            !cx.run.changes.is_empty() && self.ended(cx) && self.watch_state(cx).is_none();
+        !is_lost && !is_past && self.checklist(cx).is_some_and(|checklist| checklist.is_checked)
+    }
+
+    /// The command for the first open task, if one line is enough.
+    #[must_use]
+    pub fn next_command<'a>(&self, cx: &'a Context) -> Option<&'a str> {
+        let task = self.open_task(cx).filter(|_| self.is_current(cx))?;
+        self.checklist(cx)?.command(&task.plan.id.name)
+    }
+
+    /// The script of the first open task, if it is the user's, and needs no file from this computer.
+    fn next_script(&self, cx: &Context) -> Option<String> {
+        let is_placeholder = |line: &str| line.starts_with('<') && line.ends_with("…>");
+        let task = self.open_task(cx).filter(|task| !self.is_automatic(cx, task))?;
+        let script = Some(&task.plan.change).filter(|_| self.is_current(cx))?;
+        // A subshell keeps `set -e` and `exit` from ending the user's shell.
+        (!script.lines().any(is_placeholder)).then(|| format!("(\n{script})"))
+    }
+
+    /// The first task still to do.
+    #[must_use]
+    pub fn open_task<'a>(&self, cx: &'a Context) -> Option<&'a TaskState> {
+        self.tasks(cx).into_iter().find(|task| !task.holds)
+    }
+
+    /// The state of the checks, while the step is being checked.
+    #[must_use]
+    pub fn watch_state<'a>(&self, cx: &'a Context) -> Option<&'a WatchState> {
+        let watch = self.node(cx)?.watch.as_ref()?;
+        (Some(watch.step) == self.step && cx.accepts_commands()).then_some(watch)
+    }
+
+    /// Whether the step has ended with all its tasks done, by hand or by quorate.
+    #[must_use]
+    pub fn done(&self, cx: &Context) -> bool {
+        let tasks = self.tasks(cx);
+        // Verify changes nothing, so it is done as soon as every check passes.
+        let finished = self.ended(cx) || self.step == Some(Step::Verify);
+        finished && self.is_current(cx) && !tasks.is_empty() && tasks.iter().all(|task| task.holds)
+            || repair_shell::is_done(cx)
+    }
+
+    /// Whether the step has succeeded or failed on this node. From then on, it is only checked.
+    fn ended(&self, cx: &Context) -> bool {
+        let Some((node, step)) = self.node(cx).zip(self.step) else { return false };
+        // The outcome may be from an earlier round.
+        let waits = |part: &Part| part.step == step && part.nodes.contains(&node.plan.name);
+        node.outcome(step).is_some() && !cx.run.guidance.part().is_some_and(waits)
+    }
+
+    /// The keys to press once the step is done.
+    #[must_use]
+    pub fn continue_hint(&self) -> &'static str {
+        match (self.in_shell, &self.return_to) {
+            (true, PageId::Cluster) => "Press F2, then Enter, to go back.",
+            (true, _) => "Press F2, then Enter, to continue.",
+            (false, PageId::Cluster) => "Press Enter to go back.",
+            (false, _) => "Press Enter to continue.",
+        }
+    }
+
+    /// How long the start of this member has been waiting for the others, such as `14 s`.
+    #[must_use]
+    pub fn start_wait_time<'a>(&self, cx: &'a Context) -> Option<&'a str> {
+        let mistakes =
+            self.watch_state(cx).and(self.node.as_ref()).map(|node| cx.run.mistakes(node))?;
+        mistakes.iter().find(|mistake| mistake.id() == "start-waits")?.value("duration")
+    }
+
+    /// The problems found, the latest from the shell's output first.
+    #[must_use]
+    pub fn problems<'a>(&self, cx: &'a Context) -> Vec<&'a Finding> {
+        let Some(node) = self.node(cx) else { return Vec::new() };
+        let findings = self.watch_state(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
+        let findings = findings.iter().filter(|f| f.id != "start-waits");
+        node.overheard.iter().rev().take(2).chain(findings).collect()
+    }
+
+    /// The members still to be started, if this one is waiting for them.
+    #[must_use]
+    pub fn unstarted_peers(&self, cx: &Context) -> Vec<MemberName> {
+        if self.start_wait_time(cx).is_none() {
+            return Vec::new();
+        }
+        if !cx.run.changes.is_empty() {
+            let part = cx.run.guidance.part().filter(|part| part.step == Step::Start);
+            let nodes = part.into_iter().flat_map(|part| &part.nodes);
+            return nodes.filter(|node| Some(*node) != self.node.as_ref()).cloned().collect();
+        }
+        let idle = |n: &&NodeState| {
+            Some(&n.plan.name) != self.node.as_ref()
+                && n.step != Some(Step::Start)
+                && !n.is_past(Step::Start)
+        };
+        cx.run.nodes.iter().filter(idle).map(|n| n.plan.name.clone()).collect()
+    }
+
+    fn can_undo(&self, cx: &Context) -> bool {
+        cx.running()
+            && !cx.run.was_running
+            && cx.run.changes.is_empty()
+            && self.step.is_some_and(Step::has_tasks)
+    }
+
+    /// Escalates from a hint to quorate doing the step. The last level is
+    /// unavailable once the step has ended, until it is undone or retried.
+    fn next_hint(&self, cx: &Context) -> Option<Hint> {
+        match self.hint {
+            None => Some(Hint::Hint),
+            Some(Hint::Hint | Hint::Line) => (!self.ended(cx)).then_some(Hint::Done),
+            Some(Hint::Done) => None,
+        }
+    }
+
+    /// Helps with the first open task. quorate runs Start and Verify on all nodes, because one
+    /// member alone never becomes ready.
+    fn hint(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let Some(task) = self.open_task(cx).map(|t| t.plan.id.clone()) else { return Vec::new() };
+        let (Some(node), Some(step)) = (self.node.clone(), self.step) else {
+            return Vec::new();
+        };
+        let Some(hint) = self.next_hint(cx) else { return Vec::new() };
+        (self.hint, self.hinted_task) = (Some(hint), Some(task.to_string()));
+        let mut effects =
+            vec![Effect::Send(RunCommand::RecordHint { node: node.clone(), task, hint })];
+        if hint == Hint::Done {
+            let all = cx.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
+            let needs_all_nodes = matches!(step, Step::Start | Step::Verify);
+            let nodes = if needs_all_nodes { all } else { vec![node] };
+            effects.push(Effect::Send(RunCommand::RunUntil { nodes, step }));
+        }
+        effects
+    }
+
+    /// The commands for the first open task.
+    fn command(&self, cx: &Context) -> Option<String> {
+        let line =
+            repair_shell::next_command(cx).or_else(|| self.next_command(cx).map(str::to_owned));
+        line.or_else(|| self.next_script(cx))
+    }
+
+    /// Types the commands, for the user to read and to run with Enter.
+    fn type_command(&mut self, cx: &Context) -> Vec<Effect> {
+        self.in_shell = true;
+        let Some(command) = self.command(cx) else { return Vec::new() };
+        let task = self.open_task(cx).map(|task| task.plan.id.clone());
+        let typed = self
+            .node
+            .clone()
+            .map(|node| Entry::new(RunEvent::Unknown, Detail::CommandTyped { node, task }));
+        let record = typed.map(|entry| Effect::Send(RunCommand::Record(vec![entry])));
+        // Readline garbles a paste that is taller than the terminal, so a script goes line by line.
+        std::iter::once(Effect::ShellInput(encode_paste(&command, false))).chain(record).collect()
+    }
+
+    fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let step = self.step;
+        cx.live.shell = None;
+        // Keep checking a start that waits for the others, so that it counts as done by the user.
+        // A change would not continue while it is checked.
+        let keeps_checking = self.start_wait_time(cx).is_some() && cx.run.changes.is_empty();
+        let unwatch =
+            (cx.accepts_commands() && !keeps_checking).then_some(Effect::Send(RunCommand::Unwatch));
+        let back = Effect::Open(Destination::BackTo { page: std::mem::take(self).return_to, step });
+        [Effect::CloseShell, back].into_iter().chain(unwatch).collect()
+    }
+}
+
+impl Page for ByHand {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let type_command = (self.has_output
+            && self.ended.is_none()
+            && !self.done(cx)
+            && self.command(cx).is_some())
+        .then(|| KeyHint::new(&[Command::TypeCommand], "type next command"));
+        let resize =
+            KeyHint::new(&[Command::Enlarge], if self.is_enlarged { "shrink" } else { "enlarge" });
+        if self.in_shell {
+            let leave = KeyHint::new(&[Command::Focus], "leave the shell");
+            return std::iter::once(leave).chain(type_command).chain([resize]).collect();
+        }
+        let unstarted = self.unstarted_peers(cx);
+        let label = match unstarted.len() {
+            0 if self.done(cx) && self.return_to != PageId::Cluster => "continue".to_owned(),
+            0 => "back".to_owned(),
+            n => format!("start the other {}", number(n)),
+        };
+        let mut key_hints =
+            vec![KeyHint::new(&[Command::Enter], label), KeyHint::new(&[Command::Focus], "shell")];
+        if self.watch_state(cx).is_some()
+            && self.open_task(cx).is_some()
+            && let Some(hint) = self.next_hint(cx)
+        {
+            let label = if hint == Hint::Done { "do it for you" } else { "hint" };
+            key_hints.push(KeyHint::new(&[Command::Hint], label));
+        }
+        let help = help::next_label(cx).filter(|_| cx.live.shell.is_some());
+        key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
+        if repair_shell::guided_repair(cx).is_some() && !self.done(cx) {
+            key_hints.push(KeyHint::new(&[Command::Guided], "step by step"));
+        }
+        key_hints.extend(type_command);
+        if !self.tasks(cx).is_empty() {
+            key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
+            if self.can_undo(cx) {
+                key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
+            }
+            key_hints.push(KeyHint::new(&[Command::Script], "commands"));
+        }
+        if self.watch_state(cx).is_some() {
+            key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
+        }
+        if self.can_record(cx) {
+            let label = if self.recording.is_some() { "stop recording" } else { "record" };
+            key_hints.push(KeyHint::new(&[Command::RecordShell], label));
+        }
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        key_hints.push(resize);
+        key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        key_hints.push(KeyHint::new(&[Command::Quit], "stop"));
+        key_hints
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Focus => self.in_shell = !self.in_shell,
+            Command::Guided => {
+                let next = match repair_shell::guided_repair(cx) {
+                    Some(Repair::Restore) => Effect::Open(Destination::Page(PageId::Backups)),
+                    _ => Effect::Exit(Exit::Repair),
+                };
+                return self.leave(cx).into_iter().chain([next]).collect();
+            }
+            Command::Enlarge => {
+                self.is_enlarged = !self.is_enlarged;
+                return self.resize(cx);
+            }
+            Command::RecordShell => return self.toggle_recording(),
+            Command::TypeCommand => {
+                return self
+                    .type_command(cx)
+                    .into_iter()
+                    .chain(help::on_command_typed(cx))
+                    .collect();
+            }
+            Command::Enter if !self.unstarted_peers(cx).is_empty() => {
+                let nodes = self.unstarted_peers(cx);
+                return vec![Effect::Send(RunCommand::RunUntil { nodes, step: Step::Start })];
+            }
+            Command::Enter | Command::Back => return self.leave(cx),
+            Command::Hint if cx.live.shell.is_some() => {
+                return help::give(cx).into_iter().chain(repair_shell::probe(cx)).collect();
+            }
+            Command::Hint => return self.hint(cx),
+            Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
+            Command::Undo => {
+                if let Some(step) = self.step.filter(|_| self.can_undo(cx)) {
+                    let undo = Dialog::undo(cx.node, step);
+                    cx.dialogs.push_front(undo);
+                }
+            }
+            Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let name = self.node.as_ref().map(ToString::to_string).unwrap_or_default();
+        if let Some(reason) = &self.ended {
+            return format!("The shell on {name} {reason}. Press F2, then Enter, to go back.");
+        }
+        if cx.live.shell.is_some() {
+            return repair::status_line(cx, &name);
+        }
+        if self.node(cx).is_some_and(|n| n.undoing.is_some()) {
+            return format!("Undoing it on {name}. The log shows each change.");
+        }
+        let tasks = self.listed_tasks(cx);
+        let done = tasks.iter().filter(|t| t.holds).count();
+        if self.done(cx) {
+            let by_user =
+                self.node(cx).zip(self.step).is_some_and(|(n, step)| n.by_hand.contains(&step));
+            let by_user = if by_user { " by you" } else { "" };
+            return format!("Done on {name}{by_user}. {}", self.continue_hint());
+        }
+        let Some(watch) = self.watch_state(cx) else {
+            let title = self.step.map_or("", Step::title);
+            return match self.step {
+                _ if !self.has_output => format!("Opening a shell on {name}."),
+                _ if !cx.accepts_commands() => {
+                    format!("Your own shell on {name}. The run has ended.")
+                }
+                Some(step) if !step.has_hands() => {
+                    format!("Your own shell on {name}. {title} only checks; it changes nothing.")
+                }
+                _ => format!("Your own shell on {name}. quorate runs {title} there."),
+            };
+        };
+        match watch.looked_ms.filter(|_| self.is_current(cx)) {
+            None => format!("Checking {name}, now and every 2 s."),
+            Some(_) => format!("{done} of {} done on {name}. Checked every 2 s.", tasks.len()),
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, parts, buf);
+    }
+
+    fn sidebar_title(&self, cx: &Context) -> String {
+        let shell = if repair_shell::tutorial(cx).is_some() { "This exercise" } else { "Shell" };
+        self.step.map_or(shell, Step::title).to_owned()
+    }
+
+    fn draw_sidebar(
+        &self,
+        cx: &Context,
+        theme: &Theme,
+        writer: &mut RowWriter<'_>,
+        mut skip: usize,
+    ) {
+        if let Some(exercise) = repair_shell::tutorial(cx) {
+            return tutorial::draw_sidebar(exercise, cx, theme, writer, skip);
+        }
+        if cx.lesson.is_none() {
+            view::draw_sidebar(self, cx, theme, writer, &mut skip);
+        }
+        lesson::draw(cx, self.lesson(cx), theme, writer, false, skip);
+    }
+
+    fn lesson(&self, cx: &Context) -> Option<Step> {
+        self.step
+            .or_else(|| cx.step())
+            .or(Some(Step::Verify))
+            .filter(|_| repair_shell::tutorial(cx).is_none())
+    }
+}
+
+/// Records a mistake found in the shell's output: through the engine, or locally after the run.
+pub(crate) fn on_shell_finding(cx: &mut Context, finding: Finding) -> Vec<Effect> {
+    if cx.running() {
+        return vec![Effect::Send(RunCommand::RecordShellFinding(finding))];
+    }
+    let ms = cx.run.ms;
+    cx.run.state.apply(ms, &RunEvent::Overheard { finding });
+    Vec::new()
+}

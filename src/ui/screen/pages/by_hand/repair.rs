@@ -1,0 +1,55 @@
+//! Draws the checklist above a shell that was opened to repair a member.
+
+use ratatui::text::{Line, Span};
+
+use super::{ByHand, view::GOAL_WIDTH};
+use crate::ui::screen::{
+    Context,
+    live::{self, exercise::help, repair_shell},
+    widgets::{row_writer::RowWriter, text, theme::Theme},
+};
+
+pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let checklist = repair_shell::checklist(cx);
+    let cells = writer.width();
+    let headline = live::status(cx).map(|status| text::wrap(&status.headline(), cells, "", ""));
+    let help = help::for_fault(cx).map(|help| text::wrap(&help, cells, "", "")).unwrap_or_default();
+    let command = repair_shell::next_command(cx).map(|command| text::wrap_command(&command, cells));
+    let guided = "Press F2, then g: guided mode shows each command, on the right node.";
+    let command =
+        command.or(repair_shell::guided_repair(cx).map(|_| text::wrap(guided, cells, "", "")));
+    let advice = help.into_iter().map(|row| Line::styled(row, theme.warn));
+    let advice: Vec<_> = advice
+        .chain(command.into_iter().flatten().map(|row| Line::styled(row, theme.busy)))
+        .collect();
+    // In a small window, the checklist matters more.
+    if writer.rows_left() > checklist.len() + advice.len().max(2) {
+        for line in headline.into_iter().flatten() {
+            writer.line(Span::styled(line, theme.strong));
+        }
+    }
+    for check in checklist {
+        let symbol = match check.passed {
+            Some(true) => theme.ok(),
+            Some(false) => theme.error(),
+            None => "·".into(),
+        };
+        let row = format!(" {} {}", text::pad_to_width(check.goal, GOAL_WIDTH), check.problem);
+        writer.line(Line::from(vec![symbol, row.into()]));
+    }
+    if page.done(cx) {
+        writer.line(Span::styled(format!("All done. {}", page.continue_hint()), theme.strong));
+    } else {
+        writer.lines(advice);
+    }
+}
+
+pub(super) fn status_line(cx: &Context, node: &str) -> String {
+    let has_help = help::next(cx).is_some();
+    match (&cx.live.last_result, repair_shell::is_done(cx)) {
+        (Some(repair), true) => repair.clone(),
+        (None, true) => format!("{node} is up."),
+        _ if has_help => format!("Checking {node} every 3 s. For help, press F2, then h."),
+        _ => format!("Checking {node} every 3 s."),
+    }
+}

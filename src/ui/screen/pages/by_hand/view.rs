@@ -1,0 +1,336 @@
+//! Draws the command to type, the checklist, the problems found, and the shell below.
+
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    style::Style,
+    text::{Line, Span},
+    widgets::Widget,
+};
+use tui_term::widget::{Cursor, PseudoTerminal};
+
+use crate::{
+    event::{
+        Hint, Step,
+        state::{NodeState, TaskState},
+    },
+    logic::training::{checklist::checklist_item, lesson::Block},
+    ui::screen::{
+        Context,
+        live::repair_shell,
+        pages::by_hand::ByHand,
+        widgets::{
+            header::cells,
+            layout::{Parts, split_top},
+            lesson,
+            panel::{FRAME_ROWS, Panel},
+            prose,
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
+    },
+};
+
+/// Width of a checklist item, in cells.
+pub(super) const GOAL_WIDTH: usize = 24;
+/// Maximum height of a step's note, in lines.
+const NOTE_LINES: usize = 2;
+const COMMAND_LABEL: &str = "Type:  ";
+/// The least that stays visible of the shell while a long command or correction is shown, in rows.
+const MIN_SHELL_ROWS: u16 = 4;
+/// Shown in place of the shell in a replay.
+const NOT_RECORDED: &str = "This shell was not recorded.";
+
+pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    let (usual, shell_rows) = (page.lesson_rows(cx) + 1, page.shell.screen().size().0);
+    // An editor needs all its rows.
+    let is_fixed = page.is_enlarged || page.shell.screen().alternate_screen();
+    let tallest = usual + if is_fixed { 0 } else { shell_rows.saturating_sub(MIN_SHELL_ROWS) };
+    let room = Panel::inner(split_top(parts.body, tallest).0);
+    let lines = page.step.map(|step| step_lines(page, cx, theme, step, room));
+    let wanted = lines.as_ref().map_or(0, |lines| cells(lines.len()) + FRAME_ROWS);
+    let (above, below) = split_top(parts.body, wanted.clamp(usual, tallest));
+    if let Some(exercise) = repair_shell::tutorial(cx) {
+        super::tutorial::draw(page, exercise, cx, theme, above, buf);
+    } else {
+        let title = page.step.map_or("Repair", Step::title);
+        let panel = Panel::new(title).subtitle("by hand").active(!page.in_shell);
+        let mut writer = panel.draw(theme, above, buf);
+        match lines {
+            Some(lines) => writer.lines(lines),
+            None => super::repair::draw(page, cx, theme, &mut writer),
+        }
+        writer.overflow_hint(theme.muted("  … F2, then v: more"));
+    }
+    let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
+    let focus_hint = match (page.is_replay, page.in_shell) {
+        (true, _) => "",
+        (false, true) => "you are typing in this shell · F2 leaves it",
+        (false, false) => "F2: type in this shell",
+    };
+    let panel = Panel::new(format!("root@{node}")).summary(focus_hint).joined(true);
+    let panel = if page.recording.is_some() { panel.subtitle("recording") } else { panel };
+    let mut writer = panel.active(page.in_shell).draw(theme, below, buf);
+    if !page.has_output && page.ended.is_none() {
+        return writer.paragraph(if page.is_replay { NOT_RECORDED } else { "…" });
+    }
+    let cursor =
+        Cursor::default().style(theme.plain).visibility(page.in_shell && page.ended.is_none());
+    let (area, buf) = writer.take(writer.rows_left());
+    let mut whole = Buffer::empty(Rect { y: 0, height: shell_rows, ..area });
+    PseudoTerminal::new(page.shell.screen()).cursor(cursor).render(whole.area, &mut whole);
+    // Resizing the shell for each command would garble it, so its top rows are cropped instead.
+    let cropped = (page.shell.screen().cursor_position().0 + 1).saturating_sub(area.height);
+    for position in area.positions() {
+        let source = whole.cell((position.x, position.y - area.y + cropped));
+        if let Some((cell, source)) = buf.cell_mut(position).zip(source) {
+            cell.clone_from(source);
+        }
+    }
+}
+
+/// The command to type and the checklist, followed by a hint, the problems, or a note. If they do
+/// not fit into `room`, the command and its own row matter most.
+fn step_lines(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    step: Step,
+    room: Rect,
+) -> Vec<Line<'static>> {
+    let (width, height) = (usize::from(room.width), usize::from(room.height));
+    let tasks = page.listed_tasks(cx);
+    let row = |task: &&TaskState| checklist_row(page, cx, task, theme);
+    let open: Vec<_> = tasks.iter().filter(|task| !task.holds).map(row).collect();
+    // A rejoin configures and starts a member as a setup does.
+    let is_restoring = lesson::is_rebuild(cx) && step == Step::Configure;
+    let lesson = if is_restoring { lesson::current(cx, step) } else { lesson::of(cx, step) };
+    let footer = footer_lines(page, cx, theme, &lesson.by_hand, width.saturating_sub(2));
+    if page.is_enlarged {
+        return open.into_iter().chain(footer).take(1).collect();
+    }
+    let mut lines = command_lines(page, cx, theme, width);
+    let available = height.saturating_sub(lines.len() + footer.len()).max(1);
+    let done = tasks.len() - open.len();
+    if tasks.len() <= available {
+        lines.extend(tasks.iter().map(row));
+    } else {
+        let count = Line::from(vec![theme.ok(), format!(" {done} of {} done", tasks.len()).into()]);
+        let count = (done > 0 && page.is_current(cx) && (available > 1 || open.is_empty()))
+            .then_some(count);
+        lines.extend(count.into_iter().chain(open).take(available));
+    }
+    if lines.len() + footer.len() + 1 < usize::from(page.lesson_rows(cx)) {
+        lines.push(Line::default());
+    }
+    lines.extend(footer);
+    lines
+}
+
+/// The complete command for the first open task, or what happens instead.
+fn command_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let code = |line: String| Span::styled(line, theme.accent);
+    let message = match (page.next_command(cx), page.open_task(cx)) {
+        (Some(command), _) if text::width(command) + COMMAND_LABEL.len() <= width => {
+            return vec![Line::from(vec![theme.muted(COMMAND_LABEL), code(command.to_owned())])];
+        }
+        (Some(command), _) => {
+            let lines = text::wrap_command(command, width).into_iter().map(code);
+            let label = theme.muted("Type these lines, or press F3:");
+            return std::iter::once(label).chain(lines).map(Line::from).collect();
+        }
+        _ if !page.is_current(cx) => "Checking the node.".to_owned(),
+        (None, Some(task)) if page.is_automatic(cx, task) => {
+            format!("quorate: {}", task.plan.title)
+        }
+        (None, Some(_))
+            if page.next_script(cx).is_some()
+                && page.checklist(cx).is_some_and(|list| list.mode.is_some()) =>
+        {
+            "The next task needs a script. F3 types it; F2, then x, shows it.".to_owned()
+        }
+        (None, Some(task)) => format!("Next: {}", task.plan.title),
+        (None, None) => "Nothing to type.".to_owned(),
+    };
+    vec![theme.muted(message).into()]
+}
+
+/// A row of the checklist: the goal, and what the last check found.
+fn checklist_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Line<'static> {
+    let item = checklist_item(&task.plan.id);
+    let goal = item.as_ref().map_or(task.plan.title.as_str(), |t| t.goal);
+    let message = task.says.first().cloned().unwrap_or_default();
+    let wait_time = page.start_wait_time(cx).filter(|_| task.plan.id.step == Step::Start);
+    let (symbol, text) = match (wait_time, task.plan.id.name.as_str()) {
+        _ if !page.is_current(cx) => ("·".into(), "not checked yet".to_owned()),
+        (Some(since), "started") if task.holds => {
+            (theme.running(), format!("activating {since}. Not stuck: waiting for the others"))
+        }
+        (_, "ready")
+            if task.plan.id.step == Step::Start && !task.holds && cx.run.changes.is_empty() =>
+        {
+            let nodes = &cx.run.nodes;
+            let up = |n: &NodeState| {
+                n.up() || wait_time.is_some() && Some(&n.plan.name) == page.node.as_ref()
+            };
+            let count = nodes.iter().filter(|n| up(n)).count();
+            let dots: Vec<_> = nodes.iter().map(|n| if up(n) { "●" } else { "○" }).collect();
+            let text = format!("{count} of {} up, {} needed", nodes.len(), cx.run.quorum());
+            ("·".into(), format!("{text}      quorum {}", dots.join(" ")))
+        }
+        _ if task.holds => (theme.ok(), item.map_or("", |t| t.check).to_owned()),
+        _ if task.running => (theme.running(), "running".to_owned()),
+        _ if page.is_automatic(cx, task) => ("·".into(), "quorate does this".to_owned()),
+        _ => (theme.error(), message),
+    };
+    let style = if task.holds || !page.is_current(cx) { theme.dim } else { theme.plain };
+    let goal = format!(" {} ", text::pad_to_width(goal, GOAL_WIDTH));
+    Line::from(vec![symbol, goal.into(), Span::styled(text, style)])
+}
+
+/// The lines below the checklist.
+fn footer_lines(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    lesson: &[Block<'_>],
+    cells: usize,
+) -> Vec<Line<'static>> {
+    let lines = |text: &str, style: Style| -> Vec<Line<'static>> {
+        let wrapped = text::wrap(text, cells, "", "").into_iter();
+        wrapped.map(|line| Line::from(vec!["  ".into(), Span::styled(line, style)])).collect()
+    };
+    if page.done(cx) {
+        return lines(&format!("All done. {}", page.continue_hint()), theme.strong);
+    }
+    let open = page.open_task(cx).filter(|_| page.is_current(cx));
+    match (page.hint, open.and_then(|task| checklist_item(&task.plan.id))) {
+        (Some(Hint::Done), _) => {
+            return lines("quorate is doing it. Watch the checklist.", theme.warn);
+        }
+        (Some(_), Some(item)) => return lines(&format!("Hint: {}", item.hint), theme.warn),
+        _ => {}
+    }
+    let problems = page.problems(cx);
+    if !problems.is_empty() {
+        // Leave out this node's name: it is in the title line below.
+        let node_suffix = page.node.as_ref().map(|n| format!(" on {n}")).unwrap_or_default();
+        let rendered = problems.iter().take(3).enumerate().flat_map(|(index, finding)| {
+            let message = finding.says.replacen(&node_suffix, "", 1);
+            // The remedy of the first problem is complete. `v` shows the others.
+            let message = if index == 0 {
+                format!("{message} {}", finding.remedy)
+            } else {
+                text::fit(&message, cells)
+            };
+            let mut rendered = lines(&message, Style::new());
+            if let Some(lead) = rendered.first_mut().and_then(|line| line.spans.first_mut()) {
+                *lead = Span::styled("! ", theme.warn);
+            }
+            rendered
+        });
+        return rendered.collect();
+    }
+    // A probe that has more to say than its row shows, such as a wrong line and the right one.
+    let row_width = cells.saturating_sub(GOAL_WIDTH + 1);
+    let is_cut = |says: &&Vec<String>| {
+        says.len() == 2 || says.first().is_some_and(|line| text::width(line) > row_width)
+    };
+    if let Some(says) = open.map(|task| &task.says).filter(is_cut) {
+        let wrapped = says.iter().take(2).flat_map(|line| text::wrap_code(line, cells));
+        return wrapped.map(|line| Line::styled(format!("  {line}"), theme.warn)).collect();
+    }
+    let note = lesson.iter().find_map(|block| match block {
+        Block::Text(note) => Some(*note),
+        Block::Code(_) => None,
+    });
+    let note = note.unwrap_or_default().replace('\n', " ");
+    lines(&text::fit(&note, cells * NOTE_LINES), Style::new())
+}
+
+/// The sidebar: the problems in full, and how to get help.
+pub(super) fn draw_sidebar(
+    page: &ByHand,
+    cx: &Context,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    skip: &mut usize,
+) {
+    let available = writer.width();
+    let mut paragraph = |text: &str, style: Style| {
+        for line in text::wrap(text, available, "", "") {
+            prose::line(writer, Line::from(Span::styled(line, style)), skip);
+        }
+    };
+    for finding in page.problems(cx) {
+        paragraph(&finding.says, theme.strong);
+        paragraph(&format!("{} {}", finding.cause, finding.remedy), Style::new());
+        paragraph(" ", Style::new());
+    }
+    let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
+    paragraph(
+        "Stuck? h gives you a hint, then does the step for you. The report notes the \
+         hints you used. That is fine.",
+        Style::new(),
+    );
+    paragraph(" ", Style::new());
+    paragraph("To work in a terminal of your own:", Style::new());
+    paragraph(&format!("quorate shell {node}"), theme.strong);
+    paragraph(" ", Style::new());
+}
+/// Lists each check as it was run, with its output.
+pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let Some(node) = page.node(cx) else {
+        let mut writer = Panel::new("Checks").active(true).fill(theme, &mut writer, 0);
+        return writer.line("Nothing is being done by hand right now.");
+    };
+    let panel = Panel::new(node.plan.name.as_str()).subtitle("checks").active(true);
+    let mut writer = panel.fill(theme, &mut writer, 0);
+    let mut skip = cx.scroll_offset;
+    let available = writer.width().saturating_sub(4);
+    let mut write_line = |line: Line<'_>| prose::line(&mut writer, line, &mut skip);
+    for task in page.tasks(cx) {
+        let symbol = if task.holds { theme.ok() } else { theme.error() };
+        let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
+        write_line(Line::from(vec![symbol, title]));
+        // Output from before the task was done is out of date.
+        let message = task.says.iter().filter(|_| !task.holds);
+        for message in message
+            .flat_map(|message| text::wrap_code(&format!("  returned  {message}"), available))
+        {
+            write_line(Line::raw(message));
+        }
+        let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
+        write_line(Line::raw(format!("  {exit_status}")));
+        for line in task.plan.holds.lines().flat_map(|line| text::wrap_code(line, available)) {
+            write_line(theme.muted(format!("  | {line}")).into());
+        }
+    }
+    for finding in page.problems(cx) {
+        write_line(Line::from(vec![theme.warning(), " ".into(), finding.says.clone().into()]));
+        for line in text::wrap(&format!("{} {}", finding.cause, finding.remedy), available, "", "")
+        {
+            write_line(Line::raw(format!("  {line}")));
+        }
+    }
+    writer.overflow_hint(theme.more("PgDn"));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logic::training::lesson::lesson;
+
+    #[test]
+    fn the_note_of_each_step_fits_at_80_columns() {
+        for step in Step::BOOTSTRAP {
+            for block in lesson(step).by_hand {
+                if let Block::Text(note) = block {
+                    let lines = text::wrap(&note.replace('\n', " "), 74, "", "");
+                    assert!(lines.len() <= NOTE_LINES, "{step:?}: {lines:?}");
+                }
+            }
+        }
+    }
+}

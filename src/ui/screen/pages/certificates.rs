@@ -1,0 +1,171 @@
+//! The page for certificates: your own from a folder, or new ones that quorate creates.
+
+mod actions;
+pub(crate) mod view;
+
+use ratatui::buffer::Buffer;
+
+use crate::{
+    event::words::number,
+    ui::screen::{
+        BottomPane, Context, Destination, Effect, Exit, KeyHint, Page,
+        answers::certificates::{
+            CHECKS, Choice, Focus, Folder, count_problems, current_focus, focus_order,
+            folder_contents, read,
+        },
+        input::{
+            form::{Form, LetterKeys},
+            keymap::Command,
+        },
+        widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    },
+};
+
+/// Has no state of its own: the wizard's answers are in [`Context`].
+#[derive(Debug, Default)]
+pub struct Certificates;
+
+impl Page for Certificates {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        if cx.certificates.form.editing() {
+            return vec![
+                KeyHint::new(&[Command::Enter], "read it"),
+                KeyHint::new(&[Command::Next], "complete"),
+                KeyHint::new(&[Command::Back], "undo"),
+            ];
+        }
+        let label = match current_focus(cx) {
+            Focus::Folder => "edit",
+            Focus::Row(_) => "ask for new ones",
+            Focus::Choice(Choice::Request) => "write request",
+            Focus::Choice(Choice::Reload) => "read again",
+            Focus::Choice(Choice::OtherFolder) => "name it",
+            Focus::Choice(Choice::Generate) => "create them",
+            Focus::Button => "continue",
+        };
+        let cells: &[Command] = &[Command::Up, Command::Down, Command::Left, Command::Right];
+        let mut key_hints = vec![KeyHint::new(&[Command::Enter], label)];
+        match current_focus(cx) {
+            Focus::Row(_) => key_hints.push(KeyHint::new(cells, "cell")),
+            _ => key_hints.extend([
+                KeyHint::new(&[Command::Up, Command::Down], "choose"),
+                KeyHint::new(&[Command::Left, Command::Right], ""),
+            ]),
+        }
+        if cx.certificates.folder != Folder::Unset {
+            key_hints.push(KeyHint::new(&[Command::Retry], "again"));
+        }
+        key_hints.extend([
+            KeyHint::new(&[Command::Next, Command::Previous], ""),
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Back], "back"),
+            KeyHint::new(&[Command::Quit], "quit"),
+        ]);
+        key_hints
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        if cx.certificates.form.editing() {
+            return "The folder with the files from your CA. Tab completes the name.".to_owned();
+        }
+        match &cx.certificates.folder {
+            Folder::Unset => match current_focus(cx) {
+                Focus::Folder => {
+                    "Press Enter to name the folder with the files from your CA.".to_owned()
+                }
+                Focus::Choice(_) => {
+                    "A key and a signing request for each member, and an email to the CA team."
+                        .to_owned()
+                }
+                _ => {
+                    "No folder named: quorate creates a CA, and one certificate for all.".to_owned()
+                }
+            },
+            Folder::Reading(_) => "Reading every file. Nothing is changed.".to_owned(),
+            Folder::Failed(..) if current_focus(cx) == Focus::Folder => {
+                "Press Enter to correct the name. Tab completes it.".to_owned()
+            }
+            Folder::Failed(_, message) => message.clone(),
+            Folder::Read(_, contents) => {
+                let cells = contents.columns.len() * CHECKS.len();
+                let message = match count_problems(contents) {
+                    (0, 0) => format!("All {cells} checks passed."),
+                    (0, warnings) => {
+                        format!("All {cells} checks passed, {warnings} with a warning.")
+                    }
+                    (failures, 0) => format!("{failures} of {cells} checks failed."),
+                    (failures, warnings) => {
+                        format!("{failures} of {cells} checks failed, {warnings} gave a warning.")
+                    }
+                };
+                let more = match contents.problems.len() {
+                    0 => String::new(),
+                    1 => " w lists one other problem.".to_owned(),
+                    more => format!(" w lists {} other problems.", number(more)),
+                };
+                message + &more
+            }
+        }
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        let items = focus_order(cx);
+        let columns = folder_contents(cx).map_or(0, |contents| contents.columns.len());
+        let focused = current_focus(cx);
+        let state = &mut cx.certificates;
+        match command {
+            Command::Back => return vec![Effect::Open(Destination::Previous)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            Command::Retry => return read(cx),
+            Command::Left if matches!(focused, Focus::Row(_)) => {
+                state.column = state.column.saturating_sub(1);
+            }
+            Command::Right if matches!(focused, Focus::Row(_)) => {
+                state.column = (state.column + 1).min(columns.saturating_sub(1));
+            }
+            Command::Up | Command::Left | Command::Previous => {
+                state.focus_index = state.focus_index.saturating_sub(1);
+            }
+            Command::Down | Command::Right | Command::Next => {
+                state.focus_index = (state.focus_index + 1).min(items.len().saturating_sub(1));
+            }
+            Command::Enter => return actions::enter(cx, focused),
+            _ => {}
+        }
+        // Letter keys type text only in the folder field.
+        cx.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
+        Vec::new()
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn sidebar_title(&self, cx: &Context) -> String {
+        view::title(cx)
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        sidebar::paragraphs(writer, &view::sidebar_lines(cx), skip);
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        Some(draft::draw)
+    }
+
+    fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
+        Some(&mut cx.certificates.form)
+    }
+
+    fn letter_keys(&self, cx: &Context) -> LetterKeys {
+        cx.certificates.form.letter_keys()
+    }
+
+    fn on_edit(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {
+        read(cx)
+    }
+
+    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+        Some(actions::paste(cx, text))
+    }
+}

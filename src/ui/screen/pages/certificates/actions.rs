@@ -1,0 +1,81 @@
+//! What Enter and pasted text do on the certificates page.
+
+use crate::{
+    pki::Verdict,
+    ui::screen::{
+        Context, Destination, Effect, Job,
+        answers::{
+            certificates::{
+                Choice, Focus, describe_cell, focus_order, folder_contents, read, source,
+            },
+            etcd,
+        },
+    },
+};
+
+/// Takes pasted text as the folder, whatever is selected.
+pub(crate) fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
+    let line = text.lines().map(str::trim).find(|line| !line.is_empty()).unwrap_or_default();
+    let line: String = line.chars().filter(|c| !c.is_control()).collect();
+    cx.certificates.form.set(0, &line);
+    read(cx)
+}
+
+pub(super) fn enter(cx: &mut Context, focused: Focus) -> Vec<Effect> {
+    match focused {
+        Focus::Folder => cx.certificates.form.begin(),
+        // Only the CA team can fix a failed check, so select the request.
+        Focus::Row(_) => {
+            let request = Focus::Choice(Choice::Request);
+            let item = focus_order(cx).iter().position(|item| *item == request);
+            cx.certificates.focus_index = item.unwrap_or_default();
+        }
+        Focus::Choice(Choice::Request) => return request(cx),
+        Focus::Choice(Choice::Reload) => return read(cx),
+        Focus::Choice(Choice::OtherFolder) => {
+            (cx.certificates.focus_index, cx.certificates.form.focus) = (0, 0);
+            cx.certificates.form.begin();
+        }
+        Focus::Choice(Choice::Generate) => {
+            cx.certificates.form.set(0, "");
+            let effects = read(cx);
+            (cx.certificates.focus_index, cx.certificates.form.focus) =
+                (focus_order(cx).len() - 1, 1);
+            return effects;
+        }
+        Focus::Button => match source(cx) {
+            Ok(_) => return vec![Effect::Open(Destination::Next)],
+            Err(message) => cx.notice = Some(message),
+        },
+    }
+    Vec::new()
+}
+
+/// Requests certificates for the members without a valid one. If all have one, requests new ones
+/// for all.
+fn request(cx: &mut Context) -> Vec<Effect> {
+    let columns =
+        folder_contents(cx).map(|contents| contents.columns.as_slice()).unwrap_or_default();
+    let lacking: Vec<_> = columns.iter().filter(|column| !column.serves()).collect();
+    let members: Vec<_> = lacking.iter().map(|column| column.member.clone()).collect();
+    let problems = lacking.iter().flat_map(|column| {
+        let failures = column.rows.iter().filter(|row| row.verdict == Verdict::Wrong);
+        failures.map(|row| describe_cell(column, row))
+    });
+    let problems = problems.collect();
+    match etcd::cluster(cx) {
+        Ok(cluster) => {
+            let folder = cx.etcd.folder().to_owned();
+            vec![Effect::Job(Job::WriteCsrs {
+                cluster: Box::new(cluster),
+                folder,
+                members,
+                problems,
+            })]
+        }
+        Err(message) => {
+            cx.notice = Some(message);
+            Vec::new()
+        }
+    }
+}

@@ -1,0 +1,336 @@
+//! The Cluster page: current health and available actions.
+
+mod charts;
+mod choices;
+pub mod failure;
+mod headline;
+mod problem;
+mod selection;
+pub(crate) mod view;
+
+use std::path::PathBuf;
+
+use ratatui::buffer::Buffer;
+
+use self::failure::FailurePanel;
+use crate::{
+    event::{Step, words::number},
+    logic::run_view::RunView,
+    ui::screen::{
+        Artifact, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, OpenedFrom,
+        Overlay, Page, PageId, ReplaySource,
+        edits::EditKind,
+        health::shows_failure,
+        input::{key_hints::KeyHint, keymap::Command},
+        live::{
+            self, Status,
+            exercise::{self, help},
+            outlook::{self, Outlook},
+        },
+        operations::COMPACT,
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    },
+};
+
+pub use self::choices::{ClusterAction, choices};
+use self::choices::{can_drill, should_offer_renewal};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Cluster {
+    /// Index into [`choices`].
+    pub choice: usize,
+    /// The pointer is in the member table.
+    pub in_table: bool,
+    /// Used instead of `choice` while the page shows a failed run.
+    pub failure: FailurePanel,
+}
+
+/// Whether a shell opened now is for a repair or an exercise, and not for a step of the run.
+pub(crate) fn needs_repair_shell(cx: &Context) -> bool {
+    live::if_unhealthy(cx).is_some() && (!shows_failure(cx) || cx.live.fault().is_some())
+        || exercise::has_tutorial_on_selected(cx)
+}
+
+impl Cluster {
+    /// Applies a polled status, and selects the first choice if the cluster has become unhealthy.
+    pub(crate) fn on_status(&mut self, cx: &mut Context, status: Status) -> Vec<Effect> {
+        let (before, was_failure) = (choices(cx), shows_failure(cx));
+        let was_unhealthy = live::if_unhealthy(cx).is_some();
+        let (selected, had_fault) = (before.get(self.choice).copied(), cx.live.fault().is_some());
+        let effects = live::on_status(cx, status);
+        let after = choices(cx);
+        let is_unhealthy = live::if_unhealthy(cx).is_some();
+        let recovered = (was_failure || was_unhealthy) && !shows_failure(cx) && !is_unhealthy;
+        let target = match (is_unhealthy && !was_unhealthy, recovered) {
+            (true, _) => {
+                cx.notice = None;
+                None
+            }
+            (_, true) if had_fault => Some(ClusterAction::Exercises),
+            (_, true) => (!cx.succeeded()).then_some(ClusterAction::CheckAgain),
+            _ => selected.filter(|_| self.choice > 0 || !is_unhealthy),
+        };
+        self.choice = after.iter().position(|action| Some(*action) == target).unwrap_or_default();
+        self.follow_down_member(cx);
+        effects
+    }
+
+    /// Selects a member that is down, unless the user is busy with another.
+    pub(crate) fn follow_down_member(&self, cx: &mut Context) {
+        if cx.page == PageId::Cluster && cx.overlay.is_none() && !self.in_table {
+            live::select_down_member(cx);
+        }
+    }
+
+    /// Selects the first choice during an exercise's fault, which has a menu of its own.
+    fn follow_fault(&mut self, cx: &Context) {
+        if cx.live.fault().is_some() {
+            self.choice = 0;
+        }
+    }
+
+    /// Takes in whether quorate can repair the fault. Repair is selected, unless the user has moved on.
+    pub(crate) fn on_repair_checked(&mut self, cx: &mut Context, result: Outlook) {
+        let selected = choices(cx).get(self.choice).copied().filter(|_| self.choice > 0);
+        outlook::on_checked(cx, result);
+        self.choice =
+            choices(cx).iter().position(|action| Some(*action) == selected).unwrap_or_default();
+    }
+
+    /// Gives the next help. The answer can add Repair to the choices, which then is the first.
+    fn give_help(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let effects = help::give(cx);
+        if !choices(cx).contains(&ClusterAction::Help) {
+            self.choice = 0;
+        }
+        effects
+    }
+
+    /// Selects the renewal if it is due. The first choice is harmless on real machines.
+    pub(crate) fn select_default(&mut self, cx: &mut Context) {
+        if should_offer_renewal(cx) {
+            let index = choices(cx).iter().position(|action| *action == ClusterAction::Renew);
+            self.choice = index.unwrap_or_default();
+        }
+        self.choice = self.choice.min(choices(cx).len().saturating_sub(1));
+    }
+}
+
+impl Page for Cluster {
+    fn status_line(&self, cx: &Context) -> String {
+        if shows_failure(cx) {
+            return FailurePanel::status_line(cx);
+        }
+        if let Some(line) = Self::member_status_line(cx).filter(|_| self.is_on_member(cx)) {
+            return line;
+        }
+        // Once the fault shows, the Problem panel has the exercise's text.
+        if let Some(line) = exercise::status_line(cx).filter(|_| live::if_unhealthy(cx).is_none()) {
+            return line.to_owned();
+        }
+        choices(cx).get(self.choice).map(|action| action.description(cx)).unwrap_or_default()
+    }
+
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        if shows_failure(cx) {
+            return self.failure.key_hints(cx);
+        }
+        if self.is_on_member(cx) {
+            return Self::member_hints(cx);
+        }
+        let label = choices(cx).get(self.choice).map_or("leave", |action| action.enter_label());
+        let mut key_hints = vec![
+            KeyHint::new(&[Command::Enter], label),
+            KeyHint::new(&[Command::Left, Command::Right], "menu"),
+            KeyHint::new(&[Command::Up], "member"),
+            KeyHint::new(&[Command::Down], "").with_help(&["next menu entry"]),
+        ];
+        let help = help::next_label(cx).filter(|_| live::if_unhealthy(cx).is_some());
+        key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
+        if live::if_unhealthy(cx).is_some() && cx.capabilities.shell {
+            key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Log], "log"));
+        key_hints.push(KeyHint::new(&[Command::Table], "table"));
+        if cx.capabilities.rerun {
+            key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        if cx.capabilities.back.is_some_and(OpenedFrom::has_wizard) {
+            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
+        key_hints
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        if shows_failure(cx) {
+            return self.failure.handle_command(cx, command);
+        }
+        if let Some(effects) = self.handle_member_command(cx, command) {
+            return effects;
+        }
+        let choices = choices(cx);
+        let index = self.choice;
+        match command {
+            Command::Left => self.choice = index.saturating_sub(1),
+            Command::Right | Command::Down => {
+                self.choice = (index + 1).min(choices.len().saturating_sub(1));
+            }
+            Command::Back => return vec![Effect::Exit(Exit::Back)],
+            Command::Shell => return vec![Effect::Open(Destination::Shell)],
+            Command::Hint => return self.give_help(cx),
+            Command::Retry => return vec![Effect::Exit(Exit::Check)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            Command::Enter => match choices.get(index) {
+                Some(ClusterAction::Renew) => {
+                    return vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))];
+                }
+                Some(ClusterAction::Repair) => return failure::repair(cx),
+                Some(ClusterAction::Compact) => {
+                    return cx.start(COMPACT);
+                }
+                Some(ClusterAction::Backups) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Backups))];
+                }
+                Some(ClusterAction::Shell) => return vec![Effect::Open(Destination::Shell)],
+                Some(ClusterAction::Help) => return self.give_help(cx),
+                // A reset does not know what an exercise has set up.
+                Some(ClusterAction::StartOver) if cx.live.exercise.is_some() => {
+                    cx.notice = exercise::obstacle(cx).map(str::to_owned);
+                }
+                Some(ClusterAction::StartOver) => {
+                    let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
+                    cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
+                }
+                Some(ClusterAction::Log) => {
+                    (cx.overlay, cx.scroll_offset) = (Some(Overlay::Log), 0);
+                }
+                Some(ClusterAction::Drill) if !can_drill(cx) => {
+                    return vec![Effect::Exit(Exit::CheckForDrill)];
+                }
+                Some(ClusterAction::Drill) => {
+                    return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
+                }
+                Some(ClusterAction::InjectFault) if cx.capabilities.exercises => {
+                    let faults = exercise::offered(cx).filter(|exercise| exercise.is_fault());
+                    cx.dialogs.push_front(Dialog::faults(faults, can_drill(cx)));
+                }
+                Some(ClusterAction::Exercises) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Exercises))];
+                }
+                Some(ClusterAction::InjectFault) => {
+                    return vec![Effect::Open(Destination::Drill { breaks_quorum: true })];
+                }
+                Some(ClusterAction::Report) => return vec![Effect::Job(Job::Report)],
+                Some(ClusterAction::Replay) => {
+                    return vec![Effect::OpenReplay(ReplaySource::CurrentRun)];
+                }
+                Some(ClusterAction::Connect) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Connect))];
+                }
+                Some(ClusterAction::Remove) => {
+                    return vec![Effect::Open(Destination::Edit(EditKind::RemoveMember))];
+                }
+                Some(ClusterAction::Change) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Changes))];
+                }
+                Some(ClusterAction::CheckAgain) => return vec![Effect::Exit(Exit::Check)],
+                Some(ClusterAction::Leave) | None => return vec![Effect::Exit(Exit::Quit)],
+            },
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        if shows_failure(cx) {
+            return failure::view::draw(&self.failure, cx, theme, RowWriter::new(parts.body, buf));
+        }
+        view::draw(self, cx, theme, parts.body, buf);
+    }
+
+    fn sidebar_title(&self, cx: &Context) -> String {
+        if shows_failure(cx) { "Text for a support ticket" } else { "What to do next" }.to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        if shows_failure(cx) {
+            sidebar::paragraphs(writer, &failure::view::ticket_text(&self.failure, cx), skip);
+        } else {
+            view::draw_sidebar(cx, theme, writer, skip);
+        }
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        self.failure = FailurePanel::default();
+        self.follow_fault(cx);
+        if shows_failure(cx) {
+            self.failure.select_node(cx);
+        }
+        self.select_default(cx);
+        Vec::new()
+    }
+
+    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        if let (DialogKind::Remedy { .. }, Choice::Write) = (&kind, choice) {
+            return self.failure.on_answer(kind);
+        }
+        let effects = match choice {
+            Choice::StopOneByOne => vec![Effect::Open(Destination::Drill { breaks_quorum: true })],
+            Choice::InjectFault(fault) => exercise::begin(cx, Some(fault)),
+            Choice::Surprise => exercise::begin(cx, None),
+            _ => return Vec::new(),
+        };
+        self.follow_fault(cx);
+        effects
+    }
+
+    fn wants_picture(&self) -> bool {
+        false
+    }
+
+    fn fills_window(&self, cx: &Context) -> bool {
+        !shows_failure(cx)
+    }
+}
+
+/// Starts a run that deploys the renewed certificates, or shows the error.
+pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, String>) -> Vec<Effect> {
+    match result {
+        Ok(_) => vec![Effect::Exit(Exit::Repair)],
+        Err(error) => {
+            cx.notice = Some(format!("Not renewed: {error}."));
+            Vec::new()
+        }
+    }
+}
+
+/// Shows the report's path, or the error.
+pub(crate) fn on_report_written(cx: &mut Context, result: Result<PathBuf, String>) {
+    cx.notice = Some(match result {
+        Ok(path) => format!("Report saved: {}", path.display()),
+        Err(message) => message,
+    });
+}
+
+/// Summarizes the manual steps: `3 of 5 steps on icc-etcd-1, with three hints`.
+#[must_use]
+pub fn manual_work_summary(run: &RunView) -> Option<String> {
+    let steps = run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
+    let total = steps.iter().filter(|step| **step != Step::Preflight).count();
+    let manual_nodes = run.nodes.iter().filter(|n| !n.by_hand.is_empty());
+    let summaries = manual_nodes.map(|n| {
+        let (name, steps) = (&n.plan.name, n.by_hand.len());
+        let typed = run.typed_commands.iter().filter(|(node, task)| node == name && task.is_some());
+        let hints = n.hints.iter().filter(|(task, _)| task.step != Step::Drill);
+        let hints = match hints.count() + typed.count() {
+            0 => "without hints".to_owned(),
+            1 => "with one hint".to_owned(),
+            many => format!("with {} hints", number(many)),
+        };
+        format!("{steps} of {total} steps on {name}, {hints}")
+    });
+    let summaries: Vec<_> = summaries.collect();
+    (!summaries.is_empty()).then(|| summaries.join("; "))
+}

@@ -1,0 +1,148 @@
+//! The vital signs over time, as bar charts with the newest poll at the right.
+
+use ratatui::{
+    style::Style,
+    text::{Line, Span},
+};
+
+use crate::{
+    base::units,
+    ui::screen::{
+        Context,
+        live::vitals::Sample,
+        widgets::{facts::LABEL_WIDTH, row_writer::RowWriter, text, theme::Theme},
+    },
+};
+
+const VALUE_WIDTH: usize = 9;
+const BARS: [&str; 9] = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
+/// A poll stands for the time since the one before it, unless polls had paused.
+const MAX_POLL_GAP_MS: u64 = 10_000;
+/// etcd warns about a read that takes longer (`--warning-apply-duration`).
+const SLOW_READ_US: u64 = 100_000;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Chart {
+    Reads,
+    Writes,
+    Members,
+}
+
+/// The minutes that the charts span: the fewest that show the whole history.
+pub(super) fn minutes(cx: &Context) -> u64 {
+    let samples = cx.live.vitals.samples();
+    let span_ms = samples
+        .back()
+        .zip(samples.front())
+        .map_or(0, |(last, first)| last.ms.saturating_sub(first.ms));
+    [1, 2].into_iter().find(|minutes| span_ms <= minutes * 60_000).unwrap_or(5)
+}
+
+impl Chart {
+    fn label(self) -> &'static str {
+        match self {
+            Self::Reads => "reads",
+            Self::Writes => "writes",
+            Self::Members => "members",
+        }
+    }
+
+    fn value(self, sample: &Sample) -> Option<u64> {
+        match self {
+            Self::Reads => sample.read_us,
+            Self::Writes => sample.writes_per_minute,
+            Self::Members => Some(sample.members.0 as u64),
+        }
+    }
+
+    fn format(self, value: u64) -> String {
+        match self {
+            Self::Reads => units::millis(value),
+            Self::Writes if (1..600).contains(&value) => {
+                format!("{}.{}/s", value / 60, value % 60 / 6)
+            }
+            Self::Writes => format!("{}/s", value / 60),
+            Self::Members => format!("{value} up"),
+        }
+    }
+
+    /// The value at the top of an uneventful chart, so that noise stays flat.
+    fn least_scale(self, sample: &Sample) -> u64 {
+        match self {
+            Self::Reads => 5_000,
+            Self::Writes => 600,
+            Self::Members => sample.members.1 as u64,
+        }
+    }
+
+    fn style(self, sample: &Sample, theme: &Theme) -> Style {
+        match self {
+            Self::Writes | Self::Members if !sample.can_write => theme.bad,
+            Self::Reads if sample.read_us > Some(SLOW_READ_US) => theme.warn,
+            Self::Members if sample.members.0 < sample.members.1 => theme.warn,
+            Self::Reads | Self::Members => theme.good,
+            Self::Writes => theme.busy,
+        }
+    }
+
+    pub(super) fn draw(self, cx: &Context, theme: &Theme, rows: usize, writer: &mut RowWriter<'_>) {
+        let width = writer.width().saturating_sub(LABEL_WIDTH + VALUE_WIDTH);
+        let columns = self.columns(cx, width);
+        let peak = columns.iter().flatten().filter_map(|sample| self.value(sample)).max();
+        let scale =
+            columns.iter().flatten().map(|sample| self.least_scale(sample)).chain(peak).max();
+        let newest = cx.live.vitals.samples().back();
+        let newest = newest.filter(|sample| cx.clock_ms() <= sample.ms + 2 * MAX_POLL_GAP_MS);
+        let current = match newest.map(|sample| (self.value(sample), sample.can_write)) {
+            Some((Some(value), _)) => Span::raw(self.format(value)),
+            Some((None, false)) => Span::styled("fail", theme.bad),
+            _ => theme.muted("-"),
+        };
+        for row in (0..rows as u64).rev() {
+            let label = match peak {
+                _ if row + 1 == rows as u64 => self.label().to_owned(),
+                Some(peak) if row + 2 == rows as u64 => format!("peak {}", self.format(peak)),
+                _ => String::new(),
+            };
+            let mut line = Line::from(theme.muted(text::pad_to_width(&label, LABEL_WIDTH)));
+            line.extend(columns.iter().map(|sample| match sample.map(|s| (self.value(s), s)) {
+                Some((Some(value), sample)) => {
+                    // The top eighth stays free, to keep the charts apart.
+                    let height =
+                        value.saturating_mul(rows as u64 * 8 - 1).checked_div(scale.unwrap_or(0));
+                    let eighths = height.unwrap_or(0).max(1).saturating_sub(row * 8);
+                    let bar = usize::try_from(eighths).ok().and_then(|eighths| BARS.get(eighths));
+                    Span::styled(*bar.unwrap_or(&"█"), self.style(sample, theme))
+                }
+                _ if row > 0 => Span::raw(" "),
+                Some((None, sample)) if !sample.can_write => Span::styled("×", theme.bad),
+                _ => theme.muted("·"),
+            }));
+            line.extend(
+                (row == 0).then(|| [Span::raw("  "), current.clone()]).into_iter().flatten(),
+            );
+            writer.line(line);
+        }
+    }
+
+    /// For each column, the most striking poll of its time.
+    fn columns(self, cx: &Context, width: usize) -> Vec<Option<&Sample>> {
+        let samples = cx.live.vitals.samples();
+        let (span_ms, now_ms) = (minutes(cx) * 60_000, samples.back().map_or(0, |last| last.ms));
+        let time = |age: usize| now_ms.checked_sub(span_ms * age as u64 / width as u64);
+        let column = |age: usize| {
+            let (from, to) = (time(age + 1).unwrap_or(0), time(age)?);
+            let mut later = samples.iter().skip_while(|sample| sample.ms <= from);
+            let within = later.clone().take_while(|sample| sample.ms <= to);
+            let striking = match self {
+                Self::Members => within.min_by_key(|sample| self.value(sample)),
+                _ => within.max_by_key(|sample| (!sample.can_write, self.value(sample))),
+            };
+            let has_begun = samples.front().is_some_and(|first| first.ms <= to + 3_000);
+            striking.or_else(|| {
+                later.next().filter(|next| has_begun && next.ms <= to + MAX_POLL_GAP_MS)
+            })
+        };
+        (0..width).rev().map(column).collect()
+    }
+}

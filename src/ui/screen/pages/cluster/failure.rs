@@ -1,0 +1,366 @@
+//! The Cluster page after a failed run: problems, causes, changes made, and recovery actions.
+
+pub(super) mod view;
+
+use crate::{
+    cluster::MemberName,
+    event::{Ended, Intent, Remedy, Step},
+    logic::{
+        findings::Fix,
+        run_view::{
+            Repair,
+            cluster::{ClusterHealth, MemberState},
+        },
+        steps::{Operation, Request},
+    },
+    ui::screen::{
+        Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, PageId,
+        ReplaySource, RunCommand,
+        input::{
+            key_hints::{KeyHint, bookmark},
+            keymap::Command,
+        },
+        live,
+        operations::COMPACT,
+        pages::cluster::choices::can_compact,
+        problems::{Problem, problems},
+    },
+};
+
+/// The selected problem and choice.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct FailurePanel {
+    /// Index into the list of problems.
+    pub problem: usize,
+    /// Index into [`FailurePanel::actions`].
+    pub choice: usize,
+}
+
+/// The recovery actions, in display order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailureAction {
+    /// Issue new certificates in place of expired ones, and see the plan that copies them.
+    Renew,
+    /// See the plan that makes the cluster match its file.
+    Repair,
+    /// Review a plan that recovers from the newest surviving data.
+    Recover,
+    /// Review a plan that frees space in a full database.
+    Compact,
+    /// Review a plan that moves the members to quorate's unit and files.
+    TakeOver,
+    /// Review a plan that renames the data or the files in the way.
+    MoveAside,
+    /// Review the restore or recovery without the members whose machines are off.
+    LeaveOut,
+    /// Choose a backup to restore.
+    Restore,
+    /// Retry the failed nodes.
+    Retry,
+    /// Use the nth remedy offered by another node, and retry the failed one.
+    Remedy(usize),
+    /// Open a shell on the node.
+    Shell,
+    /// Play the demo run, starting at the given step.
+    Watch(Step),
+    /// Leave without changing anything.
+    Leave,
+    /// Undo the run's changes on all nodes.
+    UndoAll,
+}
+
+impl FailurePanel {
+    /// The problem shown, if there is one.
+    #[must_use]
+    pub fn problem(&self, cx: &Context) -> Option<Problem> {
+        problems(cx).into_iter().nth(self.problem)
+    }
+
+    /// Fixes for the failed node that copy a file or packages from another node.
+    #[must_use]
+    pub fn remedies<'a>(&self, cx: &'a Context) -> &'a [Remedy] {
+        let node = self.problem(cx).and_then(|f| f.node);
+        node.and_then(|node| cx.run.node(&node)).map_or(&[], |node| &node.remedies)
+    }
+
+    /// The available choices, in display order.
+    #[must_use]
+    pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
+        let mut actions = Vec::new();
+        let is_up_run = cx.run.has_intent(Intent::Up);
+        let refused = cx.run.ended == Some(Ended::Refused);
+        let (fixes, rerun) = (cx.run.fixes(), cx.capabilities.rerun);
+        let can_renew = rerun
+            && cx.capabilities.renew
+            && (cx.certificates_expired() || fixes.contains(&Fix::Renew));
+        let can_repair =
+            matches!(cx.run.repair(), Repair::Partial | Repair::Complete) || live::can_repair(cx);
+        let can_move_aside = rerun && fixes.iter().any(|fix| matches!(fix, Fix::MoveAside { .. }));
+        let offers = [
+            (can_compact(cx) || rerun && fixes.contains(&Fix::Compact), FailureAction::Compact),
+            (
+                rerun && fixes.iter().any(|fix| matches!(fix, Fix::TakeOver { .. })),
+                FailureAction::TakeOver,
+            ),
+            (can_renew, FailureAction::Renew),
+            (rerun && !can_renew && can_repair, FailureAction::Repair),
+            (rerun && refused && fixes.contains(&Fix::Recover), FailureAction::Recover),
+            (cx.capabilities.backups && fixes.contains(&Fix::Restore), FailureAction::Restore),
+        ];
+        actions.extend(
+            offers.into_iter().filter_map(|(is_offered, action)| is_offered.then_some(action)),
+        );
+        if !cx.engine_exited && cx.run.ended.is_none() || cx.capabilities.rerun {
+            actions.push(FailureAction::Retry);
+        }
+        // Never the first choice, so that Enter alone gives up no data.
+        actions.extend(can_move_aside.then_some(FailureAction::MoveAside));
+        actions.extend(without_gone(cx).filter(|_| rerun).map(|_| FailureAction::LeaveOut));
+        if !cx.engine_exited && !cx.run.over {
+            actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
+        }
+        if self.problem(cx).and_then(|f| f.node).is_some() && cx.capabilities.shell {
+            actions.push(FailureAction::Shell);
+        }
+        if cx.capabilities.archive && cx.practice() {
+            actions.push(FailureAction::Watch(cx.step().unwrap_or(Step::Preflight)));
+        }
+        actions.push(FailureAction::Leave);
+        // Undoing a setup resets the cluster, which would destroy one that existed before the run.
+        let is_setup = !cx.run.has_existing_cluster() && cx.run.final_state().is_none();
+        if is_up_run && is_setup && cx.run.went && cx.capabilities.rerun {
+            actions.push(FailureAction::UndoAll);
+        }
+        actions
+    }
+
+    /// Selects the failed node, so that `l` shows its log.
+    pub(crate) fn select_node(&mut self, cx: &mut Context) {
+        let name = self.problem(cx).and_then(|f| f.node);
+        let index = name.and_then(|name| cx.run.nodes.iter().position(|n| n.plan.name == name));
+        cx.node = index.unwrap_or(cx.node);
+    }
+
+    fn run_selected(&mut self, cx: &mut Context) -> Vec<Effect> {
+        match self.actions(cx).get(self.choice) {
+            Some(FailureAction::Renew) => {
+                vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))]
+            }
+            Some(FailureAction::Repair) => repair(cx),
+            Some(FailureAction::Recover) => cx.start(Operation::Recover),
+            Some(FailureAction::Compact) => cx.start(COMPACT),
+            Some(FailureAction::TakeOver) => consent(cx, takeover_nodes),
+            Some(FailureAction::MoveAside) => consent(cx, move_aside_nodes),
+            Some(FailureAction::LeaveOut) => {
+                without_gone(cx).map_or_else(Vec::new, |request| cx.start(request))
+            }
+            Some(FailureAction::Restore) => vec![Effect::Open(Destination::Page(PageId::Backups))],
+            Some(FailureAction::Retry) => retry(cx),
+            Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
+            Some(FailureAction::Shell) => {
+                self.select_node(cx);
+                vec![Effect::Open(Destination::Shell)]
+            }
+            Some(FailureAction::Watch(step)) => {
+                vec![Effect::OpenReplay(ReplaySource::Recorded(*step))]
+            }
+            Some(FailureAction::UndoAll) => {
+                let name = cx.run.started.as_ref().map(|s| s.cluster.to_string());
+                cx.dialogs.push_front(Dialog::undo_all(name.unwrap_or_default()));
+                Vec::new()
+            }
+            Some(FailureAction::Leave) | None => vec![Effect::Exit(Exit::Quit)],
+        }
+    }
+
+    /// Copies packages at once, because nothing else changes. A file is shown before it is written.
+    fn remedy(&mut self, cx: &mut Context, index: usize) -> Vec<Effect> {
+        let node = self.problem(cx).and_then(|f| f.node);
+        let Some((node, remedy)) = node.zip(self.remedies(cx).get(index).cloned()) else {
+            return Vec::new();
+        };
+        if let Remedy::File { .. } = remedy {
+            cx.dialogs.push_front(Dialog::remedy(node, remedy));
+            return Vec::new();
+        }
+        self.apply_remedy(node, remedy)
+    }
+
+    /// Applies the remedy, and retries the node.
+    fn apply_remedy(&mut self, node: MemberName, remedy: Remedy) -> Vec<Effect> {
+        *self = Self::default();
+        vec![
+            Effect::Open(Destination::Page(PageId::Run)),
+            Effect::Send(RunCommand::Remedy { node, remedy }),
+        ]
+    }
+}
+
+impl FailurePanel {
+    /// Reassures the user, unless an existing cluster has lost members.
+    pub(super) fn status_line(cx: &Context) -> String {
+        let cluster = cx.cluster();
+        let (up, total, needed) = (cluster.up(), cluster.voters().count(), cluster.needed());
+        let unknown = cluster.count(MemberState::Unknown);
+        match cluster.health {
+            ClusterHealth::Healthy | ClusterHealth::NotStarted | ClusterHealth::Forming => {}
+            ClusterHealth::Degraded => {
+                return format!("{up} of {total} members are up. Writes still work.");
+            }
+            ClusterHealth::NoQuorum if unknown > 0 => {
+                return format!(
+                    "At most {} of {total} members are up, and writes need {needed}.",
+                    up + unknown
+                );
+            }
+            ClusterHealth::NoQuorum if up == 0 => {
+                return "No member is up: there are no reads and no writes.".to_owned();
+            }
+            ClusterHealth::NoQuorum if up < needed => {
+                return format!("Only {up} of {total} members are up, and writes need {needed}.");
+            }
+            ClusterHealth::Unknown if !cx.run.was_running && cx.run.has_intent(Intent::Up) => {}
+            _ => return "Nothing changes until you say go.".to_owned(),
+        }
+        let activity =
+            if cx.run.ended.is_some() { "Nothing is running." } else { "The others wait." };
+        format!("{activity} You have all the time you want.")
+    }
+
+    pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let label = match self.actions(cx).get(self.choice) {
+            Some(FailureAction::Renew) => "renew",
+            Some(
+                FailureAction::Repair
+                | FailureAction::Recover
+                | FailureAction::Compact
+                | FailureAction::TakeOver
+                | FailureAction::MoveAside
+                | FailureAction::LeaveOut,
+            ) => "see the plan",
+            Some(FailureAction::Retry) => "try again",
+            Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
+                Some(Remedy::File { .. }) => "show it",
+                _ => "copy them",
+            },
+            Some(FailureAction::Shell) => "shell",
+            Some(FailureAction::Watch(_)) => "watch",
+            Some(FailureAction::UndoAll) => "undo all",
+            _ => "leave",
+        };
+        let mut key_hints =
+            vec![KeyHint::new(&[Command::Enter], label), KeyHint::arrows_up_down("choose")];
+        if problems(cx).len() > 1 {
+            key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "next problem"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Log], "log"));
+        if cx.capabilities.shell {
+            key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
+        }
+        if cx.capabilities.save {
+            key_hints.push(KeyHint::new(&[Command::Bundle], ""));
+        }
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        key_hints.extend(bookmark(cx));
+        if can_go_back(cx) {
+            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
+        key_hints
+    }
+
+    pub(super) fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        let last = |count: usize| count.saturating_sub(1);
+        match command {
+            Command::Up => self.choice = self.choice.saturating_sub(1),
+            Command::Down => {
+                self.choice = (self.choice + 1).min(last(self.actions(cx).len()));
+            }
+            Command::Left => self.problem = self.problem.saturating_sub(1),
+            Command::Right => {
+                self.problem = (self.problem + 1).min(last(problems(cx).len()));
+            }
+            Command::Enter => return self.run_selected(cx),
+            Command::Shell => return vec![Effect::Open(Destination::Shell)],
+            Command::Bundle => return vec![Effect::Job(Job::SaveArtifact(Artifact::Bundle))],
+            Command::Back => return vec![Effect::Exit(Exit::Back)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            _ => {}
+        }
+        self.select_node(cx);
+        Vec::new()
+    }
+
+    /// Applies a remedy once the user has approved the file.
+    pub(super) fn on_answer(&mut self, kind: DialogKind) -> Vec<Effect> {
+        match kind {
+            DialogKind::Remedy { node, remedy } => self.apply_remedy(node, remedy),
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// The user can return to the wizard's answers only if the run has changed nothing.
+fn can_go_back(cx: &Context) -> bool {
+    let is_safe = cx.is_from_cluster_page() || !cx.run.went;
+    cx.capabilities.back.is_some() && is_safe && (cx.run.ended.is_some() || cx.engine_exited)
+}
+
+/// Retries the failed nodes. If the run has ended or never began, starts it again.
+fn retry(cx: &mut Context) -> Vec<Effect> {
+    let nodes = cx.run.nodes.iter();
+    let failed: Vec<_> = nodes.filter(|n| n.failed()).map(|n| n.plan.name.clone()).collect();
+    let ended = matches!(cx.run.ended, Some(Ended::Refused | Ended::Stopped));
+    if cx.engine_exited || ended || failed.is_empty() {
+        return vec![Effect::Exit(Exit::Rerun)];
+    }
+    let retries = failed.into_iter().map(|node| Effect::Send(RunCommand::Retry(node)));
+    std::iter::once(Effect::Open(Destination::Page(PageId::Run))).chain(retries).collect()
+}
+
+/// Shows the support bundle's path, or the error.
+pub(crate) fn on_bundle_saved(cx: &mut Context, result: Result<String, String>) {
+    cx.notice = Some(match result {
+        Ok(path) => format!("Support bundle saved: {path}"),
+        Err(error) => format!("The support bundle was not saved: {error}."),
+    });
+}
+
+/// The members that a run of `up` would take over.
+pub(super) fn members_to_take_over(cx: &Context) -> Vec<MemberName> {
+    cx.run.fixes().into_iter().flat_map(takeover_nodes).collect()
+}
+
+/// Opens the plan of `up`. Its review is the only confirmation that a takeover needs.
+pub(super) fn repair(cx: &mut Context) -> Vec<Effect> {
+    let mut request = Request::default();
+    request.consents.move_aside.extend(members_to_take_over(cx));
+    if request == Request::default() { vec![Effect::Exit(Exit::Repair)] } else { cx.start(request) }
+}
+
+fn takeover_nodes(fix: Fix) -> Vec<MemberName> {
+    if let Fix::TakeOver { nodes } = fix { nodes } else { Vec::new() }
+}
+
+pub(super) fn move_aside_nodes(fix: Fix) -> Vec<MemberName> {
+    if let Fix::MoveAside { nodes } = fix { nodes } else { Vec::new() }
+}
+
+/// Repeats the request with `--move-aside` for the nodes that the run's fixes name.
+fn consent(cx: &mut Context, nodes: fn(Fix) -> Vec<MemberName>) -> Vec<Effect> {
+    let mut request = Request::clone(&cx.request);
+    request.consents.move_aside.extend(cx.run.fixes().into_iter().flat_map(nodes));
+    cx.start(request)
+}
+
+/// The request that continues without the members that could not be reached.
+fn without_gone(cx: &Context) -> Option<Request> {
+    let mut request = Request::clone(&cx.request);
+    let (operation, gone) = cx.run.fixes().into_iter().find_map(|fix| match fix {
+        Fix::RestoreWithout { gone, .. } => Some((request.operation.clone(), gone)),
+        Fix::RecoverWithout { gone } => Some((Operation::Recover, gone)),
+        _ => None,
+    })?;
+    (request.operation, request.consents.gone) = (operation, gone);
+    Some(request)
+}

@@ -1,0 +1,239 @@
+//! Draws a failed run, the most urgent question first: what is wrong, why, the evidence, what was
+//! changed, and whether it is safe to leave.
+
+use ratatui::text::Line;
+
+use super::{FailureAction, FailurePanel, move_aside_nodes};
+use crate::{
+    event::Step,
+    logic::{findings::Fix, steps::Operation},
+    ui::screen::{
+        Context, live,
+        operations::{self, COMPACT},
+        pages::cluster::headline as cluster_headline,
+        problems::{Problem, describe_changes, headline, problems},
+        widgets::{
+            buttons::choice,
+            cluster_overview,
+            layout::split_left,
+            panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
+    },
+};
+
+/// Maximum lines of evidence on the page, before wrapping; the log has all of it.
+const MAX_EVIDENCE_LINES: usize = 4;
+/// Maximum lines of evidence about how the node differs from the others.
+const MAX_DIFFERENCE_LINES: usize = 2;
+
+const LABEL_WIDTH: usize = 10;
+
+pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let problem = page.problem(cx);
+    let actions = if theme.has_keys { page.actions(cx) } else { Vec::new() };
+    let message = &problem.as_ref().map_or_else(|| headline(cx), |f| f.message.clone());
+    let symbol = if problem.is_some() { theme.error() } else { theme.warning() };
+    let width = writer.width().saturating_sub(2);
+    let lines = if live::if_unhealthy(cx).is_some() {
+        // The impact on the cluster comes first.
+        let message = text::wrap(message, width, "  ", "  ").into_iter().map(Line::from);
+        cluster_headline::lines(cx, theme, width).into_iter().chain(message).collect()
+    } else {
+        cluster_headline::wrap(theme, symbol, [message, ""], width)
+    };
+    for line in lines {
+        writer.put(1, line);
+        writer.blank();
+    }
+    let available = writer.rows_left().saturating_sub(actions.len() + usize::from(FRAME_ROWS));
+    let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
+    let rows = describe_problem(problem.as_ref(), cx, width, available);
+    let id = problem.as_ref().map(|f| f.id.as_str()).unwrap_or_default();
+    let mut summary = Line::from(theme.muted(match problems(cx).len() {
+        0 | 1 if id.is_empty() => theme.key_hint("l: log").to_owned(),
+        0 | 1 => format!("quorate explain {id}"),
+        total => format!("problem {} of {total}{}", page.problem + 1, theme.key_hint(" (←→)")),
+    }));
+    summary.extend(
+        cx.capabilities.save.then(|| theme.muted(theme.key_hint(" · b: save a support bundle"))),
+    );
+    let (title, emphasis) = if problem.is_some() {
+        ("Problem", Emphasis::Failed)
+    } else {
+        ("Stopped", Emphasis::Warning)
+    };
+    let mut panel = Panel::new(title).emphasis(emphasis).summary(summary).around(
+        theme,
+        &mut writer,
+        rows.len(),
+    );
+    for (label, row) in rows {
+        panel.line(vec![theme.muted(label), row.into()]);
+    }
+    for (index, action) in actions.into_iter().enumerate() {
+        let (area, buf) = writer.take(1);
+        let mut row = RowWriter::new(split_left(area, 1).1, buf);
+        choice(&mut row, theme, index == page.choice, describe_action(page, action, cx), 34);
+    }
+    writer.blank();
+    cluster_overview::draw(cx, theme, &mut writer);
+}
+
+/// A padded label, and the text beside it.
+type Row = (String, String);
+
+fn labeled(label: &str, rows: Vec<String>) -> Vec<Row> {
+    let labels = std::iter::once(label).chain(std::iter::repeat(""));
+    labels.map(|label| text::pad_to_width(label, LABEL_WIDTH)).zip(rows).collect()
+}
+
+/// Lays out the problem in at most `available` lines. If space is short, drops the evidence first,
+/// then the remedy. The log has the full text.
+fn describe_problem(
+    problem: Option<&Problem>,
+    cx: &Context,
+    width: usize,
+    available: usize,
+) -> Vec<Row> {
+    let cells = width.saturating_sub(LABEL_WIDTH);
+    let labeled = |label: &str, text: &str| match text {
+        "" => Vec::new(),
+        _ => labeled(label, text::wrap(text, cells, "", "")),
+    };
+    let field = |get: fn(&Problem) -> &str| problem.map(get).unwrap_or_default();
+    let cause = labeled("Cause", field(|f| &f.cause));
+    let ruled_out = problem.map(|f| f.ruled_out.join(" · ")).unwrap_or_default();
+    let ruled_out = labeled("Ruled out", &ruled_out);
+    let mut remedy = labeled("Remedy", field(|f| &f.remedy));
+    let changed = labeled("Changed", &describe_changes(cx));
+    let safe_to_leave = if cx.run.is_restore() && cx.run.went {
+        "Safe to leave? The cluster may be down until you run the restore again.".to_owned()
+    } else {
+        format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))
+    };
+    let safe_to_leave = text::wrap(&safe_to_leave, width, "", "").into_iter();
+    let safe_to_leave: Vec<_> = safe_to_leave.map(|row| (String::new(), row)).collect();
+    let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
+    if others + remedy.len() + 2 > available {
+        remedy.clear();
+    }
+    let max_rows = available.saturating_sub(others + remedy.len());
+    let evidence = problem.map(|f| evidence_lines(f, cells, max_rows)).unwrap_or_default();
+    let mut lines: Vec<Row> = [cause, evidence, ruled_out, remedy, changed, safe_to_leave]
+        .into_iter()
+        .flatten()
+        .collect();
+    lines.truncate(available);
+    lines
+}
+
+/// Wraps the evidence into at most `max_rows`, leaving out the entries that do not fit. How the
+/// node differs from the others is the best clue, so that gets its rows first.
+fn evidence_lines(problem: &Problem, cells: usize, max_rows: usize) -> Vec<Row> {
+    let mut rows_left = max_rows;
+    let mut take = |entries: &[String], limit: usize| {
+        let mut rows = Vec::new();
+        for entry in entries.iter().take(limit) {
+            let mut wrapped = text::wrap_code(entry, cells);
+            if wrapped.len() > rows_left {
+                // The start of one overlong entry is better than no evidence.
+                wrapped.truncate(if rows_left == max_rows { rows_left } else { 0 });
+                if let Some(last) = wrapped.last_mut() {
+                    *last = text::fit(&format!("{last} …"), cells);
+                }
+            }
+            rows_left -= wrapped.len();
+            rows.extend(wrapped);
+        }
+        rows
+    };
+    let differences = take(&problem.differences, MAX_DIFFERENCE_LINES);
+    let limit = MAX_EVIDENCE_LINES - problem.differences.len().min(MAX_DIFFERENCE_LINES);
+    let rows = take(&problem.evidence, limit).into_iter().chain(differences);
+    labeled("Evidence", rows.collect())
+}
+
+fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {
+    let (title, text) = match action {
+        FailureAction::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
+        FailureAction::Recover => operations::label(&Operation::Recover),
+        FailureAction::Compact => operations::label(&COMPACT),
+        FailureAction::MoveAside => {
+            let nodes: Vec<_> = cx.run.fixes().into_iter().flat_map(move_aside_nodes).collect();
+            let place = match nodes.as_slice() {
+                [first, others @ ..] if others.iter().all(|other| other == first) => {
+                    first.to_string()
+                }
+                _ => "these nodes".to_owned(),
+            };
+            (format!("Move aside on {place}"), "renames it; shows the plan first")
+        }
+        FailureAction::LeaveOut => {
+            let fixes = cx.run.fixes();
+            let gone = fixes.iter().flat_map(Fix::gone);
+            let gone: Vec<_> =
+                gone.filter(|name| !cx.request.consents.gone.contains(name)).collect();
+            let members = if let [one] = gone.as_slice() { one } else { "these members" };
+            (format!("Continue without {members}"), "only if off for good; shows the plan")
+        }
+        FailureAction::TakeOver => ("Take the members over".to_owned(), "shows the plan first"),
+        FailureAction::Restore => ("Restore a backup".to_owned(), "later writes are lost"),
+        FailureAction::Repair => ("Repair".to_owned(), "shows the plan first"),
+        FailureAction::Retry => {
+            let text = "once you have fixed it";
+            ("Try again".to_owned(), text)
+        }
+        FailureAction::Remedy(index) => {
+            let remedy = page.remedies(cx).get(index);
+            return remedy.map(|remedy| (remedy.title(), remedy.cost())).unwrap_or_default();
+        }
+        FailureAction::Shell => {
+            let node = cx.selected().map(|n| n.plan.name.to_string()).unwrap_or_default();
+            (format!("Shell on {node}"), "with a checklist above the shell")
+        }
+        FailureAction::Watch(step) => {
+            let text = match step {
+                Step::Preflight => "in a recorded run",
+                _ => "in a recorded run, from here",
+            };
+            ("See this step succeed".to_owned(), text)
+        }
+        FailureAction::Leave => ("Leave".to_owned(), "nothing changes; you can come back here"),
+        FailureAction::UndoAll => {
+            ("Undo everything".to_owned(), "confirm by typing the cluster's name")
+        }
+    };
+    (title, text.to_owned())
+}
+
+/// Text to paste into a support ticket.
+pub(crate) fn ticket_text(page: &FailurePanel, cx: &Context) -> Vec<String> {
+    let mut lines = Vec::new();
+    let time = cx.clock(cx.run.ms).unwrap_or_default();
+    if let Some(problem) = page.problem(cx) {
+        lines.push(format!("{time}  {}", problem.message));
+        lines.push(problem.cause);
+        lines.extend(problem.evidence.iter().take(4).map(|line| format!("  {line}")));
+        lines.extend(problem.differences.iter().cloned());
+        lines.push(String::new());
+        if !problem.remedy.is_empty() {
+            lines.push(format!("Remedy: {}", problem.remedy));
+            lines.push(String::new());
+        }
+        if !problem.id.is_empty() {
+            lines.push(format!("More about it: quorate explain {}", problem.id));
+        }
+    }
+    lines.push(format!("Changed: {}", describe_changes(cx)));
+    if let Some(started) = &cx.run.started {
+        let plan = cx.run.plan.as_ref().map(|plan| format!("Plan {plan}, ")).unwrap_or_default();
+        lines.push(format!(
+            "{plan}{}, cluster {}, quorate {}.",
+            started.cluster, started.cluster_id, started.quorate
+        ));
+    }
+    lines
+}

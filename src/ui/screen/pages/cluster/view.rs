@@ -1,0 +1,320 @@
+//! Lays out the dashboard. 80×24 has the headline, the members, one more row of panels and the menu.
+//! A larger window adds taller charts, the details and etcd's journal.
+
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    text::{Line, Span},
+};
+
+use super::{
+    Cluster,
+    charts::{self, Chart},
+    choices, headline, manual_work_summary, problem,
+};
+use crate::{
+    logic::{connect::Client, run_view::cluster::ClusterHealth, spec::Application},
+    ui::screen::{
+        Context, backups,
+        live::{self, journal::MIN_ROWS_FOR_PANEL},
+        widgets::{
+            cluster_panel, facts,
+            header::cells,
+            history, journal,
+            layout::{split_bottom, split_right, split_top},
+            member_table, menu,
+            panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
+            row_writer::RowWriter,
+            sidebar, text,
+            theme::Theme,
+            warnings,
+        },
+    },
+};
+
+/// The rows of a window that are not the page's: the header, the steps, the status and the keys.
+const WINDOW_ROWS: u16 = 4;
+/// The smallest panel below the members, in rows.
+const MIN_PANEL_ROWS: u16 = 6;
+/// The width from which the picture and the details have a column of their own.
+const WIDE: u16 = 170;
+
+struct Dashboard<'a> {
+    page: &'a Cluster,
+    cx: &'a Context,
+    theme: &'a Theme,
+    buf: &'a mut Buffer,
+}
+
+pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let is_tall = area.height + WINDOW_ROWS >= MIN_ROWS_FOR_PANEL;
+    let mut dashboard = Dashboard { page, cx, theme, buf };
+    let (rest, menu) = split_bottom(area, theme.has_keys.into());
+    dashboard.menu(menu);
+    let rest = dashboard.messages(rest);
+    let has_spare_row =
+        theme.has_keys && rest.height > member_table::live::height(cx) + MIN_PANEL_ROWS + 3;
+    let (panels, _) = split_bottom(rest, has_spare_row.into());
+    if is_tall { dashboard.tall(panels) } else { dashboard.short(panels) }
+}
+
+impl Dashboard<'_> {
+    /// Draws the headline and the warnings, and returns the area below them.
+    fn messages(&mut self, area: Rect) -> Rect {
+        let (cx, theme) = (self.cx, self.theme);
+        let width = usize::from(area.width).saturating_sub(2);
+        let mut lines = headline::lines(cx, theme, width);
+        let by_hand = manual_work_summary(&cx.run).map(|work| format!("Done by you: {work}."));
+        let note =
+            cx.live.last_result.clone().or(by_hand).filter(|_| live::if_unhealthy(cx).is_none());
+        lines.extend(
+            note.iter().flat_map(|note| text::wrap(note, width, "  ", "  ")).map(Line::from),
+        );
+        let needed = member_table::live::height(cx) + MIN_PANEL_ROWS + cells(lines.len());
+        let max_rows = area.height.saturating_sub(needed).clamp(1, area.height / 5 + 1);
+        lines.extend(warnings::lines(
+            &current_warnings(cx),
+            "",
+            theme,
+            (width + 1, max_rows.into()),
+        ));
+        let (top, rest) = split_top(area, cells(lines.len()));
+        let mut writer =
+            RowWriter::new(Rect { x: top.x + 1, width: cells(width), ..top }, self.buf);
+        for line in lines {
+            writer.line(line);
+        }
+        rest
+    }
+
+    fn menu(&mut self, area: Rect) {
+        let titles: Vec<_> =
+            choices(self.cx).into_iter().map(|action| action.title(self.cx)).collect();
+        let selected = (!self.page.is_on_member(self.cx)).then_some(self.page.choice);
+        let line =
+            menu::line(self.theme, &titles, selected, usize::from(area.width).saturating_sub(2));
+        RowWriter::new(area, self.buf).put(1, line);
+    }
+
+    fn short(&mut self, area: Rect) {
+        // In the smallest windows, the problem matters more than the last members.
+        let problem_rows = self.problem_rows(area.width).min(area.height / 2);
+        let rest = self.members(area, area.height - problem_rows);
+        if rest.height <= FRAME_ROWS {
+            return;
+        }
+        let (left, right) = split_right(rest, (area.width * 7 / 20).min(48));
+        let has_picture = area.width >= 72 && self.problem_rows(left.width) <= rest.height;
+        let left = if has_picture { left } else { rest };
+        if has_picture {
+            cluster_panel::draw(self.cx, self.theme, right, self.buf);
+        }
+        match (problem_rows > 0, left.width >= 96) {
+            (true, _) => {
+                let rows = self.problem_rows(left.width);
+                let has_room = left.height > rows + FRAME_ROWS;
+                let (problem, rest) = split_top(left, if has_room { rows } else { left.height });
+                self.problem(problem);
+                self.vital_signs(rest);
+            }
+            (false, true) => {
+                let (left, middle) = split_right(left, 48);
+                self.charts(left);
+                self.details(middle);
+            }
+            (false, _) => self.vital_signs(left),
+        }
+    }
+
+    fn tall(&mut self, area: Rect) {
+        let side_width = (area.width * 2 / 5).min(60);
+        let (mut left, right) = if area.width >= WIDE {
+            let (left, right) = split_right(area, side_width);
+            (self.members(left, left.height), right)
+        } else {
+            let rest = self.members(area, area.height);
+            split_right(rest, if area.width >= 110 { side_width } else { 30 })
+        };
+        let problem;
+        (problem, left) = split_top(left, self.problem_rows(left.width));
+        self.problem(problem);
+        let details_rows = facts::PANEL_ROWS;
+        let has_side_details = right.width >= 44 && right.height >= details_rows + MIN_PANEL_ROWS;
+        let (picture, details) =
+            split_bottom(right, if has_side_details { details_rows } else { 0 });
+        // During a problem, the menu has the next step, and the history helps more.
+        let is_well = live::if_unhealthy(self.cx).is_none();
+        let has_journal = live::has_vitals(self.cx) && live::journal::has_panel(self.cx);
+        let has_spare = picture.height >= 28 && (is_well || has_journal);
+        let (picture, spare) = split_bottom(picture, if has_spare { 10 } else { 0 });
+        cluster_panel::draw(self.cx, self.theme, picture, self.buf);
+        if is_well {
+            self.next_steps(spare);
+        } else {
+            history::draw(self.cx, self.theme, spare, self.buf);
+        }
+        self.details(details);
+        let chart_rows =
+            if left.height < 2 * MIN_PANEL_ROWS { left.height } else { (left.height / 2).min(15) };
+        let (charts, rest) = split_top(left, chart_rows);
+        if has_side_details {
+            self.charts(charts);
+        } else if live::has_vitals(self.cx) {
+            self.vital_signs(charts);
+        } else {
+            self.details(charts);
+        }
+        if has_journal {
+            journal::draw(self.cx, self.theme, RowWriter::new(rest, self.buf));
+        } else if is_well && live::has_vitals(self.cx) {
+            self.next_steps(rest);
+        } else {
+            history::draw(self.cx, self.theme, rest, self.buf);
+        }
+    }
+
+    /// Draws the member table in at most `max_rows`, and returns the area below it.
+    fn members(&mut self, area: Rect, max_rows: u16) -> Rect {
+        let (table, rest) = split_top(area, member_table::live::height(self.cx).min(max_rows));
+        let selected = self.page.is_on_member(self.cx).then_some(self.cx.node);
+        member_table::live::draw(self.cx, self.theme, selected, table, self.buf);
+        rest
+    }
+
+    /// The height of the Problem panel at this width; zero without a problem.
+    fn problem_rows(&self, width: u16) -> u16 {
+        match problem::lines(self.cx, self.theme, width.saturating_sub(FRAME_COLUMNS).into()).len()
+        {
+            0 => 0,
+            rows => cells(rows) + FRAME_ROWS,
+        }
+    }
+
+    fn problem(&mut self, area: Rect) {
+        let is_degraded = self.cx.cluster().health == ClusterHealth::Degraded;
+        let panel = Panel::new("Problem").emphasis(if is_degraded {
+            Emphasis::Warning
+        } else {
+            Emphasis::Failed
+        });
+        let mut writer = panel.draw(self.theme, area, self.buf);
+        for line in problem::lines(self.cx, self.theme, writer.width()) {
+            writer.line(line);
+        }
+        writer.overflow_hint(self.theme.more("w"));
+    }
+
+    /// One row for each chart, and the facts below them. A log has no readings, so a replay shows
+    /// the latest changes instead of the charts.
+    fn vital_signs(&mut self, area: Rect) {
+        let has_problem = live::if_unhealthy(self.cx).is_some();
+        let has_charts = has_problem || area.height >= MIN_PANEL_ROWS;
+        let has_readings = live::has_vitals(self.cx);
+        let summary = if has_charts && has_readings { self.chart_span() } else { String::new() };
+        let mut writer =
+            Panel::new("Vital signs").summary(summary).draw(self.theme, area, self.buf);
+        let facts = facts::all(self.cx, self.theme, writer.width());
+        let mut charts = [Chart::Reads, Chart::Writes, Chart::Members];
+        charts.rotate_right(has_problem.into());
+        let count =
+            if has_charts { writer.rows_left().saturating_sub(facts.len()).max(2) } else { 0 };
+        let count = count.min(charts.len()).min(writer.rows_left());
+        if has_readings {
+            for chart in charts.into_iter().take(count) {
+                chart.draw(self.cx, self.theme, 1, &mut writer);
+            }
+        } else {
+            let size = (writer.width(), count);
+            writer.lines(history::lines(self.cx, self.theme, facts::LABEL_WIDTH, size));
+        }
+        facts::draw(facts, self.theme, &mut writer);
+    }
+
+    fn charts(&mut self, area: Rect) {
+        if !live::has_vitals(self.cx) {
+            return history::draw_lanes(self.cx, self.theme, 0, area, self.buf);
+        }
+        let mut writer =
+            Panel::new("Vital signs").summary(self.chart_span()).draw(self.theme, area, self.buf);
+        let gap = usize::from(writer.rows_left() >= 7);
+        let rows = writer.rows_left().saturating_sub(1 + 2 * gap);
+        for (chart, rows) in
+            [(Chart::Reads, rows.div_ceil(2)), (Chart::Writes, rows / 2), (Chart::Members, 1)]
+        {
+            chart.draw(self.cx, self.theme, rows.min(writer.rows_left()), &mut writer);
+            writer.take(gap);
+        }
+    }
+
+    fn chart_span(&self) -> String {
+        format!("last {} min", charts::minutes(self.cx))
+    }
+
+    fn details(&mut self, area: Rect) {
+        facts::draw_panel(self.cx, self.theme, area, self.buf);
+    }
+
+    fn next_steps(&mut self, area: Rect) {
+        if area.height > FRAME_ROWS {
+            let mut writer = Panel::new("What to do next").draw(self.theme, area, self.buf);
+            for (index, (purpose, command)) in commands(self.cx).into_iter().enumerate() {
+                let command = text::wrap_code(&command, writer.width().saturating_sub(2));
+                let purpose = text::wrap(purpose, writer.width(), "", "");
+                let gap = usize::from(index > 0);
+                if gap + purpose.len() + command.len() > writer.rows_left() {
+                    break;
+                }
+                writer.take(gap);
+                for row in purpose {
+                    writer.line(self.theme.muted(row));
+                }
+                for (prompt, row) in ["$ "].into_iter().chain(std::iter::repeat("  ")).zip(command)
+                {
+                    writer.line(vec![Span::styled(prompt, self.theme.busy), row.into()]);
+                }
+            }
+        }
+    }
+}
+
+/// The run's findings while they still apply, and a failed backup.
+fn current_warnings(cx: &Context) -> Vec<String> {
+    if !cx.succeeded() || live::if_unhealthy(cx).is_some() {
+        return Vec::new();
+    }
+    let mut warnings: Vec<_> = cx.run.findings.iter().map(|finding| finding.says.clone()).collect();
+    // A check reports failed backups, too.
+    let backup = backups::listing(cx).filter(|(status, _)| {
+        !status.warnings.iter().any(|warning| warnings.contains(&warning.finding().says))
+    });
+    warnings.extend(backup.and_then(|(status, _)| status.warning()));
+    warnings
+}
+
+/// Commands to try next, each after its purpose.
+fn commands(cx: &Context) -> [(&'static str, String); 3] {
+    let (cluster, application) = (cx.cluster_arg(), cx.used_for.unwrap_or(Application::Etcdctl));
+    [
+        ("On any node, as root:", "etcdctl member list -w table".to_owned()),
+        (
+            "Save a backup, and prove that it restores:",
+            format!("quorate backup {cluster} --rehearse"),
+        ),
+        (
+            "Give an application its certificate and settings:",
+            Client::from(application).command(&cluster),
+        ),
+    ]
+}
+
+/// The sidebar: the problem or the warnings in full, and commands to try.
+pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    let problem = problem::lines(cx, theme, writer.width());
+    let mut lines: Vec<_> = problem.iter().map(ToString::to_string).collect();
+    lines.extend((!problem.is_empty()).then(String::new));
+    lines.extend(warnings::paragraphs(&cx.run.findings));
+    for (purpose, command) in commands(cx) {
+        lines.extend([purpose.to_owned(), format!("  {command}"), String::new()]);
+    }
+    sidebar::paragraphs(writer, &lines, skip);
+}

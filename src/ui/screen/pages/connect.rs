@@ -1,0 +1,205 @@
+//! Connects an application: the choice, an optional name, and the result.
+
+pub(crate) mod view;
+
+use ratatui::buffer::Buffer;
+use tui_input::InputRequest;
+
+use crate::{
+    logic::{
+        connect::{Client, Connection, outcome::Outcome},
+        spec::Application,
+    },
+    ui::screen::{
+        Context, Destination, Effect, Exit, Job, Overlay, Page, PageId,
+        input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
+        kubernetes,
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Connect {
+    /// The applications that have got their files.
+    connections: Vec<Connection>,
+    /// Index into [`Connect::clients`].
+    choice: usize,
+    /// The question for a further application's name, while it is open.
+    naming: Option<Questions>,
+    /// The client that the front end is connecting.
+    busy_with: Option<Client>,
+    /// The last client, and its result. The error is a lower-case clause, and can have more lines.
+    result: Option<(Client, Result<Box<Outcome>, String>)>,
+}
+
+impl Connect {
+    /// Every kind, each followed by those of that kind that have a name.
+    fn clients(&self) -> Vec<Client> {
+        let known = self.connections.iter().map(|known| known.client.clone());
+        let mut clients: Vec<_> =
+            Application::ALL.map(Client::from).into_iter().chain(known).collect();
+        clients.sort();
+        clients.dedup();
+        clients
+    }
+
+    fn selected(&self) -> Client {
+        self.clients()
+            .into_iter()
+            .nth(self.choice)
+            .unwrap_or_else(|| Application::Kubernetes.into())
+    }
+
+    fn select(&mut self, client: &Client) {
+        self.choice = self.clients().iter().position(|other| other == client).unwrap_or_default();
+    }
+
+    fn connection(&self, client: &Client) -> Option<&Connection> {
+        self.connections.iter().find(|known| known.client == *client)
+    }
+
+    /// The selected kind with the typed name. The error is a sentence.
+    fn named(&self, naming: &Questions) -> Result<Client, String> {
+        let name = naming.answer(0).parse().map_err(|error| format!("The name {error}."))?;
+        Ok(Client { kind: self.selected().kind, name: Some(name) })
+    }
+
+    fn start(&mut self, client: Client) -> Vec<Effect> {
+        (self.naming, self.busy_with) = (None, Some(client.clone()));
+        vec![Effect::Job(Job::Connect(client))]
+    }
+
+    pub(crate) fn on_listed(&mut self, cx: &mut Context, result: Result<Vec<Connection>, String>) {
+        let selected = self.selected();
+        match result {
+            Ok(connections) => self.connections = connections,
+            Err(error) => cx.notice = Some(format!("Cannot read {error}.")),
+        }
+        self.select(&selected);
+    }
+
+    pub(crate) fn on_connected(&mut self, cx: &mut Context, result: Result<Box<Outcome>, String>) {
+        let Some(client) = self.busy_with.take() else { return };
+        if let Ok(outcome) = &result {
+            self.connections.retain(|known| known.client != client);
+            self.connections.push(outcome.connection.clone());
+            self.select(&client);
+        }
+        self.result = Some((client, result));
+        (cx.overlay, cx.scroll_offset, cx.notice) = (Some(Overlay::Connection), 0, None);
+    }
+
+    /// The status line below the result.
+    pub(crate) fn result_line(&self, cx: &Context) -> String {
+        let command = self.result.as_ref().map(|(client, _)| client.command(&cx.cluster_arg()));
+        format!("The same as a command: {}", command.unwrap_or_default())
+    }
+}
+
+impl Page for Connect {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        match (&self.busy_with, &self.naming) {
+            (Some(_), _) => vec![KeyHint::new(&[Command::Quit], "quit")],
+            (_, Some(naming)) => naming.key_hints("connect"),
+            _ => vec![
+                KeyHint::new(&[Command::Enter], "connect"),
+                KeyHint::arrows_up_down("choose"),
+                KeyHint::new(&[Command::Right], "add another"),
+                KeyHint::new(&[Command::Why], "why"),
+                KeyHint::new(&[Command::Back], "back"),
+                KeyHint::new(&[Command::Quit], "quit"),
+            ],
+        }
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let client = self.selected();
+        if let Some(client) = &self.busy_with {
+            return format!("Testing the certificate of {client} on every member.");
+        }
+        if let Some(naming) = &self.naming {
+            let error = self.named(naming).err().filter(|_| !naming.answer(0).is_empty());
+            return error.unwrap_or_else(|| {
+                format!(
+                    "A name, such as billing, gives another {} its own certificate.",
+                    client.kind
+                )
+            });
+        }
+        let refused = kubernetes::refused(cx).filter(|_| client.kind == Application::Kubernetes);
+        match (refused, self.connection(&client)) {
+            (Some(version), _) => format!("kubeadm refuses etcd {version}; w shows why."),
+            (_, Some(_)) => {
+                "Enter tests and updates its files, and renews a certificate that is due."
+                    .to_owned()
+            }
+            (_, None) => {
+                format!("Enter writes a certificate and settings for {client}. No member changes.")
+            }
+        }
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match (command, &self.naming) {
+            (Command::Quit | Command::Interrupt, _) => return vec![Effect::Exit(Exit::Quit)],
+            (Command::Enter, Some(naming)) => match self.named(naming) {
+                Ok(client) => return self.start(client),
+                Err(message) => cx.notice = Some(message),
+            },
+            (Command::Back, Some(_)) => self.naming = None,
+            (Command::Enter, None) => return self.start(self.selected()),
+            (Command::Back, None) => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            (Command::Up, None) => self.choice = self.choice.saturating_sub(1),
+            (Command::Down, None) => self.choice = (self.choice + 1).min(self.clients().len() - 1),
+            (Command::Right, None) => self.naming = Some(Questions::new([("Name", "")])),
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        if let Some(application) = cx.used_for.filter(|_| self.result.is_none()) {
+            self.select(&application.into());
+        }
+        vec![Effect::Job(Job::ListConnections)]
+    }
+
+    fn letter_keys(&self, _: &Context) -> LetterKeys {
+        if self.naming.is_some() { LetterKeys::Type } else { LetterKeys::Command }
+    }
+
+    fn type_in(&mut self, _: &mut Context, request: InputRequest) {
+        if let Some(naming) = &mut self.naming {
+            naming.type_in(request);
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn wants_picture(&self) -> bool {
+        false
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "Client certificates".to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        let client = self.selected();
+        let mut lines =
+            kubernetes::refusal(cx.version().filter(|_| client.kind == Application::Kubernetes));
+        lines.extend([
+            "etcd serves only clients with a certificate from its CA. Each application gets its own, so none \
+             has a member's key.".to_owned(),
+            String::new(),
+            "quorate tests the certificate on every member before it writes a file. `quorate status` warns 30 \
+             days before it expires.".to_owned(),
+            String::new(),
+            "The command can also choose the folder, the paths and the validity:".to_owned(),
+            format!("  {}", client.command(&cx.cluster_arg())),
+        ]);
+        sidebar::paragraphs(writer, &lines, skip);
+    }
+}

@@ -1,0 +1,125 @@
+//! Draws the list of applications, and the result of connecting one.
+
+use ratatui::text::{Line, Span};
+
+use super::Connect;
+use crate::{
+    logic::connect::{
+        Client, Expiry,
+        outcome::{Level, Outcome},
+        profile,
+    },
+    pki::inspect::SOON,
+    ui::screen::{
+        Context,
+        widgets::{
+            cluster_overview,
+            panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
+            questions,
+            row_writer::RowWriter,
+            text::{self, capitalize},
+            theme::Theme,
+        },
+    },
+};
+
+/// The rows that a long list leaves for the name's panel.
+const NAME_PANEL_ROWS: usize = 3;
+/// The least that is worth a panel below a result, with the frames of both, in rows.
+const MIN_SPARE_ROWS: usize = 10;
+
+pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let clients = page.clients();
+    let rows = clients
+        .len()
+        .min(writer.rows_left().saturating_sub(NAME_PANEL_ROWS + usize::from(FRAME_ROWS)));
+    let panel = Panel::new("Connect an application").active(page.naming.is_none());
+    let mut list = panel.around(theme, &mut writer, rows);
+    let widest = clients.iter().map(|client| text::width(&client.to_string())).max();
+    let width = widest.unwrap_or_default().min(list.width() / 3);
+    let visible = list.visible(clients.len(), page.choice, 0);
+    for (index, client) in clients.iter().enumerate().take(visible.end).skip(visible.start) {
+        let (pointer, style) = theme.pointer(index == page.choice);
+        let title = text::fit(&client.to_string(), width);
+        let gap = " ".repeat((width + 3).saturating_sub(text::width(&title)));
+        let mut line = Line::from(vec![pointer, Span::styled(title, style), gap.into()]);
+        line.extend(state(page, client, cx, theme));
+        list.line(line);
+    }
+    if let Some(naming) = &page.naming {
+        let panel = Panel::new(format!("Another {}", page.selected().kind)).active(true);
+        questions::draw(naming, theme, &mut panel.around(theme, &mut writer, 1));
+    }
+    cluster_overview::draw(cx, theme, &mut writer);
+}
+
+/// When the client's certificate expires, or else what the application is.
+fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
+    if page.busy_with.as_ref() == Some(client) {
+        return vec![theme.running(), " testing".into()];
+    }
+    let Some(connection) = page.connection(client) else {
+        return vec![theme.muted(profile::summary(client.kind))];
+    };
+    let expiry = Expiry { end_unix: connection.expires_unix, now_unix: cx.timestamp().as_second() };
+    let symbol = if expiry.is_within(SOON) { theme.warning() } else { theme.ok() };
+    vec![symbol, format!(" its certificate {expiry}").into()]
+}
+
+pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let Some((client, result)) = &page.result else { return };
+    let panel = Panel::new(format!("Connect {client}")).active(true);
+    let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
+    let lines = match result {
+        Ok(outcome) => outcome_lines(outcome, cx, theme, width),
+        Err(error) => {
+            let (headline, details) = error.split_once('\n').unwrap_or((error, ""));
+            let mut lines = marked(theme.error(), &format!("{}.", capitalize(headline)), width);
+            lines.extend(prose(details, width));
+            lines
+        }
+    };
+    if lines.len() + MIN_SPARE_ROWS <= writer.rows_left() {
+        panel.around(theme, &mut writer, lines.len()).lines(lines);
+        return cluster_overview::draw(cx, theme, &mut writer);
+    }
+    let mut writer = panel.fill(theme, &mut writer, 0);
+    let skip = cx.scroll_offset.min(lines.len().saturating_sub(writer.rows_left()));
+    writer.lines(lines.into_iter().skip(skip));
+    writer.overflow_hint(theme.more("PgDn"));
+}
+
+fn outcome_lines(
+    outcome: &Outcome,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    for (level, note) in outcome.notes() {
+        let symbol = if level == Level::Done { theme.ok() } else { theme.warning() };
+        lines.extend(marked(symbol, &note, width));
+    }
+    let folder = cx.path(&outcome.connection.folder);
+    lines.extend(prose(
+        &format!("\nThe files are in this folder:\n  {folder}\n\n{}", outcome.instructions),
+        width,
+    ));
+    lines
+}
+
+fn marked(symbol: Span<'static>, note: &str, width: usize) -> Vec<Line<'static>> {
+    let leads = std::iter::once(symbol).chain(std::iter::repeat(" ".into()));
+    let rows = leads.zip(text::wrap(note, width.saturating_sub(2), "", ""));
+    rows.map(|(lead, row)| Line::from(vec![lead, " ".into(), row.into()])).collect()
+}
+
+/// Indented lines are file names and commands, so they are wrapped as code.
+fn prose(content: &str, width: usize) -> Vec<Line<'static>> {
+    let rows = content.lines().flat_map(|line| match line {
+        "" => vec![String::new()],
+        _ if line.starts_with(' ') => text::wrap_code(line, width),
+        _ => text::wrap(line, width, "", ""),
+    });
+    rows.map(Line::from).collect()
+}

@@ -1,0 +1,288 @@
+//! The drill: the leader is stopped while one client writes and one reads.
+
+pub(crate) mod view;
+
+use ratatui::buffer::Buffer;
+
+use super::PageId;
+use crate::{
+    cluster::MemberName,
+    event::{Step, drill::DrillState, words::number},
+    logic::{
+        run_view::cluster::ClusterHealth,
+        training::{
+            drill::{StopPermission, may_stop},
+            lesson::lesson,
+        },
+    },
+    ui::screen::{
+        Context, Destination, Dialog, DrillStep, Effect, Exit, Page, RunCommand, StepStatus,
+        input::{key_hints::KeyHint, keymap::Command},
+        live,
+        widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
+    },
+};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Drill {
+    /// Index into [`choices`].
+    pub choice: usize,
+    /// Leave the page once all members are up again.
+    pub leaving: bool,
+    /// Whether the user opened the drill to lose the quorum on purpose.
+    pub breaks_quorum: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DrillAction {
+    /// Stop this member while all others are up.
+    Stop(MemberName),
+    /// Stop another member while keeping the quorum. The number counts the members already down.
+    StopAnother(MemberName, usize),
+    /// Stop this member and lose the quorum; confirmed by typing the member's name.
+    LoseQuorum(MemberName, usize),
+    /// Restart these members.
+    Restart(Vec<MemberName>),
+    /// Restart all members, check every write, and end the drill.
+    End,
+    /// Return to the Cluster page.
+    Leave,
+}
+
+impl DrillAction {
+    #[must_use]
+    pub fn title(&self) -> String {
+        match self {
+            Self::Stop(node) => format!("Stop {node}"),
+            Self::StopAnother(_, down) | Self::LoseQuorum(_, down) => {
+                let nth = ["first", "second", "third", "fourth"].get(*down).unwrap_or(&"further");
+                format!("Stop a {nth} member")
+            }
+            Self::Restart(nodes) => match nodes.as_slice() {
+                [node] => format!("Restart {node}"),
+                [_, _] => "Restart both".to_owned(),
+                all => format!("Restart all {}", number(all.len())),
+            },
+            Self::End => "End the drill".to_owned(),
+            Self::Leave => "Back to the result".to_owned(),
+        }
+    }
+
+    fn enter_label(&self) -> &'static str {
+        match self {
+            Self::Stop(_) => "stop it",
+            Self::StopAnother(..) | Self::LoseQuorum(..) => "stop another",
+            Self::Restart(_) => "restart",
+            Self::End => "end the drill",
+            Self::Leave => "back",
+        }
+    }
+}
+
+fn active_drill(cx: &Context) -> Option<&DrillState> {
+    cx.run.drill.as_ref().filter(|drill| !drill.ended)
+}
+
+/// The actions in display order. On real machines, Leave comes first until a member is stopped.
+#[must_use]
+pub fn choices(cx: &Context) -> Vec<DrillAction> {
+    let Some(drill) = active_drill(cx) else {
+        let stop = live::leader(cx).map(DrillAction::Stop);
+        let mut choices: Vec<_> = stop.into_iter().chain([DrillAction::Leave]).collect();
+        if !cx.practice() || cx.run.drill.is_some() {
+            choices.reverse();
+        }
+        return choices;
+    };
+    let stopped: Vec<_> = drill.stopped().map(|m| m.node.clone()).collect();
+    let down = stopped.len();
+    let practice = cx.practice();
+    let permission = may_stop(cx.run.nodes.len(), down, practice);
+    // Wait for a new leader: stopping another member during the election would teach nothing.
+    let next = live::leader(cx)
+        .filter(|node| !stopped.contains(node) && permission != StopPermission::Forbidden);
+    let mut choices = Vec::new();
+    if stopped.is_empty() {
+        choices.extend(next.map(DrillAction::Stop));
+        choices.reverse();
+        choices.insert(0, DrillAction::End);
+    } else {
+        choices.push(DrillAction::Restart(stopped));
+        choices.extend(next.map(|node| match permission {
+            StopPermission::Safe => DrillAction::StopAnother(node, down),
+            _ => DrillAction::LoseQuorum(node, down),
+        }));
+        choices.push(DrillAction::End);
+    }
+    choices
+}
+
+impl Drill {
+    /// Leaves the page. A running drill is ended first, and the page waits for that.
+    fn end(&mut self, cx: &mut Context) -> Vec<Effect> {
+        if active_drill(cx).is_none() {
+            return vec![Effect::Open(Destination::Page(PageId::Cluster))];
+        }
+        self.leaving = true;
+        vec![Effect::Send(RunCommand::Drill(DrillStep::End))]
+    }
+
+    /// Returns to the Cluster page if the user was waiting to leave.
+    pub(crate) fn on_ended(&mut self, cx: &mut Context) {
+        self.choice = 0;
+        if cx.page == PageId::Drill && self.leaving {
+            (cx.page, self.leaving) = (PageId::Cluster, false);
+        }
+    }
+}
+
+impl Page for Drill {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let label = choices(cx).get(self.choice).map_or("back", DrillAction::enter_label);
+        let (back, quit) =
+            if active_drill(cx).is_some() { ("end", "stop") } else { ("back", "quit") };
+        vec![
+            KeyHint::new(&[Command::Enter], label),
+            KeyHint::new(&[Command::Up, Command::Down, Command::Left, Command::Right], "choose"),
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Script], "commands"),
+            KeyHint::new(&[Command::Log], "log"),
+            KeyHint::new(&[Command::Back], back),
+            KeyHint::new(&[Command::Quit], quit),
+        ]
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        let choices = choices(cx);
+        let index = self.choice;
+        match command {
+            Command::Left | Command::Up => self.choice = index.saturating_sub(1),
+            Command::Right | Command::Down => {
+                self.choice = (index + 1).min(choices.len().saturating_sub(1));
+            }
+            Command::Quit | Command::Interrupt if active_drill(cx).is_none() => {
+                return vec![Effect::Exit(Exit::Quit)];
+            }
+            Command::Back | Command::Quit | Command::Interrupt => return self.end(cx),
+            Command::Enter => {
+                let Some(next) = choices.into_iter().nth(index) else { return Vec::new() };
+                self.choice = 0;
+                let step = match next {
+                    DrillAction::Stop(node) | DrillAction::StopAnother(node, _) => {
+                        return stop(node, None);
+                    }
+                    DrillAction::LoseQuorum(node, _) => {
+                        cx.dialogs.push_back(Dialog::lose_quorum(node));
+                        return Vec::new();
+                    }
+                    DrillAction::Restart(_) => DrillStep::RestartAll,
+                    DrillAction::End => DrillStep::End,
+                    DrillAction::Leave => return self.end(cx),
+                };
+                return vec![Effect::Send(RunCommand::Drill(step))];
+            }
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let Some(drill) = active_drill(cx) else {
+            return match &cx.run.drill {
+                Some(_) => "The drill is over. All members are up again.".to_owned(),
+                None => {
+                    "Nothing has been stopped yet. A stopped member restarts by itself.".to_owned()
+                }
+            };
+        };
+        if let Some(problem) = &drill.trouble {
+            return problem.clone();
+        }
+        if self.leaving {
+            return "Restarting all members and checking every write. Then the drill ends."
+                .to_owned();
+        }
+        let first =
+            drill.stopped().filter_map(|m| Some((m, m.stopped?.0))).min_by_key(|(_, ms)| *ms);
+        match first {
+            Some((member, _)) if member.starting => format!("Starting {}.", member.node),
+            Some((member, ms)) => {
+                let elapsed = cx.run_ms().saturating_sub(ms) / 1000;
+                let remaining = drill.back_s.saturating_sub(elapsed);
+                format!("{} restarts by itself in {remaining} s.", member.node)
+            }
+            None if drill.stop_ms.is_none() => {
+                "Starting the clients, then stopping the leader.".to_owned()
+            }
+            None => "All members are up again. When you end the drill, every write is checked."
+                .to_owned(),
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, parts.body, buf);
+    }
+
+    fn fills_window(&self, _: &Context) -> bool {
+        true
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        Step::Drill.title().to_owned()
+    }
+
+    fn draw_sidebar(
+        &self,
+        _: &Context,
+        theme: &Theme,
+        writer: &mut RowWriter<'_>,
+        mut skip: usize,
+    ) {
+        prose::write(writer, theme, &lesson(Step::Drill).background, &mut skip);
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        // The log keeps the results of an earlier drill.
+        cx.run.state.drill.take_if(|drill| drill.ended);
+        *self = Self { breaks_quorum: self.breaks_quorum, ..Self::default() };
+        Vec::new()
+    }
+
+    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+        stages(cx)
+    }
+}
+
+/// Stops a member. `typed` is the name typed to confirm the loss of the quorum.
+pub(crate) fn stop(node: MemberName, typed: Option<String>) -> Vec<Effect> {
+    vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed }))]
+}
+
+#[must_use]
+pub fn no_quorum(cx: &Context) -> bool {
+    cx.cluster().health == ClusterHealth::NoQuorum
+}
+
+/// The drill's stages, as breadcrumbs.
+fn stages(cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    let names = ["choose", "stop", "election", "restart", "caught up"];
+    let current = match &cx.run.drill {
+        None => 0,
+        Some(drill) if drill.ended => names.len(),
+        Some(drill) if drill.stopped().any(|m| m.starting) => 3,
+        Some(drill) if drill.stopped().next().is_some() => {
+            if drill.gap.is_some() {
+                3
+            } else {
+                2
+            }
+        }
+        Some(drill) if drill.stop_ms.is_none() => 1,
+        Some(_) => 4,
+    };
+    names
+        .into_iter()
+        .enumerate()
+        .map(|(index, name)| (StepStatus::for_index(index, current), name))
+        .collect()
+}

@@ -1,0 +1,358 @@
+//! Draws reads and writes as bars, with the gap while there is no leader.
+
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    text::{Line, Span},
+};
+
+use crate::{
+    base::units::seconds,
+    event::{
+        Step,
+        drill::{DrillState, Pulse},
+        state::NodeState,
+        words::number,
+    },
+    ui::screen::{
+        Context,
+        live::{self, leader},
+        pages::drill::{Drill, DrillAction, choices, no_quorum},
+        widgets::{
+            cluster_panel,
+            header::cells,
+            history, journal,
+            layout::{split_bottom, split_right, split_top},
+            lesson, menu,
+            panel::{FRAME_ROWS, Panel},
+            progress, prose,
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
+    },
+};
+
+/// The tenths of a second that a bar shows before the stop.
+const CELLS_BEFORE_STOP: usize = 8;
+/// The labels before the bars, and the marks and counts after them, in cells.
+const LABEL_WIDTH: usize = 8;
+const COUNTS_WIDTH: usize = 20;
+/// The panel with three bars, their marks and their axis, in rows.
+const CLIENT_ROWS: u16 = 7;
+/// The headline, and two lines about the risk.
+const INTRO_ROWS: u16 = 3;
+/// From this width on, in columns, the lesson is beside the journal.
+const MIN_WIDTH_FOR_BOTH: u16 = 112;
+
+pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let (rest, menu_row) = split_bottom(area, theme.has_keys.into());
+    let titles: Vec<_> = choices(cx).iter().map(DrillAction::title).collect();
+    let menu = menu::line(theme, &titles, Some(page.choice), usize::from(area.width) - 2);
+    RowWriter::new(menu_row, buf).put(1, menu);
+
+    let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
+    let spare = rest.height.saturating_sub(member_rows + CLIENT_ROWS);
+    // Until there are bars to show, the note about the risk matters more than their rows.
+    let rows = if cx.run.drill.is_none() && area.width >= 80 {
+        INTRO_ROWS
+    } else {
+        spare.clamp(1, INTRO_ROWS)
+    };
+    let (intro, rest) = split_top(rest, rows);
+    draw_intro(page, cx, theme, RowWriter::new(intro, buf));
+    let side_width = progress::side_width(area.width);
+    let is_tall = progress::is_tall(area);
+    let top_rows = if is_tall {
+        (member_rows + history::lane_rows(cx))
+            .max(cluster_panel::rows(side_width))
+            .min(rest.height / 2)
+    } else {
+        rest.height.saturating_sub(CLIENT_ROWS).max(member_rows.min(rest.height * 3 / 5))
+    };
+    let (top, rest) = split_top(rest, top_rows);
+    let (members, picture) = split_right(top, if area.width < 80 { 0 } else { side_width });
+    let has_lanes = is_tall && members.height >= member_rows + history::lane_rows(cx);
+    let (members, lanes) = split_top(members, if has_lanes { member_rows } else { members.height });
+    draw_members(cx, theme, members, buf);
+    let began_ms = cx.run.drill.as_ref().and(cx.run.drill_began_ms);
+    history::draw_lanes(cx, theme, began_ms.unwrap_or(cx.run.ms), lanes, buf);
+    cluster_panel::draw(cx, theme, picture, buf);
+    let (clients, rest) = split_top(rest, CLIENT_ROWS);
+    draw_clients(cx, theme, clients, buf);
+    if is_tall {
+        draw_background(cx, theme, rest, buf);
+    }
+}
+
+/// The history, etcd's journal and the lesson, as far as the width allows.
+fn draw_background(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let (left, changes) = split_right(area, progress::side_width(area.width));
+    history::draw(cx, theme, changes, buf);
+    let journal_width = match (live::journal::has_panel(cx), left.width) {
+        (false, _) => 0,
+        (true, MIN_WIDTH_FOR_BOTH..) => left.width / 2,
+        (true, _) => left.width,
+    };
+    let (why, log) = split_right(left, journal_width);
+    if !log.is_empty() {
+        journal::draw(cx, theme, RowWriter::new(log, buf));
+    }
+    let mut writer = Panel::new("Why").draw(theme, why, buf);
+    prose::write(&mut writer, theme, &lesson::of(cx, Step::Drill).background, &mut 0);
+    writer.overflow_hint(theme.more("w"));
+}
+
+/// The result or else the task, the risk to the quorum, and the timer that restarts the member.
+fn draw_intro(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let (total, quorum) = (cx.run.nodes.len(), cx.run.quorum());
+    let drill = cx.run.drill.as_ref().filter(|d| !d.ended);
+    let stopped = drill.map_or(0, |d| d.stopped().count()).max(1);
+    let tolerance = total - quorum;
+    let target = drill.and_then(|d| d.stopped().last().map(|m| m.node.clone()));
+    let target = target.or_else(|| leader(cx)).map(|n| n.to_string()).unwrap_or_default();
+    let risk = if stopped <= tolerance { "safe" } else { "no quorum" };
+    let task = if page.breaks_quorum {
+        "Stop members one by one while clients read and write. What happens?"
+    } else {
+        "Stop the leader while one client writes and one reads, ten times a second."
+    };
+    let result = cx.run.drill.as_ref().and_then(|drill| verdict(drill, no_quorum(cx)));
+    let style = if no_quorum(cx) { theme.bad } else { theme.strong };
+    writer.put(1, Span::styled(result.unwrap_or_else(|| task.to_owned()), style));
+    writer.blank();
+    let note = |timer: &str| {
+        let note = format!(
+            "{} can fail and you stop {}: {risk}. {timer} restarts it after 60 s, even if you close \
+             this window.",
+            text::capitalize(&number(tolerance)),
+            number(stopped)
+        );
+        text::wrap(&note, writer.width().saturating_sub(1), " ", " ")
+    };
+    let notes = [note(&format!("A timer on {target}")), note("A timer")];
+    let lines = notes.into_iter().find(|lines| lines.len() <= writer.rows_left());
+    writer.lines(lines.into_iter().flatten().map(|line| theme.muted(line)));
+}
+
+fn draw_members(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let mut writer = Panel::new("Members").draw(theme, area, buf);
+    let longest = cx.run.nodes.iter().map(|node| text::width(node.plan.name.as_str())).max();
+    let name_width = longest.unwrap_or_default().min(writer.width().saturating_sub(37).max(10));
+    let has_gaps = writer.rows_left() + 1 >= 2 * cx.run.nodes.len();
+    for node in &cx.run.nodes {
+        let name = text::fit_end(node.plan.name.as_str(), name_width);
+        let mut line = Line::from(text::pad_to_width(&name, name_width + 1));
+        let (state, notes) = member_state(cx, node, theme);
+        line.extend(state);
+        for note in notes {
+            let fits = line.width() + text::width(&note) <= writer.width();
+            line.extend(fits.then(|| theme.muted(note)));
+        }
+        writer.line(line);
+        if has_gaps {
+            writer.blank();
+        }
+    }
+}
+
+/// A member's symbol and state, and notes that are shown as far as they fit.
+fn member_state(
+    cx: &Context,
+    node: &NodeState,
+    theme: &Theme,
+) -> ([Span<'static>; 2], Vec<String>) {
+    let clock = |ms: u64| format!("  at {}.{}", cx.clock(ms).unwrap_or_default(), ms % 1000 / 100);
+    let drill = cx.run.drill.as_ref();
+    let state = drill.and_then(|d| d.member(&node.plan.name));
+    if let Some((state, (ms, was_leader))) = state.and_then(|s| Some((s, s.stopped?))) {
+        let label = if state.starting { " starting" } else { " stopped by you" };
+        let role = was_leader.then(|| format!("  was leader, term {}", state.term));
+        let notes = role.into_iter().chain([clock(ms)]).collect();
+        return ([theme.error(), Span::styled(label, theme.bad)], notes);
+    }
+    let up = |text: &'static str| ([Span::styled("● ", theme.good), text.into()], Vec::new());
+    let is_leader = leader(cx).as_ref() == Some(&node.plan.name);
+    let leading = [Span::styled("★ ", theme.leader), Span::styled("leader", theme.leader)];
+    match drill.and_then(|d| d.leads.as_ref()) {
+        _ if no_quorum(cx) => (
+            [Span::styled("◐ ", theme.warn), "running; no majority, so no leader".into()],
+            Vec::new(),
+        ),
+        Some((name, ms, term, followers)) if *name == node.plan.name && is_leader => {
+            let ends: Vec<_> =
+                followers.iter().filter_map(|f| f.as_str().rsplit('-').next()).collect();
+            let followers = format!(", followed by {}", ends.join(", "));
+            (leading, vec![format!("  term {term}"), followers, clock(*ms)])
+        }
+        _ if is_leader => (leading, Vec::new()),
+        _ => up(match state.map(|s| (s.back, s.caught_up)) {
+            Some((Some(_), false)) => "back, catching up",
+            Some((Some(true), true)) => "restarted by its timer, caught up",
+            Some((Some(false), true)) => "back, caught up",
+            _ if leader(cx).is_none() => "waiting for a leader",
+            _ => "follower",
+        }),
+    }
+}
+
+fn draw_clients(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let legend = vec![
+        Span::styled("▆", theme.good),
+        " answered  ".into(),
+        Span::styled("▁", theme.bad),
+        " no answer".into(),
+        " · 0.1 s per cell".into(),
+    ];
+    let is_running = cx.run.drill.as_ref().is_some_and(|drill| !drill.ended);
+    let mut writer =
+        Panel::new("Clients").active(is_running).summary(legend).draw(theme, area, buf);
+    let width = writer.width().saturating_sub(LABEL_WIDTH + COUNTS_WIDTH);
+    let Some(drill) = &cx.run.drill else {
+        writer.blank();
+        for label in ["writes", "reads"] {
+            let idle = theme.muted(format!("{} not started", "·".repeat(width + 2)));
+            writer.line(theme.labeled(label, LABEL_WIDTH, idle));
+        }
+        return;
+    };
+    let quorum_lost = drill.most > cx.run.nodes.len() - cx.run.quorum();
+    draw_bars(drill, quorum_lost, width, theme, &mut writer);
+}
+
+/// Picks the count that a row shows.
+type PulseCounter = fn(&Pulse) -> u64;
+
+/// The visible part of the drill: its start in milliseconds, and a cell per tenth of a second.
+fn visible_pulses(drill: &DrillState, width: usize) -> (u64, Vec<Option<Pulse>>) {
+    let newest = drill.pulses.back().map_or(0, |(ms, _)| *ms);
+    let tenths = |n: usize| u64::try_from(n).unwrap_or_default() * 100;
+    let start = match (drill.stop_ms, drill.gap) {
+        // Keep the stop in view, and scroll while the outage lasts. After a long one, show its end.
+        (Some(stop), Some((.., end)))
+            if end > stop + tenths(width.saturating_sub(2 * CELLS_BEFORE_STOP)) =>
+        {
+            end.saturating_sub(tenths(width / 2))
+        }
+        (Some(stop), Some(_)) => stop.saturating_sub(tenths(CELLS_BEFORE_STOP)),
+        (Some(stop), None) => stop
+            .saturating_sub(tenths(CELLS_BEFORE_STOP))
+            .max((newest + 100).saturating_sub(tenths(width))),
+        (None, _) => (newest + 100).saturating_sub(tenths(width)),
+    };
+    let mut cells: Vec<Option<Pulse>> = vec![None; width];
+    for (ms, pulse) in &drill.pulses {
+        let index = ms.checked_sub(start).and_then(|d| usize::try_from(d / 100).ok());
+        if let Some(cell) = index.and_then(|index| cells.get_mut(index)) {
+            cell.get_or_insert_default().then(pulse);
+        }
+    }
+    // Rounding can leave a cell without a pulse; it repeats the one before.
+    for index in 1..cells.len() {
+        let (before, after) =
+            (cells.get(index - 1).copied().flatten(), cells.get(index + 1).copied());
+        if let Some(cell) = cells.get_mut(index)
+            && cell.is_none()
+            && after.flatten().is_some()
+        {
+            *cell = before;
+        }
+    }
+    (start, cells)
+}
+
+fn draw_bars(
+    drill: &DrillState,
+    quorum_lost: bool,
+    width: usize,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+) {
+    let (start, cells) = visible_pulses(drill, width);
+    let cell_of = |ms: u64| {
+        let index = usize::try_from(ms.checked_sub(start)? / 100).ok()?;
+        (index < width).then_some(index)
+    };
+    let stop = drill.stop_ms.and_then(cell_of);
+    let gap = drill.gap.and_then(|(.., ms)| cell_of(ms));
+    let gap = gap.filter(|gap| stop.is_none_or(|stop| *gap > stop));
+    let put = |line: &mut String, column: usize, text: &str| {
+        let pad = column.saturating_sub(text::width(line));
+        line.push_str(&" ".repeat(pad));
+        line.push_str(text);
+    };
+    let lead = LABEL_WIDTH;
+    let column = |index: usize| lead + index + usize::from(stop.is_some_and(|s| index > s));
+    let mut marks = String::new();
+    if let Some(stop) = stop {
+        put(&mut marks, (lead + stop).saturating_sub(8), "stopped │");
+    }
+    if let Some(gap) = gap {
+        put(&mut marks, column(gap), "│ writes work again");
+    }
+    writer.line(theme.muted(marks));
+    let total = drill.total;
+    let lost = drill.checked.map_or(0, |(_, lost)| lost);
+    let mut rows: Vec<(&str, PulseCounter, String)> = vec![
+        ("writes", |p| p.written, format!("{} ok, {lost} lost", total.written)),
+        ("reads", |p| p.read, format!("{} ok, {} wrong", total.read, total.wrong)),
+    ];
+    if quorum_lost {
+        // Local reads are only tried while there is no quorum.
+        rows.push(("local", |p| p.plain, format!("{} answered", total.plain)));
+    }
+    for (name, count, text) in rows {
+        let mut line = theme.labeled(name, lead, "");
+        for (index, cell) in cells.iter().enumerate() {
+            if stop == Some(index) || gap == Some(index) {
+                line.push_span(theme.muted("│"));
+            }
+            line.push_span(match cell {
+                Some(pulse) if count(pulse) > 0 => Span::styled("▆", theme.good),
+                Some(_) if name == "local" => theme.muted("·"),
+                Some(_) => Span::styled("▁", theme.bad),
+                None => theme.muted("·"),
+            });
+        }
+        line.push_span(format!(" {text}"));
+        writer.line(line);
+    }
+    let mut axis = String::new();
+    if let Some(stop) = stop {
+        put(&mut axis, lead + stop, "0");
+    }
+    if let (Some(index), Some((ms, ..))) = (gap, drill.gap) {
+        put(&mut axis, column(index) + 1, &format!("+{}", seconds(ms)));
+    }
+    if writer.rows_left() > 0 {
+        writer.line(theme.muted(axis));
+    }
+}
+
+/// A one-line summary of the drill's result.
+fn verdict(drill: &DrillState, no_quorum: bool) -> Option<String> {
+    if let Some(trouble) = &drill.trouble {
+        return Some(trouble.clone());
+    }
+    if no_quorum {
+        let waiting = drill.total.waiting;
+        let local_reads = match drill.plain {
+            None | Some(0) => "No local read has succeeded yet.".to_owned(),
+            Some(local_reads) => format!("Local reads still work: {local_reads} so far."),
+        };
+        return Some(format!("No quorum: {waiting} writes waiting. {local_reads}"));
+    }
+    let lost = match drill.checked {
+        None => "All are checked at the end".to_owned(),
+        Some((_, 0)) => "None was lost".to_owned(),
+        Some((checked, lost)) => format!("{lost} of {checked} were LOST"),
+    };
+    match (drill.gap, drill.checked) {
+        (Some((ms, waited, _)), _) => {
+            Some(format!("{} without a leader: {waited} writes had to wait. {lost}.", seconds(ms)))
+        }
+        // The member was back so fast that there is no gap to report.
+        (None, Some((checked, _))) => Some(format!("All {checked} writes were checked. {lost}.")),
+        (None, None) => None,
+    }
+}

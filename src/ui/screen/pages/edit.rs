@@ -1,0 +1,195 @@
+//! Asks the questions of a change, and shows its edit to the cluster file. The plan comes next.
+
+mod proposal;
+mod view;
+
+use std::sync::Arc;
+
+use ratatui::buffer::Buffer;
+use tui_input::InputRequest;
+
+use self::proposal::Proposal;
+use crate::{
+    logic::steps::Request,
+    ui::screen::{
+        Context, Destination, Effect, Exit, Job, Page, PageId,
+        edits::{ClusterFile, EditJob, EditKind, EditReport},
+        input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Edit {
+    kind: EditKind,
+    /// `None` until the file has been read.
+    file: Option<Box<ClusterFile>>,
+    questions: Questions,
+    /// The request for the plan, while the front end prepares the edit.
+    writing: Option<Arc<Request>>,
+    /// The proposal's jobs that have not begun, the next one last.
+    queued: Vec<EditJob>,
+    /// The job that restores the file's text, if the running one fails after others have succeeded.
+    undo: Option<EditJob>,
+    /// Why the last Enter was refused, until the next edit.
+    error: Option<String>,
+}
+
+impl Edit {
+    pub(crate) fn new(kind: EditKind) -> Self {
+        Self { kind, ..Self::default() }
+    }
+
+    pub(crate) fn on_report(&mut self, cx: &mut Context, report: EditReport) -> Vec<Effect> {
+        match report {
+            EditReport::Read(file) => {
+                if self.file.is_none() {
+                    self.questions = proposal::questions(self.kind, cx, &file);
+                }
+                self.file = Some(file);
+            }
+            EditReport::Failed(message) => {
+                self.error = Some(message);
+                if let Some(undo) = self.undo.take() {
+                    self.queued.clear();
+                    return vec![Effect::Job(Job::Edit(undo))];
+                }
+                // Someone may have edited the file meanwhile.
+                return self
+                    .writing
+                    .take()
+                    .map(|_| Effect::Job(Job::Edit(EditJob::Read)))
+                    .into_iter()
+                    .collect();
+            }
+            EditReport::Done if self.error.is_some() => {
+                self.writing = None;
+                return vec![Effect::Job(Job::Edit(EditJob::Read))];
+            }
+            EditReport::Done if !self.queued.is_empty() => {
+                if let (Some(EditJob::Write { before, .. }), Some(file)) =
+                    (self.queued.last(), &self.file)
+                {
+                    let (before, after) = (before.clone(), file.text.clone());
+                    self.undo = Some(EditJob::Write { before, after, new_member: None });
+                }
+                return self.start_next_job();
+            }
+            EditReport::Done => {
+                let Some(request) = self.writing.clone() else { return Vec::new() };
+                cx.request = request;
+                return vec![Effect::Exit(Exit::Requested)];
+            }
+        }
+        Vec::new()
+    }
+
+    /// `None` until the file has been read. The error is a sentence.
+    fn proposal(&self, cx: &Context) -> Option<Result<Proposal, String>> {
+        Some(proposal::propose(self.kind, &self.questions, cx, self.file.as_ref()?))
+    }
+
+    fn start_next_job(&mut self) -> Vec<Effect> {
+        self.queued.pop().map(|job| Effect::Job(Job::Edit(job))).into_iter().collect()
+    }
+
+    fn submit(&mut self, cx: &Context) -> Vec<Effect> {
+        self.error = None;
+        match self.proposal(cx) {
+            None => return vec![Effect::Job(Job::Edit(EditJob::Read))],
+            Some(Err(message)) => self.error = Some(message),
+            Some(Ok(Proposal { jobs, request, .. })) => {
+                (self.writing, self.queued) =
+                    (Some(Arc::new(request)), jobs.into_iter().rev().collect());
+                return self.start_next_job();
+            }
+        }
+        Vec::new()
+    }
+}
+
+/// An edit on top of an older file would undo what the newer one has changed.
+fn refusal(cx: &Context) -> Option<String> {
+    let older = cx.run.findings.iter().find(|finding| finding.id == "older-file")?;
+    Some(format!("{} {} {}", older.says, older.cause, older.remedy))
+}
+
+impl Page for Edit {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        match (&self.writing, &self.file) {
+            _ if refusal(cx).is_some() => vec![KeyHint::new(&[Command::Back], "back")],
+            (Some(_), _) => Vec::new(),
+            (None, None) => self.questions.key_hints("read it again"),
+            (None, Some(_)) => self.questions.key_hints("see the plan"),
+        }
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        match (&self.writing, &self.file) {
+            _ if refusal(cx).is_some() => "This copy of the cluster file cannot be edited here.",
+            (Some(_), _) => "Checking the edit.",
+            (None, None) if self.error.is_some() => "Correct the file, then press Enter.",
+            (None, None) => "Reading the cluster file.",
+            (None, Some(_)) => {
+                "The plan comes first. The files change only when you start it, or save it."
+            }
+        }
+        .to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Enter if refusal(cx).is_some() => {}
+            Command::Enter if self.questions.is_at_last() => return self.submit(cx),
+            Command::Back => return vec![Effect::Open(Destination::Page(PageId::Changes))],
+            Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            _ => self.questions.move_focus(command),
+        }
+        Vec::new()
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        self.error = refusal(cx);
+        if self.error.is_some() {
+            return Vec::new();
+        }
+        vec![Effect::Job(Job::Edit(EditJob::Read))]
+    }
+
+    fn letter_keys(&self, _: &Context) -> LetterKeys {
+        LetterKeys::Type
+    }
+
+    fn type_in(&mut self, _: &mut Context, request: InputRequest) {
+        if self.file.is_some() && self.writing.is_none() {
+            self.error = None;
+            self.questions.type_in(request);
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "Without the wizard".to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        let cluster = cx.cluster_arg();
+        let (renew, up) =
+            (format!("  quorate certs renew {cluster}"), format!("  quorate up {cluster}"));
+        let edit = "Make the same edit to the cluster file, then run".to_owned();
+        let lines = match self.kind {
+            EditKind::AddMember => vec![edit, renew, up],
+            EditKind::RemoveMember => vec![edit, up + " --remove NAME"],
+            EditKind::Upgrade | EditKind::Setting => vec![edit, up],
+            EditKind::Renew => vec!["Run".to_owned(), renew, up],
+        };
+        sidebar::paragraphs(writer, &lines, skip);
+    }
+
+    fn wants_picture(&self) -> bool {
+        false
+    }
+}

@@ -1,0 +1,250 @@
+//! The questions of each change, and the edit that their answers lead to.
+
+use std::path::Path;
+
+use jiff::{SignedDuration, tz::Offset};
+
+use crate::{
+    cluster::{
+        EtcdVersion, MemberName, etcd,
+        file::edit::{Edit, written_source},
+        kubeadm,
+    },
+    event::words::capitalize,
+    logic::{spec::Spec, steps::Request},
+    ui::screen::{
+        Context,
+        edits::{ClusterFile, EditJob, EditKind, selector, unlisted_members},
+        input::questions::Questions,
+    },
+};
+
+/// As long as a CA from quorate is valid.
+const MAX_DAYS: u32 = 3650;
+
+pub(super) struct Proposal {
+    /// To run in this order. Each new member has its own, which also issues its certificate.
+    pub(super) jobs: Vec<EditJob>,
+    pub(super) request: Request,
+    /// The warnings that only the edited file has.
+    pub(super) warnings: Vec<String>,
+}
+
+pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Questions {
+    match kind {
+        EditKind::AddMember => {
+            let name = file
+                .spec
+                .cluster
+                .members
+                .last()
+                .and_then(|last| next_name(last.name.as_str(), file));
+            let name = name.unwrap_or_default();
+            let has_hosts =
+                file.spec.cluster.members.iter().any(|member| member.ssh_host.is_some());
+            let ssh_host = has_hosts.then_some(("SSH host", ""));
+            Questions::new([("Name", name.as_str()), ("Address", "")].into_iter().chain(ssh_host))
+        }
+        EditKind::RemoveMember => Questions::new([("Type its name", "")]),
+        EditKind::Upgrade => {
+            let version = cx.version().and_then(next_release).map(|next| next.to_string());
+            let version = version.unwrap_or_default();
+            let mut source = written_source(&file.text).unwrap_or_default();
+            // A folder that is named after the running release does not have the next one.
+            if let Some(running) = cx
+                .version()
+                .map(|running| running.to_string())
+                .filter(|running| source.contains(running))
+            {
+                source = if version.is_empty() {
+                    String::new()
+                } else {
+                    source.replace(&running, &version)
+                };
+            }
+            Questions::new([("Version", version.as_str()), ("Release from", source.as_str())])
+        }
+        EditKind::Setting => Questions::new([("Setting", ""), ("Value", "")]),
+        EditKind::Renew => Questions::new([("Days valid", "365")]),
+    }
+}
+
+/// What the user needs to know to answer.
+pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
+    match kind {
+        EditKind::AddMember => {
+            "The machine needs the same SSH login as the others. If it has no certificate, quorate \
+             issues one with the CA's key. To add several members, separate their addresses with commas."
+                .to_owned()
+        }
+        EditKind::RemoveMember => {
+            let listed = file.spec.cluster.members.iter().map(|member| member.name.to_string());
+            let unlisted = unlisted_names(cx, file).map(|name| name + " (not in the file)");
+            format!("The members are {}.", unlisted.chain(listed).collect::<Vec<_>>().join(", "))
+        }
+        EditKind::Upgrade => format!(
+            "{}The release comes from a folder on this computer or a mirror's URL; without either, \
+             from etcd's release page.",
+            cx.version().map(|version| format!("The cluster runs {version}. ")).unwrap_or_default()
+        ),
+        EditKind::Setting => {
+            let set =
+                file.spec.etcd.settings.iter().map(|(flag, value)| format!("{flag} = {value}"));
+            let set = Some(set.collect::<Vec<_>>().join(", ")).filter(|set| !set.is_empty());
+            format!(
+                "Any flag of etcd, such as snapshot-count. An empty value restores etcd's default.{}",
+                set.map(|set| format!(" The file has {set}.")).unwrap_or_default()
+            )
+        }
+        EditKind::Renew => format!(
+            "{}The new ones keep all names. The old files are renamed, with the date added.",
+            cx.certificate_expiry()
+                .map(|(day, _)| format!("The current ones expire {day}. "))
+                .unwrap_or_default()
+        ),
+    }
+}
+
+/// The error is a sentence.
+pub(super) fn propose(
+    kind: EditKind,
+    questions: &Questions,
+    cx: &Context,
+    file: &ClusterFile,
+) -> Result<Proposal, String> {
+    let [first, second, third] = [0, 1, 2].map(|index| questions.answer(index));
+    let mut request = Request::default();
+    let edit = match kind {
+        EditKind::AddMember => return add_members([first, second, third], file),
+        EditKind::RemoveMember => {
+            check_removal(first, cx, file)?;
+            request.consents.remove.push(first.to_owned());
+            Edit::RemoveMember(first)
+        }
+        EditKind::Upgrade => {
+            etcd::release(first).map_err(|error| sentence(&error))?;
+            Edit::Release { version: first, source: second }
+        }
+        EditKind::Setting if first.is_empty() => return Err("Type the setting's name.".to_owned()),
+        EditKind::Setting => Edit::Setting { flag: first, value: second },
+        EditKind::Renew => {
+            let days = first.parse().ok().filter(|days| (1..=MAX_DAYS).contains(days));
+            let days = days.ok_or(format!("Type a number of days from 1 to {MAX_DAYS}."))?;
+            return Ok(Proposal {
+                jobs: vec![EditJob::Renew { days }],
+                request,
+                warnings: Vec::new(),
+            });
+        }
+    };
+    let after = edit.apply(&file.text).map_err(|error| sentence(&error.problem))?;
+    if kind == EditKind::Setting && second.is_empty() && after == file.text {
+        return Err(format!("Type a value: the file does not set {first}, so it has its default."));
+    }
+    let warnings = new_warnings(&file.text, &after)?;
+    let jobs = vec![EditJob::Write { before: file.text.clone(), after, new_member: None }];
+    Ok(Proposal { jobs, request, warnings })
+}
+
+/// Each answer is a list. Members without a name continue the numbering of the one before.
+fn add_members(answers: [&str; 3], file: &ClusterFile) -> Result<Proposal, String> {
+    let [names, addresses, ssh_hosts] = answers
+        .map(|answer| answer.split([',', ' ']).filter(|word| !word.is_empty()).collect::<Vec<_>>());
+    let (mut text, mut name, mut jobs) = (file.text.clone(), String::new(), Vec::new());
+    for index in 0..names.len().max(addresses.len()).max(ssh_hosts.len()).max(1) {
+        let given = names.get(index).map(|name| (*name).to_owned());
+        name = given.or_else(|| next_name(&name, file)).unwrap_or_default();
+        let [address, ssh_host] =
+            [&addresses, &ssh_hosts].map(|list| list.get(index).copied().unwrap_or_default());
+        let edit = Edit::AddMember { name: &name, address, ssh_host };
+        let after = edit.apply(&text).map_err(|error| sentence(&error.problem))?;
+        let before = std::mem::replace(&mut text, after.clone());
+        jobs.push(EditJob::Write { before, after, new_member: name.parse().ok() });
+    }
+    Ok(Proposal { jobs, request: Request::default(), warnings: new_warnings(&file.text, &text)? })
+}
+
+/// What the proposal leads to, if its edit does not show that.
+pub(super) fn outcome(proposal: &Proposal, cx: &Context) -> Option<String> {
+    let [EditJob::Renew { days }] = proposal.jobs.as_slice() else { return None };
+    let end = cx.timestamp().checked_add(SignedDuration::from_hours(i64::from(*days) * 24)).ok()?;
+    let day = cx.offset.unwrap_or(Offset::UTC).to_datetime(end).strftime("%-d %b %Y");
+    Some(format!("The new certificates expire {day}. No member restarts."))
+}
+
+fn new_warnings(before: &str, after: &str) -> Result<Vec<String>, String> {
+    let (old, new) = (warnings(before)?, warnings(after)?);
+    Ok(new.iter().filter(|warning| !old.contains(warning)).map(|w| sentence(w)).collect())
+}
+
+/// Validates the text. No path is opened, so any base directory will do.
+fn warnings(text: &str) -> Result<Vec<String>, String> {
+    let dir = Path::new("/");
+    let spec = Spec::parse(text, dir, Some(dir));
+    spec.map(|spec| spec.warnings()).map_err(|error| sentence(&error.problem))
+}
+
+fn sentence(clause: &dyn ToString) -> String {
+    let text = capitalize(&clause.to_string());
+    if text.ends_with('?') { text } else { text + "." }
+}
+
+fn check_removal(name: &str, cx: &Context, file: &ClusterFile) -> Result<(), String> {
+    let members = &file.spec.cluster.members;
+    let is_listed = members.iter().any(|member| member.name.as_str() == name);
+    match name {
+        "" => Err("Type the name of the member to remove.".to_owned()),
+        _ if is_listed && members.len() == 1 => {
+            Err("The last member cannot be removed. `quorate reset` ends the cluster.".to_owned())
+        }
+        _ if is_listed || unlisted_names(cx, file).any(|unlisted| unlisted == name) => Ok(()),
+        _ => Err(format!("The cluster has no member {name}.")),
+    }
+}
+
+/// The members that are missing from the file, which may have been edited since the run.
+fn unlisted_names(cx: &Context, file: &ClusterFile) -> impl Iterator<Item = String> {
+    let nodes = cx.run.nodes.iter().filter(|node| !node.is_outside());
+    let nodes = nodes.map(|node| node.plan.name.to_string());
+    let mut names: Vec<_> = unlisted_members(cx).iter().map(selector).chain(nodes).collect();
+    names
+        .retain(|name| file.spec.cluster.members.iter().all(|member| member.name.as_str() != name));
+    names.into_iter()
+}
+
+/// Continues the numbering of `last`, with its leading zeros.
+fn next_name(last: &str, file: &ClusterFile) -> Option<String> {
+    let prefix = last.trim_end_matches(|c: char| c.is_ascii_digit());
+    let digits = last.get(prefix.len()..)?;
+    let (number, width) = (digits.parse::<u32>().ok()?, digits.len());
+    let mut names =
+        (number.checked_add(1)?..=u32::MAX).map(|number| format!("{prefix}{number:0width$}"));
+    names.find(|name| {
+        name.parse::<MemberName>().ok().and_then(|n| file.spec.cluster.member(&n)).is_none()
+    })
+}
+
+/// The newest patch release comes before the next minor version, which may require it.
+fn next_release(running: EtcdVersion) -> Option<EtcdVersion> {
+    let is_next = |release: &EtcdVersion| *release > running && release.minor <= running.minor + 1;
+    kubeadm::RELEASES.into_iter().find(is_next)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_suggested_release_skips_no_minor_version() {
+        for (running, next) in [
+            ("3.3.25", None),
+            ("3.4.23", Some("3.5.36")),
+            ("3.5.16", Some("3.5.36")),
+            ("3.5.36", Some("3.6.17")),
+            ("3.7.4", None),
+        ] {
+            let suggested = next_release(running.parse().unwrap()).map(|next| next.to_string());
+            assert_eq!(suggested.as_deref(), next, "{running}");
+        }
+    }
+}

@@ -1,0 +1,246 @@
+//! Draws etcd's settings, with defaults filled in, and what was found on the machines.
+
+use ratatui::{
+    style::Style,
+    text::{Line, Span},
+};
+
+use crate::{
+    cluster::kubeadm,
+    ui::screen::{
+        Context,
+        answers::{
+            etcd::{
+                Machine, PURPOSE, SOURCE, SurveyState, VERSION, VersionChoice, machines, notes,
+                predict_ids, purpose, version,
+            },
+            nodes,
+        },
+        widgets::{
+            buttons::buttons, field, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+        },
+    },
+};
+
+/// Width of a field at 80 columns, in cells.
+const FIELD_WIDTH: usize = 22;
+/// Width of the version field, in cells.
+const VERSION_WIDTH: usize = 10;
+/// A description of each field, in order.
+const DESCRIPTIONS: [&str; 8] = [
+    "what you call the cluster",
+    "the folder for cluster.toml",
+    "unique to this cluster",
+    "on its own disk if possible",
+    "",
+    "",
+    "upstream if empty; a URL or folder",
+    "hourly, 03:30, …; if empty, none",
+];
+
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let form = &cx.etcd.form;
+    let is_tight = writer.rows_left() < 22;
+    let panel = Panel::new("Settings").active(!form.on_button());
+    draw_fields(cx, theme, &mut panel.around(theme, &mut writer, DESCRIPTIONS.len()));
+    let mut inner = Panel::new("Machines").joined(is_tight).fill(theme, &mut writer, 1);
+    // The notes matter more than the last rows of the table.
+    let notes = notes(cx);
+    let width = inner.width().saturating_sub(2);
+    let note_rows = notes.iter().map(|(_, note)| text::wrap(note, width, "", "").len()).sum();
+    draw_machines(cx, theme, note_rows, &mut inner);
+    if inner.rows_left() > note_rows {
+        inner.blank();
+    }
+    for (verdict, message) in notes {
+        inner.message(theme.verdict(verdict), &message);
+    }
+    buttons(&mut writer, theme, form.on_button(), "Continue");
+}
+
+fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let form = &cx.etcd.form;
+    for (index, description) in DESCRIPTIONS.into_iter().enumerate() {
+        let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
+        let (pointer, _) = theme.pointer(form.focus == index);
+        let mut line = Line::from(vec![pointer, text::pad_to_width(label, 16).into()]);
+        if matches!(index, PURPOSE | VERSION) {
+            line.extend(if index == PURPOSE {
+                purpose_spans(cx, theme)
+            } else {
+                version_spans(cx, theme)
+            });
+            writer.line(line);
+            continue;
+        }
+        let available = FIELD_WIDTH + writer.width().saturating_sub(76) / 2;
+        line.extend(field::spans(form, index, available, theme));
+        let package = index == SOURCE && version::current(&cx.etcd) == Ok(VersionChoice::Package);
+        line.push_span(theme.muted(if package {
+            "not needed for the package"
+        } else {
+            description
+        }));
+        writer.line(line);
+    }
+}
+
+fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
+    let (chosen, is_selected) = (purpose::current(&cx.etcd), cx.etcd.form.focus == PURPOSE);
+    let spans = purpose::choices().into_iter().flat_map(|choice| {
+        let title =
+            choice.map_or_else(|| "Other".to_owned(), |application| application.to_string());
+        choice_spans(title, choice == chosen, is_selected, theme)
+    });
+    spans.collect()
+}
+
+fn version_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
+    let form = &cx.etcd.form;
+    let selected = form.focus == VERSION;
+    let chosen = version::current(&cx.etcd);
+    let mut spans = Vec::new();
+    for choice in VersionChoice::ALL {
+        let is_version = matches!(choice, VersionChoice::Release(_));
+        let is_current = match chosen {
+            _ if selected && form.editing() => is_version,
+            Ok(VersionChoice::Release(_)) | Err(_) => is_version,
+            Ok(chosen) => chosen == choice,
+        };
+        if is_current && is_version {
+            spans.push("[".into());
+            spans.extend(field::spans(form, VERSION, VERSION_WIDTH, theme));
+            spans.push("]".into());
+        } else {
+            spans.extend(choice_spans(choice.title(), is_current, selected, theme));
+        }
+    }
+    spans
+}
+
+/// One choice of a row; the current one is in brackets.
+fn choice_spans(
+    title: String,
+    is_current: bool,
+    is_row_selected: bool,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
+    if !is_current {
+        return vec![theme.muted(format!(" {title}   "))];
+    }
+    let style = if is_row_selected { theme.selected } else { theme.strong };
+    vec!["[".into(), Span::styled(title, style), "]  ".into()]
+}
+
+/// Draws each machine's survey, and any error that prevents predicting the IDs.
+fn draw_machines(cx: &Context, theme: &Theme, below: usize, writer: &mut RowWriter<'_>) {
+    let machines = machines(cx);
+    let longest = machines.iter().map(|m| text::width(m.name.as_str())).max().unwrap_or_default();
+    let name_width = longest.clamp(10, 12 + writer.width().saturating_sub(76)) + 2;
+    let head = format!(
+        "{}{:<11}{:<14}{:<9}{:<10}ALREADY THERE",
+        text::pad_to_width("NODE", name_width),
+        "SYSTEM",
+        "APT OFFERS",
+        "FREE",
+        "CLOCK"
+    );
+    writer.line(theme.muted(head));
+    let available = writer.rows_left().saturating_sub(below);
+    let shown = if machines.len() > available { available.saturating_sub(1) } else { available };
+    for machine in machines.iter().take(shown) {
+        writer.line(machine_line(machine, name_width, theme));
+    }
+    if machines.len() > shown {
+        writer.line(
+            theme.muted(format!("and {} more, which preflight checks too", machines.len() - shown)),
+        );
+    }
+    if predict_ids(cx).is_none() {
+        let message = nodes::members(&cx.nodes.form).err();
+        if let Some(message) = message {
+            writer.paragraph(&message);
+        }
+    }
+}
+
+fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
+    let name = text::fit_end(machine.name.as_str(), name_width - 2);
+    let mut line = Line::from(text::pad_to_width(&name, name_width));
+    let summary = match &machine.survey {
+        SurveyState::Done(summary) => summary,
+        SurveyState::Pending => {
+            line.push_span(theme.running());
+            line.push_span(" checking");
+            return line;
+        }
+        SurveyState::Unknown(reason) => {
+            line.push_span(format!("· {reason}"));
+            return line;
+        }
+    };
+    let symbol = |ok: bool| if ok { theme.ok() } else { theme.warning() };
+    line.push_span(text::pad_to_width(&summary.system, 11));
+    line.push_span(text::pad_to_width(&summary.etcd, 14));
+    line.push_span(text::pad_to_width(&summary.free, 9));
+    line.push_span(symbol(!summary.skewed));
+    line.push_span(format!(" {}", text::pad_to_width(&summary.clock, 8)));
+    let style = if summary.foreign { theme.warn } else { Style::new() };
+    line.push_span(Span::styled(summary.existing.clone(), style));
+    line
+}
+
+/// Whether the selected field is about the release rather than the cluster.
+pub(super) fn is_release_field(cx: &Context) -> bool {
+    matches!(cx.etcd.form.focus, PURPOSE | VERSION | SOURCE)
+}
+
+/// Sidebar text on why Kubernetes needs a newer etcd than Debian's, and where to get it.
+pub(super) fn release_help() -> Vec<String> {
+    vec![
+        format!(
+            "Kubernetes needs etcd {} or newer, and no Debian release has it. With an older one, \
+             kubeadm stops:",
+            kubeadm::OLDEST
+        ),
+        format!("  {}", kubeadm::refusal()),
+        String::new(),
+        format!(
+            "So quorate installs etcd {}, lets it store 8 GiB instead of 2, and has it check its data \
+             at each start.",
+            kubeadm::RECOMMENDED
+        ),
+        String::new(),
+        "etcd keeps every old revision until its database is full. Kubernetes and k3s discard them. For other \
+         applications, etcd does that after one hour.".to_owned(),
+        String::new(),
+        "The machines download a release from etcd's release page. If they cannot, name a mirror:"
+            .to_owned(),
+        "  https://mirror.example.com/{version}".to_owned(),
+        "or a folder on this computer with the archives and their SHA256SUMS. quorate then sends \
+         them over SSH."
+            .to_owned(),
+    ]
+}
+
+/// Sidebar text on the token, with the IDs derived from it.
+pub(super) fn token_help(cx: &Context) -> Vec<String> {
+    let mut lines: Vec<String> = vec![
+        "etcd calculates every ID from the token and the addresses. If two clusters share both, their \
+         members can mistake each other for their own."
+            .to_owned(),
+        String::new(),
+    ];
+    if let Some(identity) = predict_ids(cx) {
+        lines.push("With this token, the IDs will be".to_owned());
+        lines.extend(identity.members.iter().map(|(name, id)| format!("  {id}  {name}")));
+        lines.push(format!("  {}  cluster", identity.cluster));
+        lines.push(String::new());
+    }
+    lines.push(
+        "Change a letter and watch them change. In a course, give each student a token of their own: \
+         the IDs in the report then show whose cluster it is."
+            .to_owned(),
+    );
+    lines
+}

@@ -1,0 +1,397 @@
+//! Guided mode: explains each step of the plan, and waits for the user before it runs.
+
+mod change;
+pub(crate) mod view;
+
+use ratatui::buffer::Buffer;
+
+use super::PageId;
+use crate::{
+    cluster::MemberName,
+    event::{Intent, RunEvent, Step, state::NodeState, words::number},
+    logic::record::{Detail, Record, guidance::Pause},
+    ui::screen::{
+        Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
+        input::{key_hints::KeyHint, keymap::Command},
+        navigation::breadcrumbs,
+        widgets::{
+            layout::Parts, lesson, quorum, row_writer::RowWriter, step_panels::manual_watch,
+            theme::Theme,
+        },
+    },
+};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Guided {
+    /// The step shown; `None` for the current one.
+    pub step: Option<Step>,
+    /// Index into [`Guided::choices`].
+    pub choice: usize,
+    /// The user has begun a change by hand, and the engine is looking for its first part.
+    awaits_part: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum GuidedChoice {
+    /// Run the step on these nodes.
+    Run(Vec<MemberName>),
+    /// Do the step by hand on this node.
+    ByHand(MemberName),
+    /// Run this change to an existing cluster, or what is left of it.
+    RunChange(usize),
+    /// Do this change by hand, part by part.
+    BeginByHand(usize),
+    /// Show the lesson of the next step.
+    Next(Step),
+    /// Run all remaining steps without waiting.
+    RunRemaining,
+    /// Run nothing yet: show the commands, and what they would change on this node.
+    Preview(MemberName),
+}
+
+impl Guided {
+    /// The step shown; Verify once all steps are done.
+    #[must_use]
+    pub fn step(&self, cx: &Context) -> Step {
+        if is_change(cx) {
+            return change::step(cx);
+        }
+        let current = self.step.or_else(|| cx.step());
+        current.unwrap_or(Step::Verify)
+    }
+
+    /// The choices, the most likely one first.
+    #[must_use]
+    pub fn choices(&self, cx: &Context) -> Vec<GuidedChoice> {
+        if is_change(cx) {
+            return change::choices(cx);
+        }
+        let step = self.step(cx);
+        let pending: Vec<_> = cx.run.nodes.iter().filter(|n| !n.is_past(step)).collect();
+        let names =
+            |nodes: &[&NodeState]| nodes.iter().map(|n| n.plan.name.clone()).collect::<Vec<_>>();
+        let Some(first) = pending.first() else {
+            let next = steps(cx).iter().skip_while(|own| **own != step).nth(1).copied();
+            return next
+                .map(GuidedChoice::Next)
+                .into_iter()
+                .chain([GuidedChoice::RunRemaining])
+                .collect();
+        };
+        if self.is_running(cx) {
+            return Vec::new();
+        }
+        // A member that waits for the others has already been started.
+        let is_waiting = |n: &&&NodeState| {
+            manual_watch(n, Step::Start)
+                .is_some_and(|w| w.wrong.iter().any(|f| f.id == "start-waits"))
+                && step == Step::Start
+        };
+        let idle: Vec<_> = pending.iter().filter(|n| !is_waiting(n)).copied().collect();
+        let mut choices =
+            vec![GuidedChoice::Run(names(if idle.is_empty() { &pending } else { &idle }))];
+        // One member alone never becomes ready, so the last two steps run on all nodes.
+        if pending.len() > 1 && !matches!(step, Step::Start | Step::Verify) {
+            choices.push(GuidedChoice::Run(names(&[first])));
+        }
+        // Continue on the node where the step was begun by hand.
+        let manual_node = pending.iter().find(|n| manual_watch(n, step).is_some()).unwrap_or(first);
+        if cx.capabilities.shell && step != Step::Preflight {
+            choices.push(GuidedChoice::ByHand(manual_node.plan.name.clone()));
+        }
+        choices.push(GuidedChoice::RunRemaining);
+        if step.has_tasks() {
+            choices.push(GuidedChoice::Preview(first.plan.name.clone()));
+        }
+        choices
+    }
+
+    /// Whether quorate is running the step shown, or undoing one. Work by hand does not count.
+    #[must_use]
+    pub fn is_running(&self, cx: &Context) -> bool {
+        if is_change(cx) {
+            return cx.run.guidance.pause().is_none();
+        }
+        let step = self.step(cx);
+        let busy = |n: &NodeState| {
+            n.undoing.is_some()
+                || n.step == Some(step)
+                    && manual_watch(n, step).is_none()
+                    && n.outcome(step).is_none()
+        };
+        cx.run.nodes.iter().any(busy)
+    }
+
+    /// The node that `u` undoes: the selected one, or else the first that has done the step.
+    fn undo_node(&self, cx: &Context) -> Option<usize> {
+        let step = self.step(cx);
+        let undoable =
+            step.has_tasks() && step != Step::Reset && !cx.run.was_running && !is_change(cx);
+        let selected = cx.selected().is_some_and(|n| n.is_past(step)).then_some(cx.node);
+        let first = || cx.run.nodes.iter().position(|n| n.is_past(step));
+        selected.or_else(first).filter(|_| undoable && cx.running() && !self.is_running(cx))
+    }
+
+    /// Opens a shell on the node offered for work by hand, or else on the selected one.
+    fn shell(&self, cx: &Context) -> Option<Effect> {
+        let manual_node = self.choices(cx).into_iter().find_map(|choice| match choice {
+            GuidedChoice::ByHand(node) => Some(node),
+            _ => None,
+        });
+        let node = manual_node.or_else(|| cx.selected().map(|n| n.plan.name.clone()))?;
+        Some(Effect::Open(Destination::ByHand { node, step: self.step(cx) }))
+    }
+
+    /// Opens the commands of the step shown, or of the first step with commands. The engine plans
+    /// a step that has not begun once it is probed.
+    pub(crate) fn show_commands(&self, cx: &mut Context) -> Vec<Effect> {
+        (cx.overlay, cx.scroll_offset) = (Some(Overlay::Script), 0);
+        let Some(step) = self.commands_step(cx).filter(|_| !is_change(cx)) else {
+            return Vec::new();
+        };
+        let is_planned =
+            |node: &&NodeState| node.tasks.iter().any(|task| task.plan.id.step == step);
+        let node = cx.selected().filter(|node| !is_planned(node));
+        let watch =
+            |node: &NodeState| RunCommand::Probe { nodes: vec![node.plan.name.clone()], step };
+        node.filter(|_| !self.is_running(cx)).map(watch).map(Effect::Send).into_iter().collect()
+    }
+
+    /// The step whose commands `x` shows; `None` for all that have run.
+    pub(crate) fn commands_step(&self, cx: &Context) -> Option<Step> {
+        if is_change(cx) {
+            return cx.run.guidance.part().map(|part| part.step);
+        }
+        Some(self.step(cx).max(Step::Certificates)).filter(|step| step.has_tasks())
+    }
+
+    /// Resets the menu at each pause, and opens the shell once the first part of a change is known.
+    pub(crate) fn on_record(&mut self, cx: &mut Context, record: &Record) -> Option<Effect> {
+        if cx.page != PageId::Guided {
+            return None;
+        }
+        let Some(Detail::Paused { pause: Some(pause) }) = record.detail.as_deref() else {
+            if matches!(record.event, RunEvent::TaskStarted { .. }) && cx.overlay.is_none() {
+                cx.select_busy_node();
+            }
+            return None;
+        };
+        let awaits_part = std::mem::take(self).awaits_part;
+        let part = Pause::change(pause)?.part.as_ref()?;
+        let node = part.nodes.first()?.clone();
+        cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
+        awaits_part.then_some(Effect::Open(Destination::ByHand { node, step: part.step }))
+    }
+
+    fn run_choice(&mut self, cx: &mut Context, choice: GuidedChoice) -> Vec<Effect> {
+        let step = self.step(cx);
+        match choice {
+            GuidedChoice::Run(nodes) => {
+                self.step = Some(step);
+                let first = nodes.first().cloned();
+                let index = cx.run.nodes.iter().position(|n| Some(&n.plan.name) == first.as_ref());
+                cx.node = index.unwrap_or(cx.node);
+                vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
+            }
+            GuidedChoice::ByHand(node) => vec![Effect::Open(Destination::ByHand { node, step })],
+            GuidedChoice::RunChange(serial) | GuidedChoice::BeginByHand(serial) => {
+                self.awaits_part = matches!(choice, GuidedChoice::BeginByHand(_));
+                vec![Effect::Send(RunCommand::RunChange { serial, by_hand: self.awaits_part })]
+            }
+            GuidedChoice::Preview(node) => {
+                cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(0);
+                self.show_commands(cx)
+            }
+            GuidedChoice::Next(next) => {
+                self.step = Some(next);
+                Vec::new()
+            }
+            GuidedChoice::RunRemaining => {
+                cx.run_until = None;
+                vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(RunCommand::Go)]
+            }
+        }
+    }
+}
+
+impl Page for Guided {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let mut key_hints = Vec::new();
+        let choices = self.choices(cx);
+        if let Some(choice) = choices.get(self.choice) {
+            let label = match choice {
+                GuidedChoice::Run(_) | GuidedChoice::RunChange(_) => "run",
+                GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_) => "open a shell",
+                GuidedChoice::Next(_) => "next step",
+                GuidedChoice::RunRemaining => "run all",
+                GuidedChoice::Preview(_) => "show them",
+            };
+            key_hints.push(KeyHint::new(&[Command::Enter], label));
+            key_hints.push(KeyHint::arrows_up_down("choose"));
+            key_hints.push(KeyHint::new(&[Command::Left, Command::Right], ""));
+        } else {
+            key_hints.push(KeyHint::new(&[Command::Enter, Command::Log], "log"));
+            key_hints.push(KeyHint::arrows_up_down("node"));
+        }
+        if self.undo_node(cx).is_some() {
+            key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        if self.step(cx) == Step::Configure && !cx.run.files.is_empty() {
+            key_hints.push(KeyHint::new(&[Command::Diffs], "file"));
+        }
+        // The commands of a change are built when it begins.
+        if cx.run.guidance.paused_change().is_none_or(|change| change.part.is_some()) {
+            key_hints.push(KeyHint::new(&[Command::Script], "commands"));
+        }
+        if cx.capabilities.shell && (!is_change(cx) || cx.run.guidance.part().is_some()) {
+            key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
+        }
+        if !choices.is_empty() {
+            key_hints.push(KeyHint::new(&[Command::Log], "log"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Quit], "stop"));
+        key_hints
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        let choices = self.choices(cx);
+        let last = choices.len().saturating_sub(1);
+        match command {
+            Command::Left => cx.select_previous_node(),
+            Command::Right => cx.select_next_node(),
+            // A running step has no menu, so Up and Down select a node.
+            Command::Up if choices.is_empty() => cx.select_previous_node(),
+            Command::Down if choices.is_empty() => cx.select_next_node(),
+            Command::Up => self.choice = self.choice.saturating_sub(1),
+            Command::Down => self.choice = (self.choice + 1).min(last),
+            Command::Enter => {
+                let choice = choices.into_iter().nth(self.choice);
+                self.choice = 0;
+                return choice.map(|choice| self.run_choice(cx, choice)).unwrap_or_default();
+            }
+            Command::Shell => return self.shell(cx).into_iter().collect(),
+            Command::Undo => {
+                if let Some(node) = self.undo_node(cx) {
+                    cx.node = node;
+                    let undo = Dialog::undo(node, self.step(cx));
+                    cx.dialogs.push_front(undo);
+                }
+            }
+            Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let step = self.step(cx);
+        let position = steps(cx).iter().position(|s| *s == step).map_or(0, |position| position + 1);
+        let steps = steps(cx).len();
+        let done = cx.run.nodes.iter().filter(|n| n.is_past(step)).count();
+        let total = cx.run.nodes.len();
+        if cx.run.is_finishing_first {
+            return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
+                .to_owned();
+        }
+        if cx.run.stopping {
+            return "Stopping after the current change. Ctrl-C stops now.".to_owned();
+        }
+        if is_change(cx) {
+            return change::status_line(cx);
+        }
+        let nodes = number(total);
+        match done {
+            done if done == total => {
+                format!("Step {position} of {steps}. Done and checked on all {nodes} nodes.")
+            }
+            _ if self.is_running(cx) => {
+                let meaning = if step == Step::Start { quorum::meaning(&cx.cluster()) } else { "" };
+                let status =
+                    format!("Step {position} of {steps}, running. {done} of {total} done.");
+                let full = format!("{status} {meaning}");
+                if meaning.is_empty() || full.len() > 78 { status } else { full }
+            }
+            0 => format!("Step {position} of {steps}. Nothing happens until you press Enter."),
+            done => {
+                format!("Step {position} of {steps}. Done and checked on {done} of {total} nodes.")
+            }
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        if is_change(cx) {
+            change::draw(self, cx, theme, parts.body, buf);
+        } else {
+            view::draw(self, cx, theme, parts.body, buf);
+        }
+    }
+
+    fn fills_window(&self, _: &Context) -> bool {
+        true
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "More about this step".to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        lesson::draw(cx, self.lesson(cx), theme, writer, false, skip);
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        *self = Self::default();
+        let effects = if cx.run.guidance.pause().is_some() {
+            Vec::new()
+        } else if cx.run.went {
+            self.step = cx.step();
+            cx.pause_after_step()
+        } else if is_setup_begun(cx) {
+            // The page follows the probes to the first step that is not done.
+            let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+            vec![Effect::Send(RunCommand::Probe { nodes, step: Step::Certificates })]
+        } else {
+            // Preflight has already run, but its lesson has not been shown yet.
+            self.step = Some(Step::Preflight);
+            Vec::new()
+        };
+        // Guided mode waits after each step anyway, so there is no pause to end.
+        cx.run_until = None;
+        effects
+    }
+
+    /// Marks the step shown, even if it is done: the next one begins when the user says so.
+    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+        if is_change(cx) {
+            return breadcrumbs::for_run(cx);
+        }
+        breadcrumbs::for_steps(cx, Some(self.step(cx)))
+    }
+
+    fn lesson(&self, cx: &Context) -> Option<Step> {
+        Some(self.step(cx))
+    }
+}
+
+/// Whether the plan consists of changes to an existing cluster.
+fn is_change(cx: &Context) -> bool {
+    !cx.run.changes.is_empty()
+}
+
+/// Whether an earlier run, or the user, has begun the setup.
+fn is_setup_begun(cx: &Context) -> bool {
+    let mut surveys = cx.run.nodes.iter().filter_map(|node| node.seen.as_ref());
+    cx.run.has_intent(Intent::Up) && !is_change(cx) && surveys.any(|seen| !seen.there.is_empty())
+}
+
+fn steps(cx: &Context) -> &[Step] {
+    cx.run.started.as_ref().map_or(&[], |started| &started.steps)
+}
+
+/// Finds a node that has finished `step`, preferring one done by hand. The flag is set if it was.
+#[must_use]
+pub fn first_done(cx: &Context, step: Step) -> Option<(&MemberName, bool)> {
+    let mut nodes: Vec<_> = cx.run.nodes.iter().filter(|n| n.is_past(step)).collect();
+    nodes.sort_by_key(|n| !n.by_hand.contains(&step));
+    nodes.first().map(|n| (&n.plan.name, n.by_hand.contains(&step)))
+}

@@ -1,0 +1,194 @@
+//! Guided mode for the changes to an existing cluster. The engine reports where it waits.
+
+use ratatui::{buffer::Buffer, layout::Rect, text::Span};
+
+use super::{Guided, GuidedChoice};
+use crate::{
+    cluster::MemberName,
+    event::{Step, words::number},
+    logic::{
+        record::{
+            change::PlannedChange,
+            guidance::{Part, Pause},
+        },
+        training::lesson::for_change,
+    },
+    ui::screen::{
+        Context,
+        widgets::{
+            activity, buttons, change_list, cluster_panel,
+            layout::{split_bottom, split_right, split_top},
+            lesson, member_table,
+            panel::{FRAME_ROWS, Panel},
+            progress,
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
+    },
+};
+
+/// Rows reserved for the menu, so that the layout stays fixed when it gets shorter.
+const CHOICE_ROWS: u16 = 4;
+/// The height of the explanation in its panel, in rows.
+const WHY_ROWS: u16 = 8;
+/// The plan, the explanation, the menu and the start of the lesson come before the member table.
+const MIN_ROWS_ABOVE_TABLE: u16 = 27;
+const LABEL_WIDTH: usize = 6;
+/// A longer title of a change leaves no room in the menu, in cells.
+const MAX_TITLE_WIDTH: usize = 48;
+
+/// The step of the part that waits. A change as a whole has none, and counts as Members.
+pub(super) fn step(cx: &Context) -> Step {
+    match &cx.run.guidance.last_pause {
+        Some(Pause::Change(change)) => change.part.as_ref().map_or(Step::Members, |part| part.step),
+        Some(Pause::Verify) => Step::Verify,
+        None => Step::Members,
+    }
+}
+
+pub(super) fn choices(cx: &Context) -> Vec<GuidedChoice> {
+    let change = match cx.run.guidance.pause() {
+        None => return Vec::new(),
+        Some(Pause::Verify) => {
+            let all = cx.run.nodes.iter().map(|node| node.plan.name.clone());
+            return vec![GuidedChoice::Run(all.collect())];
+        }
+        Some(Pause::Change(change)) => change,
+    };
+    let mut choices = Vec::new();
+    if let Some(part) = &change.part {
+        choices.extend(part.nodes.first().cloned().map(GuidedChoice::ByHand));
+        // Doing it on one node is enough to learn it.
+        let position = if part.is_begun { 0 } else { choices.len() };
+        choices.insert(position, GuidedChoice::Run(part.nodes.clone()));
+    }
+    choices.push(GuidedChoice::RunChange(change.serial));
+    if change.part.is_none() && change.can_be_manual && cx.capabilities.shell {
+        choices.push(GuidedChoice::BeginByHand(change.serial));
+    }
+    choices.push(GuidedChoice::RunRemaining);
+    choices
+}
+
+/// The change that waits or runs, and its number.
+fn current(cx: &Context) -> Option<(usize, &PlannedChange)> {
+    let serial = cx.run.guidance.last_pause.as_ref()?.change()?.serial;
+    let mut numbered = (1..).zip(cx.run.changes.rows().iter().map(|row| &row.change));
+    numbered.find(|(_, change)| change.serial == serial)
+}
+
+pub(super) fn status_line(cx: &Context) -> String {
+    let total = cx.run.changes.len() + 1;
+    let position = current(cx).map_or(total, |(position, _)| position);
+    if cx.run.guidance.pause().is_some() {
+        format!("Step {position} of {total}. Nothing happens until you press Enter.")
+    } else {
+        "Running. quorate waits for you before the next step.".to_owned()
+    }
+}
+
+fn describe_nodes(nodes: &[MemberName], is_rest: bool) -> String {
+    match nodes {
+        [one] => one.to_string(),
+        _ if is_rest => format!("the other {}", number(nodes.len())),
+        [_, _] => "both".to_owned(),
+        _ => format!("all {}", number(nodes.len())),
+    }
+}
+
+pub(super) fn describe_choice(cx: &Context, choice: &GuidedChoice) -> (String, String) {
+    let total = cx.run.changes.len() + 1;
+    let (position, title) = current(cx).map_or((total, ""), |(own, change)| (own, &change.title));
+    let (label, description) = match (choice, cx.run.guidance.part()) {
+        (GuidedChoice::Run(nodes), Some(part)) => {
+            (format!("Run it on {}", describe_nodes(nodes, part.is_begun)), "only this part")
+        }
+        (GuidedChoice::Run(_), None) => ("Verify the cluster".to_owned(), "writes one test value"),
+        (GuidedChoice::RunChange(_), Some(_)) => {
+            (format!("Run the rest of step {position}"), "then wait")
+        }
+        (GuidedChoice::RunChange(_), None) if text::width(title) > MAX_TITLE_WIDTH => {
+            (format!("Run step {position}"), "then wait")
+        }
+        (GuidedChoice::RunChange(_), None) => (title.to_owned(), "only this step"),
+        (GuidedChoice::BeginByHand(_), _) => ("Do it by hand".to_owned(), "with a checklist"),
+        (GuidedChoice::ByHand(node), _) => (format!("Do it by hand on {node}"), "with a checklist"),
+        _ => {
+            return (
+                "Run all remaining steps".to_owned(),
+                format!("{position} to {total}; p pauses"),
+            );
+        }
+    };
+    (label, description.to_owned())
+}
+
+pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let entries: Vec<_> = choices(cx).iter().map(|choice| describe_choice(cx, choice)).collect();
+    if entries.is_empty() {
+        let step = cx.selected().and_then(|node| node.step).unwrap_or(Step::Members);
+        return progress::draw_changes(cx, theme, step, area, buf);
+    }
+    let (headline, body) = split_top(area, 1);
+    RowWriter::new(headline, buf).put(1, progress::describe_cluster(&cx.cluster(), theme));
+    let side_width = progress::side_width(area.width);
+    if !progress::is_tall(area) {
+        let (rest, menu) = split_bottom(body, CHOICE_ROWS);
+        let (top, why) = split_bottom(rest, WHY_ROWS.min(rest.height * 2 / 3));
+        let (list, picture) = split_right(top, side_width);
+        change_list::draw(cx, theme, list, buf);
+        cluster_panel::draw(cx, theme, picture, buf);
+        draw_explanation(cx, theme, why, buf);
+        let menu = Rect { x: menu.x + 1, width: menu.width.saturating_sub(2), ..menu };
+        return buttons::choices(&mut RowWriter::new(menu, buf), theme, entries, page.choice);
+    }
+    let table_rows = member_table::live::height(cx);
+    let has_table = body.height >= table_rows + MIN_ROWS_ABOVE_TABLE;
+    let (body, table) = split_bottom(body, if has_table { table_rows } else { 0 });
+    if has_table {
+        member_table::live::draw(cx, theme, None, table, buf);
+    }
+    let (main, side) = split_right(body, side_width);
+    let (list, rest) =
+        split_top(main, change_list::rows(cx, theme, main.width).min(main.height / 3));
+    let (why, rest) = split_top(rest, WHY_ROWS);
+    let (menu, more) = split_top(rest, CHOICE_ROWS + FRAME_ROWS);
+    change_list::draw(cx, theme, list, buf);
+    draw_explanation(cx, theme, why, buf);
+    let mut writer = Panel::new("What next?").active(true).draw(theme, menu, buf);
+    buttons::choices(&mut writer, theme, entries, page.choice);
+    let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
+    cluster_panel::draw(cx, theme, picture, buf);
+    activity::draw_selected_or_all(cx, theme, node, buf);
+    let mut writer = Panel::new("More about this step").draw(theme, more, buf);
+    lesson::sections(&lesson::current(cx, step(cx)), theme, &mut writer, false, 0);
+    writer.overflow_hint(theme.more("w"));
+}
+
+/// What Enter would change, and why.
+fn draw_explanation(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let change = current(cx).map(|(_, change)| change);
+    let title = change.map_or("Verify", |change| &change.title);
+    let title = text::fit(title, usize::from(area.width).saturating_sub(8));
+    let mut writer = Panel::new(title).summary(theme.key_hint("w: more")).draw(theme, area, buf);
+    let width = writer.width().saturating_sub(LABEL_WIDTH);
+    let what = cx.run.guidance.part().map(describe_part).or(change.map(PlannedChange::details));
+    let what = text::wrap(&text::fit(&what.unwrap_or_default(), 2 * width), width, "", "");
+    let what = what.into_iter().filter(|line| !line.is_empty());
+    let what: Vec<_> = what.map(|line| Span::styled(line, theme.busy).into()).collect();
+    let paused = cx.run.guidance.paused_change();
+    let why =
+        paused.map_or_else(|| lesson::of(cx, Step::Verify).purpose, |own| for_change(own.kind));
+    let why =
+        lesson::first_sentences(&why, theme, width, writer.rows_left().saturating_sub(what.len()));
+    for (label, lines) in [("What", what), ("Why", why)] {
+        for (index, line) in lines.into_iter().enumerate() {
+            writer.line(theme.labeled(if index == 0 { label } else { "" }, LABEL_WIDTH, line));
+        }
+    }
+}
+
+fn describe_part(part: &Part) -> String {
+    format!("On {}: {}.", describe_nodes(&part.nodes, part.is_begun), part.tasks.join(". "))
+}

@@ -1,0 +1,318 @@
+//! Opens a cluster that is already running: asks for one login, and before any key is copied.
+
+use ratatui::buffer::Buffer;
+use tui_input::InputRequest;
+
+use crate::{
+    logic::training::lesson::Block,
+    ui::screen::{
+        Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
+        importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
+        input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
+        widgets::{
+            buttons::choice,
+            cluster_file,
+            header::cells,
+            layout::{Parts, split_bottom},
+            numbered_steps::{self, NumberedStep},
+            panel::{FRAME_ROWS, Panel},
+            questions,
+            row_writer::RowWriter,
+            sidebar,
+            theme::Theme,
+        },
+    },
+};
+
+const HELP: &str = "Any machine whose member is up, as HOST or USER@HOST. quorate reads the other \
+                    members from its etcd, and logs in to them too.";
+/// Indexed by whether the keys are copied.
+const KEY_CHOICES: [(&str, &str); 2] = [
+    ("Save without keys", "only `quorate backup` works"),
+    ("Copy the keys and save", "readable only by you"),
+];
+/// The least that is worth a second panel, with the frames of both, in rows.
+const MIN_SPARE_ROWS: usize = 10;
+/// Each step's title, summary and reason.
+const STEPS: [(&str, &str, &str); 5] = [
+    (
+        "Find",
+        "reads the running etcd on one machine",
+        "Its settings name its data, its URLs and its certificates. That works for kubespray, \
+         kubeadm, autobase, Pigsty, a package, or a unit of your own.",
+    ),
+    (
+        "Members",
+        "logs in to the other members",
+        "etcd's member list has their addresses. A member that is down is noted, and still listed.",
+    ),
+    (
+        "Keys",
+        "asks before it copies a private key",
+        "The cluster page needs a key. Backups work without one. To add the keys later, repeat the \
+         import.",
+    ),
+    (
+        "Save",
+        "writes cluster.toml and the certificates",
+        "The folder also gets cluster.lock, with the cluster's ID. No machine is changed.",
+    ),
+    (
+        "Open",
+        "shows the cluster page",
+        "From there, you can watch the members and back them up. Changes need a takeover. It \
+         restarts one member at a time, after you have seen its plan.",
+    ),
+];
+
+/// Each kind of cluster, and what quorate can do with it.
+const SUPPORT: [(&str, &str); 4] = [
+    ("systemd, with TLS", "status and backups; changes after a takeover"),
+    ("no TLS", "status and backups; changes after `quorate enable-tls`"),
+    ("containers or static pods", "status and backups"),
+    ("a separate CA for peers", "status and backups"),
+];
+/// The room below the form from which [`SUPPORT`] gets a panel, in columns and rows.
+const SUPPORT_ROOM: (u16, u16) = (90, 32);
+
+#[derive(Debug, Default)]
+pub struct Import {
+    questions: Questions,
+    stage: Stage,
+    is_busy: bool,
+    error: Option<String>,
+}
+
+#[derive(Debug, Default)]
+enum Stage {
+    #[default]
+    Asking,
+    Found {
+        cluster: FoundCluster,
+        copy_keys: bool,
+    },
+    Saved {
+        cluster: SavedCluster,
+        /// The text of its cluster file.
+        file: String,
+    },
+}
+
+impl Stage {
+    fn file(&self) -> Option<&str> {
+        match self {
+            Self::Asking => None,
+            Self::Found { cluster: FoundCluster { file, .. }, .. } | Self::Saved { file, .. } => {
+                Some(file)
+            }
+        }
+    }
+}
+
+impl Import {
+    pub(crate) fn on_report(&mut self, cx: &mut Context, report: ImportReport) -> Vec<Effect> {
+        (self.is_busy, cx.notice) = (false, None);
+        match report {
+            ImportReport::Found(cluster) => {
+                self.stage = Stage::Found { cluster, copy_keys: false };
+            }
+            ImportReport::Saved(cluster) => {
+                let file = self.stage.file().unwrap_or_default().to_owned();
+                self.stage = Stage::Saved { cluster, file };
+            }
+            ImportReport::Failed(message) => self.error = Some(message),
+        }
+        vec![Effect::AcceptPrompts(false)]
+    }
+
+    fn start(&mut self, job: ImportJob) -> Vec<Effect> {
+        (self.is_busy, self.error) = (true, None);
+        vec![Effect::AcceptPrompts(true), Effect::Job(Job::Import(job))]
+    }
+
+    fn discover(&mut self) -> Vec<Effect> {
+        let [login, folder] = [0, 1].map(|index| self.questions.answer(index).to_owned());
+        if folder.is_empty() {
+            self.error = Some("Type a folder for the cluster file.".to_owned());
+            return Vec::new();
+        }
+        self.start(ImportJob::Discover { login, folder })
+    }
+
+    fn draw_form(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        writer.blank();
+        self.draw_stage(cx, theme, writer);
+        writer.blank();
+        if let Some(error) = &self.error {
+            writer.message(theme.error(), error);
+        }
+        if let Stage::Found { cluster, .. } = &self.stage {
+            for note in &cluster.notes {
+                writer.message(theme.warning(), note);
+            }
+        }
+    }
+
+    fn draw_stage(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        match &self.stage {
+            Stage::Asking => {
+                questions::draw(&self.questions, theme, writer);
+                writer.blank();
+                writer.paragraph(HELP);
+            }
+            Stage::Found { cluster, copy_keys } => {
+                writer.message(theme.ok(), &cluster.headline);
+                if let Some(question) = &cluster.key_question {
+                    writer.blank();
+                    writer.paragraph(question);
+                    writer.blank();
+                    for (copies, (title, text)) in [false, true].into_iter().zip(KEY_CHOICES) {
+                        choice(
+                            writer,
+                            theme,
+                            copies == *copy_keys,
+                            (title.into(), text.into()),
+                            26,
+                        );
+                    }
+                }
+            }
+            Stage::Saved { cluster: saved, .. } => {
+                let headline = format!("Saved {}. No machine was changed.", cx.path(&saved.file));
+                writer.message(theme.ok(), &headline);
+                writer.blank();
+                writer.paragraph(&saved.verdict);
+            }
+        }
+    }
+}
+
+fn draw_overview(theme: &Theme, mut writer: RowWriter<'_>) {
+    let steps = STEPS.map(|(title, summary, reason)| NumberedStep {
+        title,
+        summary: summary.to_owned(),
+        reason: vec![Block::Text(reason)],
+    });
+    let mut writer = Panel::new("How an import works").fill(theme, &mut writer, 0);
+    numbered_steps::draw(&steps, theme, &mut writer, 0);
+}
+
+impl Page for Import {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        let quit = KeyHint::new(&[Command::Quit], "quit");
+        let enter = |label| KeyHint::new(&[Command::Enter], label);
+        let back = KeyHint::new(&[Command::Back], "back");
+        match &self.stage {
+            _ if self.is_busy => vec![quit],
+            Stage::Asking => self.questions.key_hints("find the cluster"),
+            Stage::Found { cluster, .. } if cluster.key_question.is_some() => {
+                vec![enter("save"), KeyHint::arrows_up_down("choose"), back, quit]
+            }
+            Stage::Found { .. } => vec![enter("save"), back, quit],
+            Stage::Saved { cluster: saved, .. } if saved.can_open => {
+                vec![enter("open"), back, quit]
+            }
+            Stage::Saved { .. } => vec![back, quit],
+        }
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        match &self.stage {
+            Stage::Asking if self.is_busy => "Checking the machines with read-only commands.",
+            Stage::Asking => "Nothing changes on the machines, and no process restarts.",
+            Stage::Found { .. } if self.is_busy => "Saving, and asking the members.",
+            Stage::Found { .. } => "No file has been written yet, and no key has been read.",
+            Stage::Saved { .. } => "From now on, the cluster is listed on Welcome.",
+        }
+        .to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match (&mut self.stage, command) {
+            (_, Command::Quit | Command::Interrupt) => return vec![Effect::Exit(Exit::Quit)],
+            (Stage::Asking, Command::Back) => {
+                return vec![Effect::Open(Destination::Page(PageId::Welcome))];
+            }
+            (_, Command::Back) => (self.stage, self.error) = (Stage::Asking, None),
+            (Stage::Asking, Command::Enter) if self.questions.is_at_last() => {
+                return self.discover();
+            }
+            (Stage::Asking, _) => self.questions.move_focus(command),
+            (Stage::Found { copy_keys, .. }, Command::Enter) => {
+                let copy_keys = *copy_keys;
+                return self.start(ImportJob::Save { copy_keys });
+            }
+            (Stage::Found { copy_keys, .. }, _) => *copy_keys = command == Command::Down,
+            (Stage::Saved { cluster: saved, .. }, _) => return saved.open(cx),
+        }
+        Vec::new()
+    }
+
+    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+        let questions = Questions::new([("SSH login", ""), ("Save in", "./etcd")]);
+        *self = Self { questions, ..Self::default() };
+        Vec::new()
+    }
+
+    fn letter_keys(&self, _: &Context) -> LetterKeys {
+        let is_asking = matches!(self.stage, Stage::Asking) && !self.is_busy;
+        if is_asking { LetterKeys::Type } else { LetterKeys::Command }
+    }
+
+    fn type_in(&mut self, _: &mut Context, request: InputRequest) {
+        self.error = None;
+        self.questions.type_in(request);
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let mut writer = RowWriter::new(parts.body, buf);
+        let panel = Panel::new("Open an existing cluster").active(true);
+        let write = |writer: &mut RowWriter<'_>| self.draw_form(cx, theme, writer);
+        let rows = Panel::measure(&mut writer, write);
+        if writer.rows_left() < rows + MIN_SPARE_ROWS {
+            return write(&mut panel.fill(theme, &mut writer, 0));
+        }
+        write(&mut panel.around(theme, &mut writer, rows));
+        let (area, buf) = writer.take(writer.rows_left());
+        let has_room = area.width >= SUPPORT_ROOM.0 && area.height >= SUPPORT_ROOM.1;
+        let (area, support) =
+            split_bottom(area, if has_room { cells(SUPPORT.len()) + FRAME_ROWS } else { 0 });
+        let rows = SUPPORT.map(|(kind, works)| theme.labeled(kind, 28, works));
+        Panel::new("What works afterwards").draw(theme, support, buf).lines(rows);
+        let writer = RowWriter::new(area, buf);
+        let Some(file) = self.stage.file() else { return draw_overview(theme, writer) };
+        let state =
+            if matches!(self.stage, Stage::Saved { .. }) { "saved" } else { "not saved yet" };
+        cluster_file::draw(file, "from the members", state, theme, writer);
+    }
+
+    fn wants_picture(&self) -> bool {
+        // Beside a cluster that was found, the example would be taken for it.
+        matches!(self.stage, Stage::Asking)
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "What quorate reads".to_owned()
+    }
+
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        let lines = [
+            "The running etcd's flags, variables or configuration file, its member list, and its \
+             certificates. The cluster keeps its CA.",
+            "",
+            "Without the wizard:",
+            "  quorate import HOST --into DIR",
+        ];
+        sidebar::paragraphs(writer, &lines.map(str::to_owned), skip);
+    }
+
+    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+        let current = match self.stage {
+            Stage::Asking => 0,
+            Stage::Found { .. } => 1,
+            Stage::Saved { .. } => 2,
+        };
+        let steps = ["Login", "Keys", "Open"].into_iter().enumerate();
+        steps.map(|(index, name)| (StepStatus::for_index(index, current), name)).collect()
+    }
+}

@@ -1,0 +1,248 @@
+//! The page for the nodes: a row for each member.
+
+pub(crate) mod view;
+
+use ratatui::buffer::Buffer;
+use tui_input::InputRequest;
+
+use crate::ui::screen::{
+    BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
+    answers::{
+        access,
+        nodes::{
+            COLUMNS, LoginResult, PastedMembers, RowError, describe_tolerance, member, members,
+            parse_lists, parse_paste, retry_logins, row, rows, split_user, start_logins,
+        },
+    },
+    input::{
+        form::{Field, Form, LetterKeys},
+        keymap::Command,
+    },
+    widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+};
+
+/// Has no state of its own: the wizard's answers are in [`Context`].
+#[derive(Debug, Default)]
+pub struct Nodes;
+
+impl Page for Nodes {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let form = &cx.nodes.form;
+        if form.editing() {
+            return vec![
+                KeyHint::new(&[Command::Enter], "keep"),
+                KeyHint::new(&[Command::Next], "next field"),
+                KeyHint::new(&[Command::Back], "undo"),
+            ];
+        }
+        let label = match member(form, form.row()) {
+            _ if form.on_button() => "continue",
+            Err(RowError::Typo(..)) => "correct",
+            _ => "edit",
+        };
+        let next = next_missing(form);
+        vec![
+            KeyHint::new(&[Command::Enter], label),
+            KeyHint::new(&[Command::Up, Command::Down], "row"),
+            KeyHint::new(
+                &[Command::Next],
+                match next {
+                    _ if form.on_button() => "",
+                    next if next == form.fields.len() => "continue",
+                    _ => "next gap",
+                },
+            ),
+            KeyHint::new(&[Command::Previous, Command::Left, Command::Right], ""),
+            KeyHint::new(&[Command::Add], "add"),
+            KeyHint::new(&[Command::Remove], "remove"),
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Retry], "try again"),
+            KeyHint::new(&[Command::Back], "back"),
+            KeyHint::new(&[Command::Quit], "quit"),
+        ]
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        let form = &cx.nodes.form;
+        if form.editing() {
+            return "Enter keeps it, Tab goes to the next field, Esc undoes it.".to_owned();
+        }
+        match member(form, form.row()) {
+            _ if form.on_button() => members(form).map_or_else(
+                |message| message,
+                |all| format!("{} members: {}.", all.len(), describe_tolerance(all.len())),
+            ),
+            Err(RowError::Typo(corrected, _)) => {
+                format!("Press Enter to change row {} to {corrected}.", form.row() + 1)
+            }
+            Err(RowError::Invalid(message)) => format!("Row {}: {message}.", form.row() + 1),
+            Err(RowError::Empty) => {
+                "Type an address, or paste a list. Each row is checked as you go.".to_owned()
+            }
+            Ok((name, address)) => match cx.nodes.logins.get(&address) {
+                Some(LoginResult::Failed { reason, .. }) => format!("{name}: {reason}"),
+                _ => format!(
+                    "The other members reach {name} at {address}. Checking changes nothing."
+                ),
+            },
+        }
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        let form = &mut cx.nodes.form;
+        if command == Command::Next {
+            form.focus = next_missing(form);
+            return Vec::new();
+        }
+        if form.move_focus(command) {
+            return Vec::new();
+        }
+        match command {
+            Command::Back => return vec![Effect::Open(Destination::Previous)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            Command::Add => {
+                form.fields.extend(row("", ""));
+                form.focus = form.fields.len().saturating_sub(COLUMNS);
+                form.begin();
+            }
+            Command::Remove if !form.on_button() => {
+                let from = form.row() * COLUMNS;
+                form.fields.drain(from..(from + COLUMNS).min(form.fields.len()));
+                form.focus = form.focus.min(form.fields.len());
+            }
+            Command::Retry => return retry_logins(cx),
+            Command::Enter if form.on_button() => match members(form) {
+                Ok(_) => return vec![Effect::Open(Destination::Next)],
+                Err(message) => {
+                    // Go to the first row with a mistake.
+                    let invalid = (0..rows(form)).find(|row| member(form, *row).is_err());
+                    form.focus = invalid.map_or(form.focus, |row| row * COLUMNS + 1);
+                    cx.notice = Some(message);
+                }
+            },
+            Command::Enter => {
+                let row = form.row();
+                let Err(RowError::Typo(corrected, _)) = member(form, row) else {
+                    form.begin();
+                    return Vec::new();
+                };
+                if let Some(field) = form.fields.get_mut(row * COLUMNS + 1) {
+                    *field = Field::new("address", &corrected.to_string());
+                }
+                return start_logins(cx);
+            }
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        Some(draft::draw)
+    }
+
+    fn sidebar_title(&self, cx: &Context) -> String {
+        if cx.nodes.form.on_button() { "These rows" } else { "This row" }.to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        sidebar::paragraphs(writer, &view::sidebar_lines(cx), skip);
+    }
+
+    fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
+        Some(&mut cx.nodes.form)
+    }
+
+    fn letter_keys(&self, cx: &Context) -> LetterKeys {
+        cx.nodes.form.letter_keys()
+    }
+
+    fn begin_typing(&mut self, cx: &mut Context, request: InputRequest) -> bool {
+        skip_to_address(cx, request);
+        cx.nodes.form.begin_with(request)
+    }
+
+    fn on_edit(&mut self, cx: &mut Context, field: usize, _: &str) -> Vec<Effect> {
+        on_row_edited(cx, field)
+    }
+
+    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+        Some(paste(cx, text))
+    }
+
+    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        let (DialogKind::PastedLists(lists), Choice::List(index)) = (kind, choice) else {
+            return Vec::new();
+        };
+        lists.into_iter().nth(index).map_or_else(Vec::new, |(_, list)| replace_rows(cx, list))
+    }
+}
+
+/// Where Tab goes: to the next incomplete row, or to Continue if there is none.
+fn next_missing(form: &Form) -> usize {
+    let missing = |row: &usize| member(form, *row).is_err();
+    let current = form.focus.is_multiple_of(COLUMNS).then(|| form.row());
+    let from = current.unwrap_or(form.row() + 1);
+    let row = (from..rows(form)).find(missing);
+    row.map_or(form.fields.len(), |row| row * COLUMNS + 1)
+}
+
+/// A digit typed on a name starts the missing address, instead of changing the name.
+fn skip_to_address(cx: &mut Context, request: InputRequest) {
+    let form = &mut cx.nodes.form;
+    let digit = matches!(request, InputRequest::InsertChar(ch) if ch.is_ascii_digit());
+    let has_name = form.focus.is_multiple_of(COLUMNS) && !form.text(form.focus).is_empty();
+    if digit && has_name && form.text(form.focus + 1).is_empty() {
+        form.focus += 1;
+    }
+}
+
+/// Tries an edited row again. In `user@host`, `user` is the SSH user.
+fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
+    if let Some((user, host)) = split_user(cx.nodes.form.text(index)) {
+        let (user, host) = (user.to_owned(), host.to_owned());
+        cx.nodes.form.set(index, &host);
+        if let Some(effects) = access::adopt_user(cx, &[user].into()) {
+            return effects;
+        }
+    }
+    if let Ok((_, address)) = member(&cx.nodes.form, index / COLUMNS) {
+        cx.nodes.logins.remove(&address);
+    }
+    start_logins(cx)
+}
+
+/// Takes the machines in pasted text, or asks which of its lists is meant.
+fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
+    let (all, mut lists) = (parse_paste(text).with_valid_names(), parse_lists(text));
+    if lists.is_empty() {
+        return replace_rows(cx, all);
+    }
+    lists.truncate(Choice::LISTS.len() - 1);
+    lists.push(("All lists together".to_owned(), all));
+    cx.dialogs.push_front(Dialog::Choose { kind: DialogKind::PastedLists(lists), selected: 0 });
+    Vec::new()
+}
+
+fn replace_rows(cx: &mut Context, pasted: PastedMembers) -> Vec<Effect> {
+    let PastedMembers { rows, aliases, users, summary: message, notes } = pasted;
+    if rows.is_empty() {
+        cx.notice = Some(message);
+        return Vec::new();
+    }
+    let fields = rows.iter().flat_map(|(name, address)| row(name, address));
+    cx.nodes.form = Form::new(COLUMNS, fields.collect());
+    cx.nodes.paste_summary = Some(message);
+    cx.nodes.paste_notes = notes;
+    cx.nodes.aliases = aliases.into_iter().collect();
+    cx.nodes.routes.clear();
+    // Select the first row with a mistake, so that Enter can correct it.
+    let form = &cx.nodes.form;
+    let invalid = |row: &usize| !matches!(member(form, *row), Ok(_) | Err(RowError::Empty));
+    let typo = (0..self::rows(form)).find(invalid);
+    cx.nodes.form.focus = typo.map_or(form.fields.len(), |row| row * COLUMNS + 1);
+    access::adopt_user(cx, &users).unwrap_or_else(|| start_logins(cx))
+}

@@ -1,0 +1,323 @@
+//! Draws a row for each member, and how far the login to it got.
+
+use ratatui::text::{Line, Span};
+
+use crate::{
+    cluster::address::stray_loopback,
+    event::words::{count, number},
+    ui::screen::{
+        Context,
+        answers::nodes::{
+            COLUMNS, LoginResult, LoginStage, RowError, describe_tolerance, member, members, rows,
+        },
+        widgets::{
+            buttons::buttons, field, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+        },
+    },
+};
+
+/// Column widths, in cells.
+const NAME_WIDTH: usize = 13;
+const ADDRESS_WIDTH: usize = 17;
+const REACHED_WIDTH: usize = 9;
+const KEY_WIDTH: usize = 10;
+const LOGIN_WIDTH: usize = 9;
+const ROOT_WIDTH: usize = 7;
+/// The panel about the network, and the button.
+const ROWS_BELOW: usize = 6;
+/// Leaves room for five members at 80×24.
+const MAX_NOTE_LINES: usize = 3;
+
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let form = &cx.nodes.form;
+    let total = rows(form);
+    let below = if writer.rows_left() >= 18 { ROWS_BELOW } else { 1 };
+    let panel = Panel::new("Nodes").active(!form.on_button()).summary(count(total, "row"));
+    draw_table(cx, theme, &mut panel.fill(theme, &mut writer, below));
+    if below > 1 {
+        draw_network(cx, theme, &mut Panel::new("The cluster").fill(theme, &mut writer, 1));
+    }
+    let missing = (0..total).filter(|row| member(form, *row).is_err()).count();
+    let addresses = (0..total).filter_map(|row| Some(member(form, row).ok()?.1));
+    let text = match (missing, members(form)) {
+        (0, Err(_)) if stray_loopback(addresses).is_some() => "Continue (loopback row)".to_owned(),
+        (0, Err(_)) => "Continue (duplicate row)".to_owned(),
+        (0, Ok(_)) => "Continue".to_owned(),
+        (1, _) => "Continue (1 row left)".to_owned(),
+        (n, _) => format!("Continue ({n} rows left)"),
+    };
+    buttons(&mut writer, theme, form.on_button(), &text);
+}
+
+fn draw_table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let form = &cx.nodes.form;
+    let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 3;
+    writer.line(theme.muted(format!(
+        "  #  {:<name_width$}{:<ADDRESS_WIDTH$}{:<REACHED_WIDTH$}{:<KEY_WIDTH$}{:<LOGIN_WIDTH$}{:<ROOT_WIDTH$}SYSTEM",
+        "NAME", "ADDRESS", "REACHED", "HOST KEY", "LOGIN", "ROOT"
+    )));
+    let total = rows(form);
+    let notes = note_lines(&cx.nodes.paste_notes, writer.width());
+    let has_typo = matches!(member(form, form.row()), Err(RowError::Typo(..)));
+    let result_rows = usize::from(cx.nodes.paste_summary.is_some()) + 2 * usize::from(has_typo);
+    let shown = writer.visible(total, form.row(), 1 + result_rows + notes.len());
+    let hidden = total - shown.len();
+    for row in shown {
+        let (pointer, _) = theme.pointer(!form.on_button() && row == form.row());
+        let mut line = Line::from(vec![pointer, theme.muted(format!("{:<3}", row + 1))]);
+        for (column, width) in [(0, name_width), (1, ADDRESS_WIDTH)] {
+            line.extend(field::spans(form, row * COLUMNS + column, width, theme));
+        }
+        line.extend(row_status(cx, row, writer.width().saturating_sub(line.width()), theme));
+        writer.line(line);
+    }
+    let more = if hidden > 0 { format!(" ({hidden} more: ↑↓)") } else { String::new() };
+    let hint = "type a name, or paste a list, SSH hosts or INITIAL_CLUSTER";
+    writer.line(theme.muted(format!("  +  {hint}{more}")));
+    if writer.rows_left() > result_rows + notes.len() {
+        writer.blank();
+    }
+    draw_paste_result(cx, notes, theme, writer);
+}
+
+fn draw_network(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let total = rows(&cx.nodes.form);
+    let login_note = match cx.access.user() {
+        "" => String::new(),
+        user => format!("; quorate logs in as {user}"),
+    };
+    for (label, text) in [
+        ("SSH".to_owned(), describe_route(cx)),
+        ("Members".to_owned(), format!("reach each other at ADDRESS{login_note}")),
+        (text::capitalize(&number(total)), format!("{}.", describe_tolerance(total))),
+    ] {
+        writer.line(theme.labeled(&label, 9, text));
+    }
+}
+
+/// The jump hosts from the user's SSH configuration, if there are any.
+fn describe_route(cx: &Context) -> String {
+    let mut via: Vec<_> = cx.nodes.routes.values().flat_map(|route| &route.via).collect();
+    via.sort_unstable();
+    via.dedup();
+    let hosts: Vec<_> = via.into_iter().map(String::as_str).collect();
+    if hosts.is_empty() {
+        "direct; ProxyJump in ~/.ssh/config works too".to_owned()
+    } else {
+        format!("{} (ProxyJump, ~/.ssh/config)", hosts.join(", "))
+    }
+}
+
+/// The row's status: the mistake in it, or how far the login got.
+fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Span<'static>> {
+    let form = &cx.nodes.form;
+    let address = match member(form, row) {
+        Err(RowError::Empty) => {
+            let looked_up = form.text(row * COLUMNS).parse().ok();
+            let looked_up = looked_up.is_some_and(|name| cx.nodes.routes.contains_key(&name));
+            return if looked_up && form.text(row * COLUMNS + 1).is_empty() {
+                vec!["· your SSH config has no address for it".into()]
+            } else {
+                vec!["·".into()]
+            };
+        }
+        Err(RowError::Typo(..)) => return vec![theme.error(), " not an address".into()],
+        Err(RowError::Invalid(message)) => {
+            return vec![
+                theme.error(),
+                format!(" {}", text::fit(&message, available.saturating_sub(2))).into(),
+            ];
+        }
+        Ok((_, address)) => address,
+    };
+    let cell = |symbol: Span<'static>, text: &str, width: usize| {
+        vec![symbol, format!(" {}", text::pad_to_width(text, width.saturating_sub(2))).into()]
+    };
+    let pending = |width: usize| vec![Span::raw(text::pad_to_width("·", width))];
+    match cx.nodes.logins.get(&address) {
+        None => vec!["·".into()],
+        Some(LoginResult::Pending) => [
+            cell(theme.running(), "trying", REACHED_WIDTH),
+            pending(KEY_WIDTH),
+            pending(LOGIN_WIDTH),
+            pending(ROOT_WIDTH),
+            vec!["·".into()],
+        ]
+        .concat(),
+        Some(LoginResult::LoggedIn { user, root, took_ms, facts, .. }) => {
+            let root_method = if root.starts_with("sudo") { "sudo" } else { root.as_str() };
+            [
+                cell(
+                    theme.ok(),
+                    &took_ms.map_or_else(|| "yes".to_owned(), |ms| format!("{ms} ms")),
+                    REACHED_WIDTH,
+                ),
+                cell(theme.ok(), "known", KEY_WIDTH),
+                cell(theme.ok(), user, LOGIN_WIDTH),
+                cell(theme.ok(), root_method, ROOT_WIDTH),
+                vec![
+                    facts
+                        .as_ref()
+                        .map_or_else(|| "?".to_owned(), |f| abbreviate(&f.system()))
+                        .into(),
+                ],
+            ]
+            .concat()
+        }
+        Some(LoginResult::Failed { stage: LoginStage::Connect, reason }) => {
+            vec![
+                theme.error(),
+                format!(" {}", text::fit(reason, available.saturating_sub(2))).into(),
+            ]
+        }
+        Some(LoginResult::Failed { stage: failed_at, .. }) => {
+            let stage_cell = |stage: LoginStage, text: &str, width: usize| {
+                login_stage_cell(*failed_at, stage, text, width, theme)
+            };
+            [
+                cell(theme.ok(), "yes", REACHED_WIDTH),
+                match failed_at {
+                    LoginStage::NewKey => cell(theme.warning(), "new", KEY_WIDTH),
+                    LoginStage::ChangedKey => cell(theme.error(), "changed", KEY_WIDTH),
+                    _ => cell(theme.ok(), "known", KEY_WIDTH),
+                },
+                stage_cell(LoginStage::Login, "yes", LOGIN_WIDTH),
+                stage_cell(LoginStage::Root, "yes", ROOT_WIDTH),
+                vec!["·".into()],
+            ]
+            .concat()
+        }
+    }
+}
+
+/// A stage of the login that succeeded, failed, or was not reached.
+fn login_stage_cell(
+    failed_at: LoginStage,
+    stage: LoginStage,
+    text: &str,
+    width: usize,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
+    let (symbol, text) = match failed_at.cmp(&stage) {
+        std::cmp::Ordering::Less => (Span::raw("·"), ""),
+        std::cmp::Ordering::Equal => (theme.error(), "no"),
+        std::cmp::Ordering::Greater => (theme.ok(), text),
+    };
+    vec![symbol, format!(" {}", text::pad_to_width(text, width.saturating_sub(2))).into()]
+}
+
+/// Shortens the system's name for a narrow column: `Deb 12`, or `Rocky` if the version is too long.
+fn abbreviate(system: &str) -> String {
+    match system.split_once(' ') {
+        Some((os, version)) if version.len() <= 2 => {
+            format!("{} {version}", os.chars().take(3).collect::<String>())
+        }
+        Some((os, _)) => os.to_owned(),
+        None => system.to_owned(),
+    }
+}
+
+/// The notes that fit below the table. The sidebar has all of them.
+fn note_lines(notes: &[String], width: usize) -> Vec<String> {
+    let wrapped = notes.iter().flat_map(|note| text::wrap(note, width, "", "  "));
+    let mut lines: Vec<_> = wrapped.take(MAX_NOTE_LINES + 1).collect();
+    if lines.len() > MAX_NOTE_LINES {
+        lines.truncate(MAX_NOTE_LINES - 1);
+        lines.push(match notes.len() {
+            1 => "Press w to see the rest.".to_owned(),
+            n => format!("Press w to see all {n} notes."),
+        });
+    }
+    lines
+}
+
+/// Sums up the pasted text, and points at the typo in the selected row.
+fn draw_paste_result(cx: &Context, notes: Vec<String>, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let form = &cx.nodes.form;
+    let typos = (0..rows(form)).filter(|row| matches!(member(form, *row), Err(RowError::Typo(..))));
+    if let Some(pasted) = &cx.nodes.paste_summary {
+        let typos = match typos.count() {
+            0 => String::new(),
+            1 => ", 1 typo".to_owned(),
+            n => format!(", {n} typos"),
+        };
+        writer.line(format!("{pasted}{typos}"));
+    }
+    for note in notes {
+        writer.line(note);
+    }
+    if let Err(RowError::Typo(corrected, _)) = member(form, form.row())
+        && !form.on_button()
+    {
+        let text = form.text(form.row() * COLUMNS + 1);
+        let expected = corrected.to_string();
+        // The missing character belongs where the two first differ.
+        let index = text.bytes().zip(expected.bytes()).take_while(|(a, b)| a == b).count();
+        writer.line(Line::from(vec!["    ".into(), Span::styled(text.to_owned(), theme.bad)]));
+        let pad = " ".repeat(4 + index);
+        writer.line(format!("{pad}↑ Did you mean {expected}? Press Enter to correct it."));
+    }
+}
+
+/// The sidebar: what is known about the selected row, and how to test it by hand.
+pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
+    let form = &cx.nodes.form;
+    let mut lines = Vec::new();
+    match member(form, form.row()) {
+        _ if form.on_button() => lines.push(
+            "Every row needs a valid name and address. A machine that cannot be reached yet does not \
+             keep you here: preflight checks all of them again."
+                .to_owned(),
+        ),
+        Err(RowError::Empty) => lines.push("This row is still empty.".to_owned()),
+        Err(RowError::Invalid(message)) => lines.push(format!("{}.", text::capitalize(&message))),
+        Err(RowError::Typo(corrected, message)) => lines.extend([
+            // It ends with a question mark, so it needs no period.
+            text::capitalize(&message),
+            String::new(),
+            "The colon between address and port is missing. etcd would fail with"
+                .to_owned(),
+            "  URL address does not have the form".to_owned(),
+            "  \"host:port\"".to_owned(),
+            String::new(),
+            "quorate builds that setting from this table, so the typo cannot come back.".to_owned(),
+            String::new(),
+            format!("Press Enter to change it to {corrected}."),
+        ]),
+        Ok((name, address)) => {
+            match cx.nodes.logins.get(&address) {
+                Some(LoginResult::Failed { stage: LoginStage::NewKey, .. }) => lines.extend([
+                    format!("{name} has a host key that is new to this computer. Nothing secret was sent."),
+                    String::new(),
+                    "You will be asked to compare it with the key shown on the machine's console."
+                        .to_owned(),
+                ]),
+                Some(LoginResult::Failed { reason, .. }) => {
+                    lines.push(format!("Cannot log in to {name}: {reason}."));
+                }
+                Some(LoginResult::LoggedIn { user, root, .. }) => {
+                    lines.push(format!("Logged in as {user}, with root access ({root})."));
+                }
+                Some(LoginResult::Pending) | None => lines.push(format!("Connecting to {name}.")),
+            }
+            let route = cx.nodes.routes.get(&name);
+            let host = route.and_then(|route| route.host.clone()).unwrap_or_else(|| address.to_string());
+            lines.extend([
+                String::new(),
+                "To try it yourself:".to_owned(),
+                format!("  ssh {host}"),
+                String::new(),
+            ]);
+            lines.push(if route.is_some_and(|route| route.host.is_some()) {
+                format!("Your SSH config has an entry for {host}, and quorate uses it. The members use {address}.")
+            } else {
+                format!("Your SSH config has no entry for {name}, so quorate uses its address.")
+            });
+        }
+    }
+    if !cx.nodes.paste_notes.is_empty() {
+        lines.extend([String::new(), "From the pasted text:".to_owned()]);
+        lines.extend_from_slice(&cx.nodes.paste_notes);
+    }
+    lines
+}

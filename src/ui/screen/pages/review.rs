@@ -1,0 +1,298 @@
+//! The Review page: the planned changes and the resulting cluster, for the user's approval.
+
+pub(crate) mod view;
+
+use ratatui::buffer::Buffer;
+
+use super::PageId;
+use crate::{
+    event::{Intent, Severity},
+    logic::{
+        findings::{Tag, has_tag},
+        script::layout,
+    },
+    ui::screen::{
+        Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
+        Page, RunCommand, RunMode,
+        input::{key_hints::KeyHint, keymap::Command},
+        widgets::{diffs, layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
+    },
+};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Review {
+    /// Index into [`Review::actions`].
+    pub choice: usize,
+    /// The user wants to see the whole plan for practice machines.
+    pub expanded: bool,
+    /// Where the plan was saved.
+    pub saved: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReviewAction {
+    /// Leave without changing anything.
+    Cancel,
+    /// Save the plan to a file, and leave.
+    Save,
+    /// Run all steps on all nodes.
+    RunAll,
+    /// Explain each step, and wait before it runs.
+    Guided,
+    /// Run an empty plan, which only verifies the cluster.
+    Verify,
+}
+
+impl ReviewAction {
+    /// The button's label. `back` is true if the review was opened from the wizard.
+    #[must_use]
+    pub fn title(self, back: bool) -> &'static str {
+        match self {
+            Self::Cancel if back => "Back",
+            Self::Cancel => "Leave",
+            Self::Save => "Save the plan",
+            Self::RunAll => "Run all steps",
+            Self::Guided => "Guided, step by step",
+            Self::Verify => "Verify the cluster",
+        }
+    }
+}
+
+impl Review {
+    /// Whether to show only the list of steps. A new practice cluster without findings needs no
+    /// detailed review.
+    #[must_use]
+    pub fn is_short(&self, cx: &Context) -> bool {
+        let is_new = !cx.run.was_running && cx.run.changes.is_empty() && cx.run.findings.is_empty();
+        let is_setup = cx.run.has_intent(Intent::Up);
+        cx.practice() && is_new && is_setup && !self.expanded
+    }
+
+    /// The available choices, in display order.
+    #[must_use]
+    pub fn actions(&self, cx: &Context) -> Vec<ReviewAction> {
+        if cx.request.operation.snapshot().is_some() {
+            return vec![ReviewAction::Cancel, ReviewAction::RunAll, ReviewAction::Guided];
+        }
+        if cx.run.has_nothing_to_do() {
+            return vec![ReviewAction::Cancel, ReviewAction::Verify];
+        }
+        let can_save = cx.can_save_plan() && !self.is_short(cx);
+        let actions =
+            [ReviewAction::Cancel, ReviewAction::Save, ReviewAction::RunAll, ReviewAction::Guided]
+                .into_iter();
+        actions.filter(|action| *action != ReviewAction::Save || can_save).collect()
+    }
+
+    /// Selects guided mode for a new practice cluster or a fault that it teaches, and otherwise running: on real machines, that
+    /// asks once more. A reset is never preselected.
+    fn select_default(&mut self, cx: &mut Context) {
+        let actions = self.actions(cx);
+        let is_reset = cx.run.has_intent(Intent::Reset);
+        let is_lesson =
+            cx.live.fault().is_some_and(|fault| fault.exercise.guided_repair().is_some());
+        let preferred = match (cx.practice(), cx.run.was_running && cx.run.has_existing_cluster()) {
+            _ if cx.run.has_nothing_to_do() => ReviewAction::Verify,
+            _ if is_lesson && actions.contains(&ReviewAction::Guided) => ReviewAction::Guided,
+            (true, false) if !cx.run.is_restore() => ReviewAction::Guided,
+            (false, _) if is_reset => ReviewAction::Cancel,
+            _ => ReviewAction::RunAll,
+        };
+        self.choice = actions.iter().position(|action| *action == preferred).unwrap_or_default();
+    }
+
+    fn selected(&self, cx: &Context) -> ReviewAction {
+        self.actions(cx).get(self.choice).copied().unwrap_or(ReviewAction::Cancel)
+    }
+
+    fn enter_label(&self, cx: &Context) -> &'static str {
+        match self.selected(cx) {
+            ReviewAction::Cancel if cx.capabilities.back.is_some() => "back",
+            ReviewAction::Cancel => "leave",
+            ReviewAction::Save => "save",
+            ReviewAction::RunAll => "run all",
+            ReviewAction::Guided => "guided",
+            ReviewAction::Verify => "verify",
+        }
+    }
+
+    /// Quits once the plan is saved, or shows the error.
+    pub(crate) fn on_saved(
+        &mut self,
+        cx: &mut Context,
+        result: Result<String, String>,
+    ) -> Vec<Effect> {
+        match result {
+            Ok(file) => {
+                self.saved = Some(file);
+                vec![Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Saved)]
+            }
+            Err(error) => {
+                cx.notice = Some(format!("Not saved: {error}."));
+                Vec::new()
+            }
+        }
+    }
+}
+
+impl Page for Review {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let mut key_hints = vec![
+            KeyHint::new(&[Command::Enter], self.enter_label(cx)),
+            KeyHint::new(&[Command::Left, Command::Right], "choose"),
+            KeyHint::new(&[Command::Up, Command::Down], ""),
+            KeyHint::new(&[Command::Table], "table"),
+            KeyHint::new(&[Command::Why], "why"),
+            KeyHint::new(&[Command::Quit], "quit"),
+        ];
+        if self.is_short(cx) {
+            key_hints.insert(2, KeyHint::new(&[Command::Diffs], "details"));
+        } else if !cx.run.files.is_empty() {
+            key_hints.insert(3, KeyHint::new(&[Command::Diffs], "diffs"));
+        }
+        if cx.capabilities.back.is_some() {
+            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        }
+        key_hints
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        let last = self.actions(cx).len() - 1;
+        match command {
+            Command::Left => self.choice = self.choice.saturating_sub(1),
+            Command::Right => self.choice = (self.choice + 1).min(last),
+            Command::Up => cx.select_previous_node(),
+            Command::Down => cx.select_next_node(),
+            Command::Diffs => {
+                self.expanded = true;
+                self.select_default(cx);
+            }
+            Command::Enter => match self.selected(cx) {
+                ReviewAction::Cancel => return cancel(cx),
+                ReviewAction::Save => return save(cx),
+                ReviewAction::RunAll | ReviewAction::Guided
+                    if cx.request.operation.snapshot().is_some() =>
+                {
+                    let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
+                    cx.dialogs.extend(name.map(Dialog::restore));
+                }
+                ReviewAction::RunAll | ReviewAction::Guided if changes_ca(cx) => {
+                    let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
+                    cx.dialogs.extend(name.map(Dialog::change_ca));
+                }
+                // Only live runs need confirmation: guided mode waits anyway, and practice machines
+                // are disposable.
+                ReviewAction::RunAll if cx.mode == RunMode::Live => {
+                    cx.dialogs.push_front(Dialog::start_run());
+                }
+                ReviewAction::RunAll | ReviewAction::Verify => return start_run(),
+                ReviewAction::Guided => {
+                    return vec![Effect::Open(Destination::Page(PageId::Guided))];
+                }
+            },
+            Command::Back => return cancel(cx),
+            Command::Quit | Command::Interrupt => return leave(),
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn status_line(&self, cx: &Context) -> String {
+        match self.selected(cx) {
+            ReviewAction::Cancel if cx.is_from_cluster_page() => {
+                "Enter returns to the cluster, and leaves the files as they were.".to_owned()
+            }
+            ReviewAction::Cancel if cx.capabilities.back.is_some() => {
+                "Nothing has been changed. Enter takes you back to your answers.".to_owned()
+            }
+            ReviewAction::Cancel => "Nothing has been changed. Enter quits.".to_owned(),
+            ReviewAction::Save => {
+                "Enter saves the plan to a file and quits. Nothing has been changed.".to_owned()
+            }
+            ReviewAction::RunAll if cx.mode == RunMode::Live || cx.run.is_restore() => {
+                "Enter asks once more, then runs all steps. Nothing has been changed.".to_owned()
+            }
+            ReviewAction::RunAll => {
+                "Runs all steps without waiting. q stops safely, and you can continue later."
+                    .to_owned()
+            }
+            ReviewAction::Verify => {
+                "Checks every member, and writes a test value. No machine is changed.".to_owned()
+            }
+            ReviewAction::Guided => "Guided explains each step and waits for you.".to_owned(),
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "About this plan".to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        sidebar::paragraphs(writer, &view::sidebar_lines(self, cx), skip);
+    }
+
+    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
+        if choice == Choice::StartRun && self.selected(cx) == ReviewAction::Guided {
+            return vec![Effect::Open(Destination::Page(PageId::Guided))];
+        }
+        if choice == Choice::StartRun {
+            return start_run();
+        }
+        self.select_default(cx);
+        Vec::new()
+    }
+
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        self.expanded = false;
+        self.select_default(cx);
+        Vec::new()
+    }
+
+    fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
+        let mut settings = cx.run.files.iter().filter(|file| file.path == layout::ENV_FILE);
+        if settings.any(|file| file.counts() != (0, 0)) {
+            return Some(diffs::draw_settings);
+        }
+        let is_setup = cx.run.has_intent(Intent::Up) && !cx.run.has_existing_cluster();
+        (is_setup && !self.is_short(cx)).then_some(overview::draw)
+    }
+}
+
+fn changes_ca(cx: &Context) -> bool {
+    cx.run.findings.iter().any(|finding| finding.id == "clients-need-new-ca")
+}
+
+/// Returns to the wizard with its answers intact, or quits if there is no wizard.
+fn cancel(cx: &Context) -> Vec<Effect> {
+    if cx.capabilities.back.is_none() {
+        return leave();
+    }
+    vec![Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Back)]
+}
+
+/// Saves the plan to a file. The result arrives as [`crate::ui::screen::JobResult::ArtifactSaved`].
+fn save(cx: &Context) -> Vec<Effect> {
+    let number = cx.run.plan.clone().unwrap_or_default();
+    vec![Effect::Job(Job::SaveArtifact(Artifact::Plan { number, text: cx.run.plan_text.clone() }))]
+}
+
+fn leave() -> Vec<Effect> {
+    vec![Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Quit)]
+}
+
+fn start_run() -> Vec<Effect> {
+    vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(RunCommand::Go)]
+}
+
+/// The costs of the plan with their remedies, and then the other warnings.
+#[must_use]
+pub fn preflight_warnings(cx: &Context) -> Vec<String> {
+    let warnings = cx.run.findings.iter().filter(|f| f.severity == Severity::Look);
+    let (costs, others): (Vec<_>, Vec<_>) = warnings.partition(|f| has_tag(&f.id, Tag::Cost));
+    let costs = costs.into_iter().map(|cost| format!("{} {}", cost.says, cost.remedy));
+    costs.chain(others.into_iter().map(|f| f.says.clone())).collect()
+}

@@ -1,0 +1,380 @@
+//! Draws the plan on one page that a colleague can read and approve.
+
+use ratatui::text::{Line, Span};
+
+use crate::{
+    base::units,
+    cluster::{MemberName, kubeadm},
+    event::{Intent, Step, words::number},
+    logic::{
+        record::change::{Cost, Subject},
+        script::layout,
+        steps::OperationKind,
+    },
+    ui::screen::{
+        Context, Overlay, kubernetes,
+        pages::review::{Review, preflight_warnings},
+        widgets::{
+            diffs, menu, overview, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+            warnings,
+        },
+    },
+};
+
+const ROLLBACK_NOTE: &str = "A member that does not serve after a restart is rolled back.";
+
+/// For a plan that copies new certificates, and restarts no member.
+fn renewal_note(cx: &Context) -> Option<String> {
+    let changed = || cx.run.files.iter().filter(|file| !file.diff.is_empty());
+    let mut differences = cx.run.changes.rows().iter().flat_map(|row| &row.change.differences);
+    let is_renewal = changed().next().is_some()
+        && changed().all(|file| [layout::CERT, layout::KEY].contains(&file.path.as_str()))
+        && cx.run.operation_kind() == OperationKind::Apply
+        && differences.all(|difference| {
+            matches!(difference.subject, Subject::Certificate | Subject::CertificateNames)
+                && difference.cost == Some(Cost::Nothing)
+        })
+        && cx.run.changes.voters().iter().all(|voter| cx.run.changes.is_up(voter));
+    let (day, _) = cx.certificate_expiry()?;
+    is_renewal.then(|| format!("The new certificates expire {day}. No member restarts."))
+}
+
+pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    if page.is_short(cx) {
+        draw_overview(cx, theme, &mut writer);
+    } else {
+        draw_full_plan(cx, theme, &mut writer);
+    }
+    if !theme.has_keys {
+        return;
+    }
+    writer.skip_to_last(1);
+    let has_back = cx.capabilities.back.is_some();
+    let titles: Vec<_> =
+        page.actions(cx).into_iter().map(|action| action.title(has_back)).collect();
+    writer.put(1, menu::line(theme, &titles, Some(page.choice), writer.width() - 2));
+}
+
+/// Draws the short review for practice machines: an overview of the steps.
+fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let machines = match cx.run.nodes.len() {
+        1 => "One machine becomes".to_owned(),
+        total => format!("{} machines become", text::capitalize(&number(total))),
+    };
+    let title = format!("{machines} a cluster, in {} steps", number(Step::BOOTSTRAP.len()));
+    let mut writer = Panel::new(title).active(true).fill(theme, writer, theme.has_keys.into());
+    writer.take(usize::from(writer.rows_left() > 14));
+    overview::steps(cx, theme, &mut writer, 3);
+    writer.take(usize::from(writer.rows_left() > 2));
+    writer.paragraph("Only the practice machines change; nothing of yours is touched.");
+    writer.line(
+        theme.muted(theme.key_hint("d shows the whole plan: its number, the files, and the IDs.")),
+    );
+}
+
+fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let total = cx.run.nodes.len();
+    let heading = match total {
+        _ if cx.run.has_nothing_to_do() => "Nothing to do".to_owned(),
+        _ if !cx.run.changes.is_empty() => cx.run.operation_kind().plan_heading().to_owned(),
+        1 => "On the one machine".to_owned(),
+        _ => format!("On each of the {} machines", number(total)),
+    };
+    let number = cx.run.plan.as_ref().map(|plan| format!("plan {plan}")).unwrap_or_default();
+    let panel = Panel::new(heading).subtitle(number).active(true);
+    // The frame and the menu take three rows.
+    let (width, max_rows) =
+        (writer.width().saturating_sub(4), writer.rows_left().saturating_sub(3));
+    let lines = plan_lines(cx, theme, width, max_rows);
+    let members = member_lines(cx, theme, width);
+    // If space is short, keep the plan and its warnings, and drop the member table.
+    let spare = max_rows.checked_sub(lines.len() + members.len() + 1);
+    let mut inner = match spare {
+        Some(_) => panel.around(theme, writer, lines.len()),
+        None => panel.fill(theme, writer, theme.has_keys.into()),
+    };
+    inner.lines(lines);
+    let (Some(spare), Some(started)) = (spare, &cx.run.started) else { return };
+    let (title, id) = match unknown_id(cx) {
+        Some(id) => ("The cluster you will get", format!("ID: {id}")),
+        None if cx.run.has_nothing_to_do() => {
+            ("The cluster as it is", started.cluster_id.to_string())
+        }
+        None => ("The cluster you will get, IDs included", started.cluster_id.to_string()),
+    };
+    let summary = vec![
+        format!("cluster {id} · preflight: ").into(),
+        theme.ok(),
+        format!(" {total} of {total}").into(),
+    ];
+    let panel = Panel::new(title).summary(summary);
+    let mut inner = panel.joined(spare == 0).fill(theme, writer, theme.has_keys.into());
+    inner.lines(members);
+}
+
+/// The changes or steps, the warnings, and what is never deleted.
+fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec<Line<'static>> {
+    let wrap =
+        |text: &str| text::wrap(text, width, "", "").into_iter().map(|l| theme.muted(l).into());
+    let deleted = if nodes_to_clean(cx).is_empty() { "Nothing" } else { "Nothing else" };
+    let deleted =
+        format!("{deleted} is deleted. Anything in the way is renamed, with the date added.");
+    let warnings = preflight_warnings(cx);
+    let mut lines = Vec::new();
+    if cx.run.has_nothing_to_do() {
+        lines.push("quorate has found nothing that it would change on any machine.".into());
+    } else if cx.run.changes.is_empty() && !cx.run.has_existing_cluster() {
+        for (label, text) in step_changes(cx) {
+            lines.extend(hanging(theme.muted(format!("{label:<14}")), &text, width));
+        }
+    } else {
+        let is_rolling = !replaces_ids(cx) && cx.run.operation_kind() != OperationKind::Defragment;
+        let is_rolling = is_rolling && !cx.run.changes.is_empty();
+        let text = renewal_note(cx).unwrap_or_else(|| ROLLBACK_NOTE.to_owned());
+        let mut note: Vec<_> = wrap(&text).filter(|_| is_rolling).collect();
+        for line in cx.run.restore_cost().iter().flat_map(|cost| &cost.evidence) {
+            note.extend(hanging("    ".into(), line, width));
+        }
+        let warning_rows = warnings::lines(&warnings, "", theme, (width, max_rows / 2)).len();
+        let rows = max_rows.saturating_sub(note.len() + warning_rows + 1);
+        lines.extend(numbered_changes(cx, theme, width, rows).into_iter().chain(note));
+    }
+    let rows = max_rows.saturating_sub(lines.len());
+    lines.extend(warnings::lines(&warnings, "", theme, (width, rows)));
+    if !cx.run.has_nothing_to_do() && lines.len() + wrap(&deleted).count() <= max_rows {
+        lines.extend(wrap(&deleted));
+    }
+    lines
+}
+
+/// Wraps `text` beside its label.
+fn hanging(label: Span<'static>, text: &str, width: usize) -> Vec<Line<'static>> {
+    let indent = Span::raw(" ".repeat(label.width()));
+    let lines = text::wrap(text, width.saturating_sub(label.width()), "", "");
+    let leads = std::iter::once(label).chain(std::iter::repeat(indent));
+    leads.zip(lines).map(|(lead, line)| Line::from(vec![lead, line.into()])).collect()
+}
+
+/// Numbers the changes that fit, and counts the rest, which the sidebar lists.
+fn numbered_changes(
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+    max_rows: usize,
+) -> Vec<Line<'static>> {
+    let (mut lines, total) = (Vec::new(), cx.run.changes.len());
+    for (row, number) in cx.run.changes.rows().iter().zip(1..) {
+        let label = Span::styled(format!("{number:>2}. "), theme.accent);
+        let change = hanging(label, &row.change.to_string(), width);
+        if lines.len() + change.len() + usize::from(number < total) > max_rows {
+            lines.push(format!("    … and {} more; w lists them all", total + 1 - number).into());
+            break;
+        }
+        lines.extend(change);
+    }
+    lines
+}
+
+/// A one-line summary of each step's changes.
+fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
+    let is_reset = cx.run.has_intent(Intent::Reset);
+    if is_reset {
+        let text = "stops etcd; renames its data, settings and certificates";
+        return vec![("Reset", text.to_owned())];
+    }
+    let surveys = || cx.run.nodes.iter().filter_map(|n| n.seen.as_ref());
+    let installed = !cx.run.nodes.is_empty() && surveys().all(|s| s.installed.is_some());
+    let version = cx.version();
+    let install = match version {
+        _ if !nodes_to_clean(cx).is_empty() => match nodes_to_clean(cx).as_slice() {
+            [node] => format!("cleans apt's cache: the disk of {node} is full"),
+            nodes => format!("cleans apt's cache: the disks of {} are full", nodes.join(", ")),
+        },
+        Some(version) if installed => format!("nothing to do: etcd {version} is already installed"),
+        Some(version) => format!("etcd {version}; not started yet"),
+        None => "etcd-server, etcd-client; apt's lists are fetched first".to_owned(),
+    };
+    let total = cx.run.nodes.len();
+    let stopped: Vec<_> = surveys().filter(|s| !s.runs()).map(|s| s.node.as_str()).collect();
+    let start = match (stopped.as_slice(), total - stopped.len()) {
+        ([], 1..) => "already running; will restart only for changed settings".to_owned(),
+        ([one], 1..) => format!("will start on {one}; running on the others"),
+        ([one, other], 1..) => {
+            format!("will start on {one} and {other}; running on the others")
+        }
+        (more, 1..) => {
+            format!("will start on {} members; running on the others", number(more.len()))
+        }
+        (_, 0) => "will start together, and at every boot".to_owned(),
+    };
+    let mut changes = vec![
+        ("Certificates", describe_certificates(cx)),
+        ("Install", install),
+        ("Configure", describe_settings(cx)),
+        ("Start", start),
+        ("Verify", "checks every member; writes through one, reads from another".to_owned()),
+    ];
+    let accepted =
+        version.filter(|version| kubeadm::accepts(*version) && kubernetes::may_be_used(cx));
+    changes.extend(accepted.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));
+    changes.extend(
+        cx.run.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))),
+    );
+    changes
+}
+
+/// etcd's goal is 10 ms for 99 of 100 flushes, so an average above that is much too slow.
+fn describe_disks(us: u64, slowest: &MemberName) -> String {
+    let latency = units::millis(us);
+    if us > 10_000 {
+        format!("{latency} for a flush, on average on {slowest}: slow for etcd")
+    } else {
+        format!("{latency} for a flush, on average; {slowest} is the slowest")
+    }
+}
+
+/// The nodes where apt's package cache has to make room for etcd.
+fn nodes_to_clean(cx: &Context) -> Vec<&str> {
+    let findings = cx.run.findings.iter().filter(|finding| finding.id == "apt-cache-full");
+    findings.filter_map(|finding| finding.node.as_ref()).map(MemberName::as_str).collect()
+}
+
+/// How many certificate files are new, who signed them, and until when they are valid.
+fn describe_certificates(cx: &Context) -> String {
+    let paths = [layout::CA, layout::CERT, layout::KEY];
+    if cx.run.files.is_empty() {
+        let names: Vec<_> = paths.iter().filter_map(|f| f.rsplit('/').next()).collect();
+        return format!("/etc/etcd: {}", names.join(", "));
+    }
+    let new =
+        |path: &&&str| cx.run.files.iter().any(|file| file.path == **path && !file.diff.is_empty());
+    let files = match paths.iter().filter(new).count() {
+        0 => "nothing to do".to_owned(),
+        1 => "1 new file".to_owned(),
+        n => format!("{n} new files"),
+    };
+    let Some((signer, (day, _))) = cx.signer.as_ref().zip(cx.certificate_expiry()) else {
+        return files + " in /etc/etcd, key readable only by root and etcd";
+    };
+    format!("{files}; signed by {signer}, expire {day}")
+}
+
+/// Summarizes the diff of etcd's settings, if the summary is the same for all machines.
+fn describe_settings(cx: &Context) -> String {
+    let path = layout::ENV_FILE;
+    let env_files = cx.run.files.iter().filter(|file| file.path == path);
+    let mut summaries: Vec<_> = env_files.map(diffs::summarize).collect();
+    summaries.dedup();
+    match summaries.as_slice() {
+        [] => format!("{path} and {}", layout::PROFILE),
+        [one] => format!("{path}: {one}"),
+        _ => format!("{path}: differs between machines; d shows it"),
+    }
+}
+
+/// Whether the plan builds a new cluster from old data, whose IDs cannot be told beforehand.
+fn replaces_ids(cx: &Context) -> bool {
+    let is_rebuild =
+        matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover);
+    is_rebuild && !cx.run.changes.is_empty()
+}
+
+/// What to show for an ID that cannot be told beforehand. A recovery keeps the survivor's only if
+/// its etcd cannot raise the revision.
+fn unknown_id(cx: &Context) -> Option<&'static str> {
+    replaces_ids(cx).then(|| if cx.run.is_restore() { "new" } else { "not known yet" })
+}
+
+/// The cluster after the run, with its IDs and peer URLs.
+fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let plans = || cx.run.nodes.iter().map(|node| &node.plan);
+    let url_width = plans().map(|plan| plan.address.peer_url().len()).max().unwrap_or_default();
+    let longest = plans().map(|plan| text::width(plan.name.as_str())).max().unwrap_or_default();
+    let name_width = longest.max(10).min(width.saturating_sub(url_width + 20));
+    let has_clients = name_width + 2 * url_width + 22 <= width;
+    let row = |id: &str, name: &str, peers: &str, clients: &str| {
+        let name = text::pad_to_width(&text::fit_end(name, name_width), name_width);
+        let clients = if has_clients { clients } else { "" };
+        theme.labeled(id, 18, format!("{name}  {peers:<url_width$}  {clients}"))
+    };
+    let head = row("ID", "NAME", "PEER ADDRS", "CLIENT ADDRS").to_string();
+    let mut lines = vec![theme.muted(head).into()];
+    for node in &cx.run.nodes {
+        let (plan, address) = (&node.plan, node.plan.address);
+        let unknown_id = if node.is_outside() { Some("new") } else { unknown_id(cx) };
+        let id = unknown_id.map_or_else(|| plan.id.to_string(), str::to_owned);
+        lines.push(row(&id, plan.name.as_str(), &address.peer_url(), &address.client_url()));
+    }
+    let is_removed = |name: &MemberName| {
+        cx.run.changes.rows().iter().any(|c| c.change.removes.as_deref() == Some(name.as_str()))
+    };
+    for voter in cx.run.changes.voters().iter().map(|voter| &voter.name) {
+        if cx.run.node(voter).is_none() && !is_removed(voter) && !replaces_ids(cx) {
+            lines.push(row("not in the file", voter.as_str(), "stays until you remove it", ""));
+        }
+    }
+    lines
+}
+
+/// The sidebar: what saving the plan is for, and how to start over.
+pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
+    if page.is_short(cx) {
+        return vec![
+            "Every machine was checked with read-only commands. Nothing has been changed.".to_owned(),
+            String::new(),
+            "Guided explains each step before it runs. You can also do a step by hand, in a shell with a \
+             checklist."
+                .to_owned(),
+            String::new(),
+            format!("To start over: quorate reset {}", cx.cluster_arg()),
+        ];
+    }
+    let name = cx.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
+    let plan = cx.run.plan.clone().unwrap_or_default();
+    let mut lines = warnings::paragraphs(&cx.run.findings);
+    // Beside the page, there is no need to repeat the changes.
+    if cx.overlay == Some(Overlay::Why) && !cx.run.changes.is_empty() {
+        let numbered = cx.run.changes.rows().iter().zip(1..);
+        lines.extend(numbered.map(|(row, number)| format!("{number}. {}", row.change)));
+        lines.push(String::new());
+    }
+    lines.extend(kubernetes::refusal(
+        cx.version().filter(|_| !cx.practice() && kubernetes::may_be_used(cx)),
+    ));
+    if cx.can_save_plan() && !cx.run.has_nothing_to_do() {
+        lines.extend([
+            "Save the plan writes".to_owned(),
+            format!("  {name}/cluster.toml"),
+            format!("  {name}/plan-{plan}.txt"),
+            "and quits. In your maintenance window, run:".to_owned(),
+            format!("  quorate up {name} \\"),
+            format!("    --plan {plan}"),
+            "It runs only if nothing has changed since this review; otherwise it tells you what \
+             has."
+                .to_owned(),
+        ]);
+    } else {
+        lines.push(
+            "Every machine was checked with read-only commands. Nothing has been changed."
+                .to_owned(),
+        );
+    }
+    // A script and a reset make sense only for the first setup.
+    if cx.run.has_existing_cluster() {
+        return lines;
+    }
+    lines.extend([
+        String::new(),
+        "The same plan as a shell script:".to_owned(),
+        "  quorate plan --live --as sh \\".to_owned(),
+        format!("    {name}"),
+        String::new(),
+        "quorate calculates the IDs from the addresses and the token, exactly as etcd does."
+            .to_owned(),
+        String::new(),
+        format!(
+            "To start over: `quorate reset {name}` moves data and files aside, and keeps the packages."
+        ),
+    ]);
+    lines
+}

@@ -1,0 +1,165 @@
+//! The Run page, which shows the progress of all nodes.
+
+use ratatui::buffer::Buffer;
+
+use super::PageId;
+use crate::{
+    event::{Step, state::Link},
+    ui::screen::{
+        Context, Destination, Dialog, Effect, Page, RunCommand,
+        input::{
+            key_hints::{KeyHint, bookmark},
+            keymap::Command,
+        },
+        widgets::{
+            layout::Parts, lesson, progress, quorum, row_writer::RowWriter, text, theme::Theme,
+        },
+    },
+};
+
+/// The Run page. Its state is in [`Context::run`].
+#[derive(Debug, Default)]
+pub struct Run;
+
+impl Page for Run {
+    fn status_line(&self, cx: &Context) -> String {
+        if cx.run.is_finishing_first {
+            return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
+                .to_owned();
+        }
+        if cx.run.stopping {
+            return "Stopping after the current change. Ctrl-C stops now.".to_owned();
+        }
+        let lost = cx.run.nodes.iter().find_map(|n| match &n.link {
+            Link::Lost(reason) => Some((&n.plan.name, reason)),
+            _ => None,
+        });
+        if let Some((name, reason)) = lost {
+            return format!(
+                "{name} cannot be reached ({reason}). The machine itself keeps running."
+            );
+        }
+        if is_paused(cx) && !cx.run.changes.is_empty() {
+            return "Paused: the next step does not begin. p continues.".to_owned();
+        }
+        if let Some(last_step) = cx.run_until {
+            return format!("Paused: every node stops after {}. p continues.", last_step.title());
+        }
+        let Some(step) = shown_step(cx) else { return "Checking the result.".to_owned() };
+        if cx.run.went && !cx.run.changes.is_empty() && step != Step::Verify {
+            let running = cx.run.nodes.iter().find_map(|node| {
+                let task = node.tasks.iter().find(|task| task.running)?;
+                Some(format!("{}: {}", node.plan.name, task.plan.title))
+            });
+            let activity = running.as_deref().unwrap_or("Checking the cluster");
+            let full = format!("{activity}. q stops safely.");
+            // The node's panel has the task's title too.
+            let fits = text::width(&full) + 2 <= usize::from(cx.window.0.max(80));
+            return if fits { full } else { "Changing one member. q stops safely.".to_owned() };
+        }
+        let activity = match step {
+            // The plan for this existing cluster is empty.
+            _ if cx.run.went && !cx.run.changes.voters().is_empty() && step != Step::Verify => {
+                "Comparing every node with the cluster file."
+            }
+            Step::Preflight => "Checking every machine. Nothing is changed.",
+            Step::Members => "Changing the member list.",
+            Step::Certificates => "Copying the certificates and the key.",
+            Step::Install => "Installing etcd.",
+            Step::Configure => "Writing the settings.",
+            Step::Start if cx.run.was_running => "Starting etcd where needed.",
+            Step::Start => match quorum::meaning(&cx.cluster()) {
+                "" => "Starting all members together.",
+                meaning => meaning,
+            },
+            Step::Verify => "Checking every member.",
+            Step::Drill => "Stopping a member on purpose.",
+            Step::Reset => "Resetting the cluster. Data is moved aside, never deleted.",
+        };
+        if cx.run.went && step != Step::Verify {
+            format!("{activity} q stops safely.")
+        } else {
+            activity.to_owned()
+        }
+    }
+
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let mut key_hints = vec![
+            KeyHint::new(&[Command::Enter, Command::Log], "log"),
+            KeyHint::arrows_up_down("node"),
+        ];
+        if cx.run.went && cx.running() {
+            key_hints.push(KeyHint::new(&[Command::Guided], "guided"));
+            let label = if is_paused(cx) { "continue" } else { "pause" };
+            key_hints.push(KeyHint::new(&[Command::Pause], label));
+        }
+        if cx.capabilities.shell {
+            key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        key_hints.push(KeyHint::new(&[Command::Script], "commands"));
+        key_hints.extend(bookmark(cx));
+        key_hints.push(KeyHint::new(&[Command::Quit], if cx.running() { "stop" } else { "quit" }));
+        key_hints
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Up => cx.select_previous_node(),
+            Command::Down => cx.select_next_node(),
+            Command::Pause => return toggle_pause(cx),
+            Command::Shell => return vec![Effect::Open(Destination::Shell)],
+            Command::Guided => return vec![Effect::Open(Destination::Page(PageId::Guided))],
+            Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let step = shown_step(cx).unwrap_or(Step::Verify);
+        if cx.run.changes.is_empty() {
+            progress::draw_setup(cx, theme, step, None, parts.body, buf);
+        } else {
+            progress::draw_changes(cx, theme, step, parts.body, buf);
+        }
+    }
+
+    fn fills_window(&self, _: &Context) -> bool {
+        true
+    }
+
+    fn sidebar_title(&self, cx: &Context) -> String {
+        shown_step(cx).map_or("Done", Step::title).to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        lesson::draw(cx, self.lesson(cx), theme, writer, true, skip);
+    }
+
+    fn lesson(&self, cx: &Context) -> Option<Step> {
+        Some(shown_step(cx).unwrap_or(Step::Verify))
+    }
+}
+
+/// A change takes one node at a time through some of the steps.
+fn shown_step(cx: &Context) -> Option<Step> {
+    match cx.step() {
+        Some(_) if cx.run.changes.is_verifying() => Some(Step::Verify),
+        Some(_) if !cx.run.changes.is_empty() => cx.selected().and_then(|node| node.step),
+        step => step,
+    }
+}
+
+/// A guided change that was tried again also waits here.
+fn is_paused(cx: &Context) -> bool {
+    cx.run_until.is_some() || cx.run.went && cx.run.guidance.pause().is_some()
+}
+
+fn toggle_pause(cx: &mut Context) -> Vec<Effect> {
+    if is_paused(cx) {
+        cx.run_until = None;
+        return vec![Effect::Send(RunCommand::Go)];
+    }
+    cx.pause_after_step()
+}

@@ -1,0 +1,70 @@
+//! Shown between two runs if the cluster file or its certificates can no longer be read.
+
+use ratatui::buffer::Buffer;
+
+use crate::ui::screen::{
+    Context, Effect, Exit, Page, StepStatus,
+    input::{key_hints::KeyHint, keymap::Command},
+    widgets::{
+        cluster_file,
+        layout::Parts,
+        panel::{Emphasis, Panel},
+        row_writer::RowWriter,
+        sidebar,
+        theme::Theme,
+    },
+};
+
+#[derive(Debug, Default)]
+pub struct Unreadable {
+    /// Names the file and its problem.
+    pub error: String,
+    /// The text of the cluster file, if it can be read at all.
+    pub file: Option<String>,
+    /// The line of the cluster file that has the problem, from 1.
+    pub line: Option<usize>,
+}
+
+impl Page for Unreadable {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        vec![KeyHint::new(&[Command::Enter], "read again"), KeyHint::new(&[Command::Quit], "quit")]
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        "Correct the file, then press Enter.".to_owned()
+    }
+
+    fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
+        vec![Effect::Exit(if command == Command::Enter { Exit::Rerun } else { Exit::Quit })]
+    }
+
+    fn draw(&self, _: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let mut writer = RowWriter::new(parts.body, buf);
+        let panel = Panel::new("A file has changed, and cannot be used").emphasis(Emphasis::Failed);
+        let write = |writer: &mut RowWriter<'_>| writer.message(theme.error(), &self.error);
+        let rows = Panel::measure(&mut writer, write);
+        write(&mut panel.around(theme, &mut writer, rows));
+        if let Some(file) = &self.file {
+            cluster_file::draw_numbered(file, self.line, theme, writer);
+        }
+    }
+
+    fn wants_picture(&self) -> bool {
+        // Without the file, only the example could be drawn.
+        false
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "Why now?".to_owned()
+    }
+
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        let text =
+            "quorate reads the cluster file and the certificates again for every plan and check.";
+        sidebar::paragraphs(writer, &[text.to_owned()], skip);
+    }
+
+    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+        Vec::new()
+    }
+}

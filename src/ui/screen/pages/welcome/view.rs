@@ -1,0 +1,291 @@
+//! Draws the main menu with time estimates, and the known clusters.
+
+use std::path::Path;
+
+use ratatui::{
+    style::Style,
+    text::{Line, Span},
+};
+
+use crate::{
+    pki::Verdict,
+    runtime::practice::{self, Check},
+    ui::screen::{
+        Context,
+        navigation::wizard,
+        pages::welcome::{ClusterSummary, MenuItem, Welcome},
+        widgets::{
+            header::cells,
+            layout::split_left,
+            logo, overview,
+            panel::{FRAME_ROWS, Panel},
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
+    },
+};
+
+/// Checks that are always shown; the others appear only if something is wrong.
+const ALWAYS_SHOWN: [&str; 4] = ["root", "disk", "packages", "network"];
+/// The panel with the details of the selected choice, in rows.
+const DETAIL_ROWS: usize = 7;
+const MIN_OVERVIEW_ROWS: usize = 13;
+const TAGLINE: &str = "Five machines become one etcd cluster that survives the loss of any two.";
+
+pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let choices = page.choices(cx);
+    let fixed_items = choices.iter().take_while(|choice| is_fixed_item(choice)).count();
+    if writer.rows_left() >= logo::ROWS + fixed_items + DETAIL_ROWS + 4 {
+        draw_banner(cx, theme, &mut writer, choices.len() == fixed_items);
+    }
+    let panel = Panel::new("Start").active(page.choice < fixed_items);
+    let mut menu = panel.around(theme, &mut writer, fixed_items);
+    for (index, choice) in choices.iter().take(fixed_items).enumerate() {
+        menu.line(menu_line(page, choice, index == page.choice, menu.width(), theme));
+    }
+    // Failed checks and their remedies get all the rows that are left.
+    if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
+        draw_clusters(page, theme, &mut writer, &choices, fixed_items);
+    }
+    // The height does not depend on the choice, so that the overview stays in place.
+    let check_rows = Panel::measure(&mut writer, |writer| draw_checks(page, cx, theme, writer));
+    // Measuring skips the checks that passed, and the row about undoing.
+    let detail_rows = check_rows + ALWAYS_SHOWN.len() + 1 + usize::from(FRAME_ROWS);
+    let has_overview = writer.rows_left() >= detail_rows + MIN_OVERVIEW_ROWS;
+    let (area, buf) = writer.take(if has_overview { detail_rows } else { writer.rows_left() });
+    draw_details(page, cx, theme, RowWriter::new(area, buf));
+    if has_overview {
+        overview::draw(cx, theme, writer);
+    }
+}
+
+/// What the selected choice needs or does.
+fn draw_details(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let (title, help): (_, &[&str]) = match page.selected(cx) {
+        Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => {
+            ("What you need", &OWN_SERVERS_HELP)
+        }
+        Some(MenuItem::Import | MenuItem::Imported(_)) => ("What you need", &IMPORT_HELP),
+        Some(MenuItem::Watch) => ("What you need", &WATCH_HELP),
+        Some(MenuItem::ResumeDraft) => ("Where you left off", &RESUME_HELP),
+        Some(MenuItem::KnownCluster(..)) => {
+            return draw_cluster_details(page, cx, theme, &mut writer);
+        }
+        Some(MenuItem::Practice) | None => {
+            let panel = Panel::new("Practice on this computer: what you need");
+            return draw_checks(page, cx, theme, &mut panel.fill(theme, &mut writer, 0));
+        }
+    };
+    let mut writer = Panel::new(title).fill(theme, &mut writer, 0);
+    for text in help {
+        writer.paragraph(text);
+    }
+}
+
+/// The logo needs box-drawing characters, and 80 columns beside the tagline.
+fn draw_banner(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, has_room: bool) {
+    let has_logo = !cx.appearance.ascii && writer.width() >= 80;
+    writer.take(has_room.into());
+    let (area, buf) = writer.take(logo::ROWS);
+    let (_, area) = split_left(area, 2);
+    let (left, right) = split_left(area, if has_logo { cells(logo::WIDTH) + 4 } else { 0 });
+    logo::draw(theme, RowWriter::new(left, buf));
+    let mut tagline = RowWriter::new(right, buf);
+    tagline.wrapped("", "", TAGLINE, theme.strong);
+    tagline.line(theme.muted("Nothing changes until you say go."));
+    writer.take(has_room.into());
+}
+
+fn is_fixed_item(choice: &MenuItem) -> bool {
+    matches!(choice, MenuItem::Practice | MenuItem::OwnServers | MenuItem::Import | MenuItem::Watch)
+}
+
+/// Draws the known clusters, scrolled to keep the selected one visible.
+fn draw_clusters(
+    page: &Welcome,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    choices: &[MenuItem],
+    fixed_items: usize,
+) {
+    let rest = choices.len() - fixed_items;
+    if rest == 0 {
+        return;
+    }
+    let selected = page.choice;
+    let below = DETAIL_ROWS + usize::from(FRAME_ROWS);
+    let visible = writer.visible(rest, selected.saturating_sub(fixed_items), below);
+    let more = match (visible.start, rest - visible.end) {
+        (0, 0) => String::new(),
+        (0, more) => format!("{more} more below"),
+        (above, 0) => format!("{above} more above"),
+        (above, more) => format!("{above} more above and {more} below"),
+    };
+    let panel = Panel::new("Your clusters").summary(more).active(selected >= fixed_items);
+    let mut writer = panel.around(theme, writer, visible.len());
+    for (index, choice) in
+        choices.iter().enumerate().skip(fixed_items + visible.start).take(visible.len())
+    {
+        writer.line(menu_line(page, choice, index == selected, writer.width(), theme));
+    }
+}
+
+fn menu_line(
+    page: &Welcome,
+    choice: &MenuItem,
+    selected: bool,
+    width: usize,
+    theme: &Theme,
+) -> Line<'static> {
+    let (pointer, style) = theme.pointer(selected);
+    let mut line = Line::from(pointer);
+    let (title, text, duration) = match choice {
+        MenuItem::Practice => {
+            ("Practice on this computer", "five disposable Debian machines", "~2 min")
+        }
+        MenuItem::OwnServers => {
+            ("Set up your own servers", "3, 5 or 7 machines over SSH", "~5 min")
+        }
+        MenuItem::Import => {
+            ("Open an existing cluster", "from one SSH login; changes nothing", "~1 min")
+        }
+        MenuItem::Watch => ("Watch a recorded run", "no machines, no network, no root", "~1 min"),
+        MenuItem::ResumeDraft => {
+            line.extend(draft_spans(page, style, theme));
+            return line;
+        }
+        MenuItem::KnownCluster(name, _) => {
+            let known = page.known.iter().find(|known| known.name == *name);
+            line.extend(
+                known.map(|known| cluster_spans(known, style, width, theme)).unwrap_or_default(),
+            );
+            return line;
+        }
+        MenuItem::NewCluster(_) | MenuItem::Imported(_) => return line,
+    };
+    line.push_span(Span::styled(title, style));
+    line.push_span(" ".repeat(29_usize.saturating_sub(text::width(title))));
+    if line.width() + text::width(text) + duration.len() < width {
+        line.push_span(Span::styled(text, if selected { theme.plain } else { theme.dim }));
+    }
+    line.push_span(theme.muted(text::align_right(duration, width.saturating_sub(line.width()))));
+    line
+}
+
+fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>> {
+    let Some(draft) = &page.unfinished else { return Vec::new() };
+    let pages = wizard::PAGES.len();
+    let message = format!("{} of {pages} pages answered", draft.done.min(pages));
+    let title = text::fit(&format!("Continue {}", draft.name()), 21);
+    let pad = " ".repeat(22_usize.saturating_sub(text::width(&title)));
+    vec![Span::styled(title, style), pad.into(), theme.running(), format!(" {message}").into()]
+}
+
+fn cluster_spans(
+    known: &ClusterSummary,
+    style: Style,
+    width: usize,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
+    let symbol = match known.verdict {
+        Verdict::Ok if known.unfinished => Span::raw("·"),
+        verdict => theme.verdict(verdict),
+    };
+    let mode = if known.practice { "PRACTICE" } else { "LIVE" };
+    let name_width = 13 + width.saturating_sub(76) / 3;
+    let name = text::fit_end(known.name.as_str(), name_width - 1);
+    let pad = " ".repeat(name_width.saturating_sub(text::width(&name)));
+    let available = width.saturating_sub(name_width + 13);
+    let summary = text::fit(&known.summary, available);
+    let spare = available.saturating_sub(text::width(&summary));
+    let time = if text::width(&known.time_label) < spare { &known.time_label } else { "" };
+    vec![
+        Span::styled(name, style),
+        pad.into(),
+        theme.muted(format!("{mode:<9}")),
+        symbol,
+        format!(" {summary}").into(),
+        theme.muted(text::align_right(time, spare)),
+    ]
+}
+
+/// Draws the prerequisite checks. Failed ones come first, each with its remedy.
+fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    if page.checks.is_empty() {
+        writer.line(Line::from(vec![theme.running(), " checking this computer".into()]));
+        return;
+    }
+    let failed = |check: &&Check| check.verdict == Verdict::Wrong;
+    let is_listed = |check: &&Check| {
+        !failed(check) && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.label))
+    };
+    let all = &page.checks;
+    let lead = " ".repeat(15);
+    let row = |writer: &mut RowWriter<'_>, symbol, label: &str, message: &str| {
+        writer.put(0, Line::from(vec![symbol, theme.muted(format!(" {label}"))]));
+        writer.wrapped(&lead, &lead, message, theme.plain);
+    };
+    for check in all.iter().filter(failed) {
+        row(writer, theme.verdict(check.verdict), check.label, &check.message);
+        writer.wrapped(&lead, &lead, &check.remedy, theme.strong);
+    }
+    if page.blocking_check().is_some() && cx.capabilities.watch {
+        row(
+            writer,
+            theme.ok(),
+            "meanwhile",
+            "choose \"Watch a recorded run\", which needs no machines",
+        );
+    }
+    // Checks that passed are shown only as far as there is room.
+    for check in all.iter().filter(is_listed) {
+        if writer.rows_left() > 0 || check.verdict != Verdict::Ok {
+            row(writer, theme.verdict(check.verdict), check.label, &check.message);
+        }
+    }
+    if writer.rows_left() > 0 {
+        row(writer, theme.ok(), "to undo", "`quorate practice delete` removes everything");
+    }
+}
+
+fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let Some(MenuItem::KnownCluster(name, unfinished)) = page.selected(cx) else { return };
+    let Some(known) = page.known.iter().find(|known| known.name == name) else { return };
+    let mut writer = Panel::new(format!("Open {name}")).fill(theme, writer, 0);
+    let indent = " ".repeat(10);
+    let action = if unfinished {
+        ["every machine, then asks before it changes anything", "quorate up"]
+    } else {
+        ["every node and member; changes nothing", "quorate check"]
+    };
+    // A practice cluster outside the default folder is opened by its path, not by its name.
+    let default_dir = practice::Options::default().dir;
+    let custom_dir =
+        Path::new(&known.file).parent().filter(|dir| known.practice && *dir != default_dir);
+    let cluster_arg = custom_dir.map_or_else(|| name.to_string(), |dir| dir.display().to_string());
+    for (label, message) in [
+        ("Checks", action[0].to_owned()),
+        ("Same as", format!("{} {cluster_arg}", action[1])),
+        ("File", known.file.clone()),
+    ] {
+        writer.put(0, theme.muted(label));
+        writer.wrapped(&indent, &indent, &message, theme.plain);
+    }
+}
+
+const OWN_SERVERS_HELP: [&str; 4] = [
+    "Their addresses, and SSH access; quorate uses your SSH config and agent.",
+    "Root access, directly or with sudo. Debian or Ubuntu with systemd.",
+    "Certificates: your own, or quorate creates them.",
+    "To start over: `quorate reset` moves data and files aside, and keeps the packages.",
+];
+const IMPORT_HELP: [&str; 2] = [
+    "The address of one member that is up, whatever built the cluster.",
+    "SSH and root access to all members. quorate asks before it copies a key.",
+];
+const WATCH_HELP: [&str; 1] = ["Nothing. It is a recording: pause it at any time and look around."];
+const RESUME_HELP: [&str; 2] = [
+    "You left before the end. Your answers are saved on this computer.",
+    "No machine has been changed.",
+];

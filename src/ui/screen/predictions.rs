@@ -1,0 +1,133 @@
+//! Predict first: on practice machines, one question before each step of a guided setup, and before
+//! each stop in the drill. The student's answer is compared with what the cluster then does.
+//!
+//! A question blocks no key, so going on skips it. Its state is in the run's records.
+
+mod observe;
+
+use super::{
+    Context, Effect, KeyHint, Model, PageId, RunCommand,
+    input::keymap::Command,
+    pages::drill::{self, DrillAction},
+};
+use crate::{
+    event::Step,
+    logic::{
+        record::prediction::{AskedQuestion, PredictionEvent},
+        run_view::predictions::Prediction,
+        training::predictions::question,
+    },
+};
+
+pub(crate) use self::observe::on_script_ended;
+
+const ANSWER_KEYS: &[Command] = &[Command::Member(1), Command::Member(2), Command::Member(3)];
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum State {
+    #[default]
+    Idle,
+    /// A script is observing the cluster's answer.
+    Observing,
+    /// A record is on its way through the log.
+    Recording,
+}
+
+/// Asks the question that is due, or observes the answer to the last one.
+pub(crate) fn advance(model: &mut Model) -> Option<Effect> {
+    if !can_ask(model) || model.predicting != State::Idle {
+        return None;
+    }
+    let last = model.run.predictions.all().last();
+    if last.is_some_and(Prediction::is_pending) {
+        return observe::advance(&mut model.cx);
+    }
+    let due = due_question(model)?;
+    let is_asked = last.is_some_and(|last| !last.has_begun && last.question == due);
+    (!is_asked).then(|| record(&mut model.cx, PredictionEvent::Asked(due)))
+}
+
+fn can_ask(cx: &Context) -> bool {
+    cx.practice() && cx.capabilities.refresh && cx.replay.is_none() && cx.accepts_commands()
+}
+
+fn record(cx: &mut Context, event: PredictionEvent) -> Effect {
+    cx.predicting = State::Recording;
+    Effect::Send(RunCommand::Record(vec![event.into()]))
+}
+
+/// Called when a prediction's record has come back from the log.
+pub(crate) fn on_recorded(cx: &mut Context, event: &PredictionEvent) {
+    // The student's own answer is not waited for.
+    if !matches!(event, PredictionEvent::Predicted { .. }) {
+        cx.predicting = State::Idle;
+    }
+}
+
+/// The question about what the current page offers to do next.
+fn due_question(model: &Model) -> Option<AskedQuestion> {
+    let (step, run) = (page_step(model)?, &model.run);
+    let down = if step == Step::Drill {
+        drill::choices(model).into_iter().find_map(|choice| match choice {
+            DrillAction::Stop(_) => Some(1),
+            DrillAction::StopAnother(_, down) | DrillAction::LoseQuorum(_, down) => Some(down + 1),
+            _ => None,
+        })?
+    } else {
+        let is_setup = model.running() && !run.was_running && run.changes.is_empty();
+        let was_asked = |own: &Prediction| own.has_begun && own.question.step == step;
+        let has_begun = run.nodes.iter().any(|node| node.outcome(step).is_some())
+            || model.pages.guided.is_running(model)
+            || run.predictions.all().iter().any(was_asked);
+        (is_setup && !has_begun).then_some(0)?
+    };
+    let question = question(step, down)?;
+    let (text, answers) = (question.text(down, run.nodes.len()), question.answers.clone());
+    Some(AskedQuestion { step, down, text, answers })
+}
+
+/// The step whose predictions the current page shows.
+fn page_step(model: &Model) -> Option<Step> {
+    match model.page {
+        PageId::Guided => Some(model.pages.guided.step(model)),
+        PageId::Drill => Some(Step::Drill),
+        // The setup's last step ends on this page.
+        PageId::Cluster if model.succeeded() && !model.run.was_unhealthy => Some(Step::Verify),
+        _ => None,
+    }
+}
+
+/// The result of the last prediction that the cluster has answered, and the one after it.
+pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>) {
+    let step = page_step(model);
+    let newest_first = model.run.predictions.all().iter().rev();
+    let mut own = newest_first.take_while(|own| Some(own.question.step) == step).peekable();
+    let next = own.next_if(|own| !own.has_begun || own.is_pending());
+    let result = own
+        .next()
+        .filter(|own| own.observed.is_some() && !next.is_some_and(Prediction::is_pending));
+    // In a drill, a stop can cease to be on offer.
+    let is_current = |next: &&Prediction| {
+        next.predicted.is_some() || due_question(model).as_ref() == Some(&next.question)
+    };
+    (result, next.filter(is_current))
+}
+
+fn open_question(model: &Model) -> Option<&AskedQuestion> {
+    let open = shown(model).1.filter(|next| can_ask(model) && !next.has_begun)?;
+    Some(&open.question)
+}
+
+/// The keys that answer the open question. The question itself names them.
+pub(crate) fn key_hint(model: &Model) -> Option<KeyHint> {
+    let keys = ANSWER_KEYS.get(..open_question(model)?.answers.len())?;
+    let help =
+        &["predict the first answer", "predict the second answer", "predict the third answer"];
+    Some(KeyHint::new(keys, "").with_help(help))
+}
+
+/// Records the answer with this number, counted from one. Until the step begins, it can be changed.
+pub(crate) fn answer(model: &Model, number: u8) -> Option<Effect> {
+    let answer = open_question(model)?.answers.get(usize::from(number).checked_sub(1)?)?.clone();
+    Some(Effect::Send(RunCommand::Record(vec![PredictionEvent::Predicted { answer }.into()])))
+}

@@ -1,0 +1,109 @@
+//! Gets the cluster's answer to a question: from a script on a node, or from the run's records.
+
+use super::{State, record};
+use crate::{
+    event::{Step, drill::DrillState, state::NodeState, words::count},
+    logic::{
+        record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
+        run_view::cluster::ClusterHealth,
+        training::predictions::{Source, Watch, question, script},
+    },
+    ui::screen::{Context, Effect, Job},
+};
+
+/// Without a quorum, this long without a write answers the question: three election timeouts.
+const STALL_MS: u64 = 3000;
+
+fn pending(cx: &Context) -> Option<&AskedQuestion> {
+    cx.run.predictions.all().last().filter(|last| last.is_pending()).map(|last| &last.question)
+}
+
+/// Starts the question's script, or records the answer, as soon as that is possible.
+pub(super) fn advance(cx: &mut Context) -> Option<Effect> {
+    let asked = pending(cx)?;
+    let observed = match &question(asked.step, asked.down)?.source {
+        Source::Script(text) => match witness(cx, asked.step) {
+            Some(node) => {
+                let (node, script) = (node.plan.name.clone(), script(text, cx.run.nodes.len()));
+                cx.predicting = State::Observing;
+                return Some(Effect::Job(Job::Observe { node, script }));
+            }
+            None if cx.running() && !has_moved_on(cx, asked.step) => return None,
+            None => unobserved("No node waited after this step"),
+        },
+        Source::Watch(Watch::TestValue) => test_value(cx)?,
+        Source::Watch(Watch::Writes) => writes(cx, cx.run.drill.as_ref(), asked.down)?,
+    };
+    Some(record(cx, PredictionEvent::Observed(observed)))
+}
+
+/// A node that has done `step`, and nothing after it.
+fn witness(cx: &Context, step: Step) -> Option<&NodeState> {
+    cx.run.nodes.iter().find(|node| node.is_past(step)).filter(|_| !has_moved_on(cx, step))
+}
+
+/// Whether a later step may have changed what the question is about.
+fn has_moved_on(cx: &Context, step: Step) -> bool {
+    let mut tasks = cx.run.nodes.iter().flat_map(|node| &node.tasks);
+    tasks.any(|task| task.plan.id.step > step && (task.running || task.outcome.is_some()))
+}
+
+/// Takes in the output of a question's script. The error is a lower-case clause.
+pub(crate) fn on_script_ended(cx: &mut Context, output: &Result<String, String>) -> Option<Effect> {
+    cx.predicting = State::Idle;
+    let asked = pending(cx)?;
+    let observed = match output.as_ref().map(|output| output.trim().split_once('\n')) {
+        _ if has_moved_on(cx, asked.step) => unobserved("No node waited after this step"),
+        Ok(Some((answer, evidence))) if asked.answers.iter().any(|own| own == answer) => {
+            ObservedAnswer {
+                answer: Some(answer.to_owned()),
+                evidence: evidence.replace('\n', " "),
+            }
+        }
+        Ok(_) => unobserved("The node gave none of the answers"),
+        Err(error) => unobserved(&format!("The check failed: {error}")),
+    };
+    Some(record(cx, PredictionEvent::Observed(observed)))
+}
+
+fn test_value(cx: &Context) -> Option<ObservedAnswer> {
+    match (&cx.run.written_by, &cx.run.read_by) {
+        (Some(writer), Some((reader, is_same))) if writer != reader => {
+            let value = if *is_same { "the value" } else { "another value" };
+            let evidence = format!("{reader} returned {value}");
+            Some(yes_or_no(*is_same, evidence))
+        }
+        _ => (!cx.running()).then(|| unobserved("The test value was not read back")),
+    }
+}
+
+/// Counts only writes under a new leader, because some get through while the old one is stopping.
+fn writes(cx: &Context, drill: Option<&DrillState>, down: usize) -> Option<ObservedAnswer> {
+    let is_down = |drill: &&DrillState| {
+        !drill.ended && drill.stopped().filter(|member| !member.starting).count() == down
+    };
+    let Some(drill) = drill.filter(is_down) else {
+        return Some(unobserved("The members did not stay down"));
+    };
+    let (stop_ms, (now_ms, latest)) = (drill.stop_ms?, drill.pulses.back()?);
+    let written_after = |from_ms: u64| -> u64 {
+        let pulses = drill.pulses.iter().filter(|(ms, _)| *ms > from_ms);
+        pulses.map(|(_, pulse)| pulse.written).sum()
+    };
+    let elected = drill.leads.as_ref().filter(|(_, ms, ..)| *ms > stop_ms);
+    if let Some((leader, ..)) = elected.filter(|(_, ms, ..)| written_after(*ms) > 0) {
+        return Some(yes_or_no(true, format!("{leader} took over, and writes work")));
+    }
+    let since_ms = now_ms.checked_sub(STALL_MS).filter(|ms| *ms > stop_ms)?;
+    let is_stalled = cx.cluster().health == ClusterHealth::NoQuorum && written_after(since_ms) == 0;
+    let waiting = count(usize::try_from(latest.waiting).ok()?, "write");
+    is_stalled.then(|| yes_or_no(false, format!("{waiting} waited for a quorum")))
+}
+
+fn yes_or_no(is_yes: bool, evidence: String) -> ObservedAnswer {
+    ObservedAnswer { answer: Some(if is_yes { "yes" } else { "no" }.to_owned()), evidence }
+}
+
+fn unobserved(reason: &str) -> ObservedAnswer {
+    ObservedAnswer { answer: None, evidence: reason.to_owned() }
+}

@@ -1,0 +1,142 @@
+//! Summarizes a failed run: its problems, and the changes made before it stopped.
+
+use crate::{
+    cluster::MemberName,
+    event::{Ended, Finding, Severity, Step, TaskOutcome, state::Link},
+    logic::findings::{Tag, has_tag},
+    ui::screen::Context,
+};
+
+/// A reason why the run stopped, ready for display.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Problem {
+    /// The ID in the catalog of findings; empty if it has none.
+    pub id: String,
+    /// `None` if the problem affects the whole cluster.
+    pub node: Option<MemberName>,
+    /// A one-sentence summary.
+    pub message: String,
+    pub cause: String,
+
+    pub evidence: Vec<String>,
+    /// How the node differs from the others.
+    pub differences: Vec<String>,
+    /// Possible causes that the diagnosis excluded.
+    pub ruled_out: Vec<String>,
+    pub remedy: String,
+}
+
+impl From<&Finding> for Problem {
+    fn from(finding: &Finding) -> Self {
+        Self {
+            id: finding.id.clone(),
+            node: finding.node.clone(),
+            message: finding.says.clone(),
+            cause: finding.cause.clone(),
+            evidence: finding.evidence.clone(),
+            remedy: finding.remedy.clone(),
+            ..Self::default()
+        }
+    }
+}
+
+/// Everything that stopped the run, findings first.
+#[must_use]
+pub fn problems(cx: &Context) -> Vec<Problem> {
+    let run = &cx.run;
+    let blockers =
+        run.findings.iter().filter(|f| f.severity == Severity::Stop && f.id != "unfinished");
+    let mut blockers: Vec<_> = blockers.collect();
+    // That a machine is off matters less than the way to go on without it.
+    blockers.sort_by_key(|f| run.diagnosis(f).fixes().iter().all(|fix| fix.gone().is_empty()));
+    let mut problems: Vec<Problem> = blockers.into_iter().map(Problem::from).collect();
+    for node in &run.nodes {
+        let name = &node.plan.name;
+        if problems.iter().any(|f| f.node.as_ref() == Some(name)) {
+            continue;
+        }
+        let failed = node.tasks.iter().find_map(|t| match &t.outcome {
+            // Skip tasks that this node ran on behalf of another, which reports the failure itself.
+            Some((TaskOutcome::Failed { error, tail }, _)) if node.failed() => {
+                Some((&t.plan.title, error, tail))
+            }
+            _ => None,
+        });
+        if let Some((title, error, tail)) = failed {
+            problems.push(Problem {
+                node: Some(name.clone()),
+                message: format!("{name} failed at \"{title}\"."),
+                cause: error.clone(),
+                evidence: tail.clone(),
+                ..Problem::default()
+            });
+        } else if let Link::Lost(reason) = &node.link {
+            problems.push(Problem {
+                node: Some(name.clone()),
+                message: format!("{name} can no longer be reached."),
+                cause: reason.clone(),
+                ..Problem::default()
+            });
+        }
+    }
+    // A certificate on this computer has nothing to do with its node.
+    for problem in problems.iter_mut().filter(|problem| !has_tag(&problem.id, Tag::Local)) {
+        if let Some(node) = problem.node.as_ref().and_then(|node| run.node(node)) {
+            problem.differences.clone_from(&node.unlike);
+            problem.ruled_out.clone_from(&node.ruled_out);
+        }
+    }
+    problems
+}
+
+/// Summarizes the run's changes so far, for the "Changed" row.
+#[must_use]
+pub fn describe_changes(cx: &Context) -> String {
+    let run = &cx.run;
+    if !run.went {
+        return "nothing. Only read-only commands ran.".to_owned();
+    }
+    if let Some(state) = run.final_state().map(|finding| run.diagnosis(finding))
+        && let Some((done, members)) = state.value("done").zip(state.value("members"))
+    {
+        return format!("{done} of {} planned changes; {members}.", run.changes.len());
+    }
+    let (total, changed) = (run.nodes.len(), run.changed_steps());
+    let describe = |(step, done): &(Step, usize)| {
+        let label = match step {
+            Step::Certificates => "certificates",
+            Step::Install => "packages",
+            Step::Configure => "settings",
+            Step::Start => "etcd started",
+            _ => return None,
+        };
+        (*done > 0).then(|| format!("{label} on {done} of {total}"))
+    };
+    let parts: Vec<_> = changed.iter().filter_map(describe).collect();
+    let files = match parts.as_slice() {
+        [] if changed.is_empty() => "nothing so far".to_owned(),
+        [] => "no step is complete".to_owned(),
+        parts => parts.join(", "),
+    };
+    let had_etcd =
+        run.nodes.iter().filter_map(|n| n.seen.as_ref()).any(|seen| !seen.there.is_empty());
+    match run.nodes.iter().filter(|n| n.up()).count() {
+        // An etcd from before this run may be running; this run cannot know.
+        0 if had_etcd => format!("{files}."),
+        0 => format!("{files}. etcd is not running."),
+        n => format!("{files}. etcd is running on {n} of {total}."),
+    }
+}
+
+/// The headline if there is no particular problem.
+#[must_use]
+pub fn headline(cx: &Context) -> String {
+    match cx.run.ended {
+        Some(Ended::Stopped) => format!(
+            "You stopped the run. `quorate {}` continues from here.",
+            cx.run.operation_kind().subcommand()
+        ),
+        Some(Ended::Refused) => "Something has to be fixed first. Nothing was changed.".to_owned(),
+        _ => "Not every node finished.".to_owned(),
+    }
+}

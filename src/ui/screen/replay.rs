@@ -1,0 +1,382 @@
+//! Replays a run on the pages of the run itself. The screen keeps a position on a timeline; the
+//! front end reads the events from the log.
+
+pub mod nested;
+
+use std::time::Duration;
+
+use super::{
+    PageId,
+    input::{key_hints::KeyHint, keymap::Command},
+};
+use crate::{
+    event::Looked,
+    logic::{record::Record, run_view::RunView},
+    runtime::history::{chapters::Chapter, timeline::Timeline},
+    ui::screen::{
+        Capabilities, Effect, Exit, Model, Page, RunMode, StepStatus, live, pages::by_hand::ByHand,
+        run_events::needs_review,
+    },
+};
+
+/// How far Left and Right seek.
+const SEEK_STEP_MS: u64 = 5000;
+/// Within this time of a chapter's start, Page Up jumps to the previous chapter.
+const CHAPTER_GRACE_MS: u64 = 1500;
+/// The slowest and the fastest speed, in percent.
+const SPEED_RANGE: (u32, u32) = (25, 1600);
+
+/// The position and the settings of a replay.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
+pub struct State {
+    /// Maps run time to playback time, with long pauses shortened.
+    pub timeline: Timeline,
+    /// Run time of the first event; there is nothing to show before it.
+    pub first_event_ms: u64,
+    /// The chapters, with their times on the timeline and their narration.
+    pub chapters: Vec<Chapter>,
+    /// The current position, in playback time.
+    pub position_ms: u64,
+    /// When playback started, and the position then; `None` while paused.
+    pub playing_since: Option<(Duration, u64)>,
+    /// In percent of the original speed.
+    pub speed: u32,
+    /// Pause at the start of each chapter.
+    pub pause_at_chapters: bool,
+    /// The run is still going: new events are shown as they arrive.
+    pub following: bool,
+    /// The viewer selected a node, instead of the one selected in the recording.
+    pub manual_selection: bool,
+    /// Run time of the next event.
+    pub next_ms: Option<u64>,
+    /// Whether an [`Effect::Seek`] is in flight.
+    pub seek_pending: bool,
+    /// Whether the replay covers another screen, and returns to it when closed.
+    pub nested: bool,
+}
+
+#[derive(Clone, Debug)]
+pub struct SeekResult {
+    /// The run time up to which the log was read.
+    pub to_ms: u64,
+    pub update: StateUpdate,
+    /// The time of the next event; `None` at the end.
+    pub next_ms: Option<u64>,
+}
+
+/// The update that brings the run's state to the requested time.
+#[derive(Clone, Debug)]
+pub enum StateUpdate {
+    /// Replace the state.
+    Replace(Box<RunView>),
+    /// Apply the events since the previous moment.
+    Apply(Vec<Record>),
+}
+
+impl State {
+    /// The playback duration, in milliseconds.
+    #[must_use]
+    pub fn length(&self) -> u64 {
+        self.timeline.duration_ms()
+    }
+
+    /// The current position, converted to run time.
+    #[must_use]
+    pub fn run_ms(&self) -> u64 {
+        self.timeline.to_run_ms(self.position_ms).max(self.first_event_ms)
+    }
+
+    /// The index of the current chapter. The short lead-in counts as part of the first one.
+    #[must_use]
+    pub fn chapter(&self) -> Option<usize> {
+        let index = self.chapters.iter().rposition(|chapter| chapter.ms <= self.position_ms);
+        index.or_else(|| (!self.chapters.is_empty()).then_some(0))
+    }
+
+    #[must_use]
+    pub fn current_chapter(&self) -> Option<&Chapter> {
+        self.chapters.get(self.chapter()?)
+    }
+
+    /// The time until the next event or clock tick; `None` while paused.
+    #[must_use]
+    pub fn redraw_after(&self) -> Option<Duration> {
+        self.playing_since?;
+        if self.following {
+            return Some(Duration::from_secs(1));
+        }
+        let second = 1000 - self.position_ms % 1000;
+        let event = self
+            .next_ms
+            .map(|ms| self.timeline.to_playback_ms(ms).saturating_sub(self.position_ms).max(1));
+        let ms = event.map_or(second, |event| event.min(second));
+        Some(Duration::from_millis(ms * 100 / u64::from(self.speed.max(1)) + 1))
+    }
+}
+
+/// A screen that replays a run; `playing` starts it at once.
+#[must_use]
+pub fn open(mut model: Model, state: State, run: RunView, playing: bool) -> Model {
+    let day = run.started.as_ref().and_then(|started| {
+        let time: jiff::Timestamp = started.at.parse().ok()?;
+        let time = model.offset.unwrap_or(jiff::tz::Offset::UTC).to_datetime(time);
+        Some(time.strftime("%-d %b %H:%M").to_string())
+    });
+    model.mode = RunMode::Replay(day.unwrap_or_default());
+    let playing_since = playing.then_some((model.now, state.position_ms));
+    model.replay = Some(State { playing_since, speed: state.speed.max(1), ..state });
+    model.run = run;
+    follow(&mut model);
+    model
+}
+
+/// Restores the page and node that were shown during the run, as far as the log records them.
+pub fn follow(model: &mut Model) {
+    // The pages look as they did in the run, but their commands are not offered.
+    let intent = model.run.started.as_ref().map(|started| started.intent);
+    model.capabilities = intent.map(Capabilities::for_intent).unwrap_or_default();
+    live::follow_recording(model);
+    let run = &model.run;
+    let has_moved_on = run.over || !run.exercise_events.is_empty();
+    let view = run.looked.clone();
+    model.page = match (run.ended, &view) {
+        // The result of a drill stays visible until the run is over, or an exercise begins.
+        _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !has_moved_on) => PageId::Drill,
+        (Some(_), _) => PageId::Cluster,
+        (None, Some(Looked { by_hand: true, .. })) => PageId::ByHand,
+        (None, Some(Looked { guided: true, .. })) => PageId::Guided,
+        (None, _) => PageId::Run,
+    };
+    model.pages.guided.step = view.as_ref().map(|view| view.step);
+    show_by_hand(model, view.as_ref());
+    if model.page == PageId::Run && model.run.ready && needs_review(model) {
+        model.page = PageId::Review;
+        model.overlay = None;
+        drop(model.pages.review.on_open(&mut model.cx));
+    }
+    model.pages.cluster.choice = 0;
+    model.pages.cluster.select_default(&mut model.cx);
+    if model.replay.as_ref().is_some_and(|replay| replay.manual_selection) {
+        return;
+    }
+    let index = view.and_then(|view| model.run.nodes.iter().position(|n| n.plan.name == view.node));
+    model.node = index.unwrap_or_default();
+    if model.page == PageId::Run {
+        model.select_busy_node();
+    }
+    if model.page == PageId::Cluster && !model.succeeded() {
+        model.pages.cluster.failure.select_node(&mut model.cx);
+    }
+    live::select_down_member(model);
+}
+
+/// Shows a step done by hand, and the hints that the user got for it.
+fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
+    model.pages.by_hand = ByHand::default();
+    let Some(Looked { node, step, by_hand: true, .. }) = view else { return };
+    model.pages.by_hand.node = Some(node.clone());
+    model.pages.by_hand.step = Some(*step);
+    model.pages.by_hand.is_replay = true;
+    let recorded = model.cx.run.shell_screen.as_ref();
+    if let Some((_, rows)) = recorded.filter(|(on, rows)| on == node && !rows.is_empty()) {
+        model.pages.by_hand.show_recorded(&model.cx, rows);
+    }
+    let open = model.pages.by_hand.open_task(model).map(|task| task.plan.id.clone());
+    let hints = model.run.node(node).map(|n| n.hints.as_slice()).unwrap_or_default();
+    model.pages.by_hand.hint =
+        hints.iter().rfind(|(task, _)| Some(task) == open.as_ref()).map(|h| h.1);
+}
+
+/// Advances playback to the current time.
+pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
+    let now = model.now;
+    let Some(replay) = &mut model.replay else { return Vec::new() };
+    if let Some((since, from)) = replay.playing_since
+        && !replay.following
+    {
+        let elapsed = u64::try_from(now.saturating_sub(since).as_millis()).unwrap_or(u64::MAX);
+        let to = from.saturating_add(elapsed.saturating_mul(replay.speed.into()) / 100);
+        let before = replay.position_ms;
+        replay.position_ms = to.min(replay.length());
+        let stop = replay.chapters.iter().map(|chapter| chapter.ms);
+        let stop = stop
+            .filter(|ms| replay.pause_at_chapters && *ms > before && *ms <= replay.position_ms)
+            .min();
+        replay.position_ms = stop.unwrap_or(replay.position_ms);
+        if stop.is_some() || replay.position_ms == replay.length() {
+            replay.playing_since = None;
+        }
+    }
+    request_events(model)
+}
+
+/// Requests the events up to the current position, unless they are already applied.
+fn request_events(model: &mut Model) -> Vec<Effect> {
+    let Some(replay) = &mut model.replay else { return Vec::new() };
+    let to_ms = replay.run_ms();
+    if replay.seek_pending || replay.next_ms.is_none_or(|next| next > to_ms) {
+        return Vec::new();
+    }
+    replay.seek_pending = true;
+    vec![Effect::Seek { to_ms }]
+}
+
+/// Jumps to `to`, in milliseconds of playback time.
+fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
+    let now = model.now;
+    let Some(replay) = &mut model.replay else { return Vec::new() };
+    replay.position_ms = to.min(replay.length());
+    replay.playing_since = replay.playing_since.map(|_| (now, replay.position_ms));
+    replay.next_ms = Some(0);
+    request_events(model)
+}
+
+pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect> {
+    match result.update {
+        StateUpdate::Replace(run) => model.run = *run,
+        StateUpdate::Apply(events) => {
+            for record in &events {
+                model.run.apply(record);
+            }
+        }
+    }
+    if let Some(replay) = &mut model.replay {
+        replay.seek_pending = false;
+        // The viewer went back meanwhile, so the state is too new.
+        let rewound = !replay.following && result.to_ms > replay.run_ms();
+        replay.next_ms = if rewound { Some(0) } else { result.next_ms };
+    }
+    follow(model);
+    request_events(model)
+}
+
+/// Extends the timeline, and advances a replay that follows the run or waits at the end. Following
+/// stops only when `running` is false, because a run can continue after its verdict.
+pub(crate) fn on_log_extended(
+    model: &mut Model,
+    timeline: Timeline,
+    chapters: Vec<Chapter>,
+    running: bool,
+) -> Vec<Effect> {
+    let Some(replay) = &mut model.replay else { return Vec::new() };
+    let at_end = replay.position_ms == replay.length() && replay.position_ms > 0;
+    (replay.timeline, replay.chapters) = (timeline, chapters);
+    if replay.following {
+        replay.position_ms = replay.length();
+        replay.following = running;
+        replay.playing_since = replay.playing_since.filter(|_| running);
+    } else if at_end {
+        return seek(model, u64::MAX);
+    }
+    Vec::new()
+}
+
+pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
+    let mut key_hints = Vec::new();
+    if !replay.following {
+        key_hints.push(KeyHint::new(
+            &[Command::Play],
+            if replay.playing_since.is_some() { "pause" } else { "play" },
+        ));
+        key_hints.push(
+            KeyHint::new(&[Command::Left, Command::Right], "5 s")
+                .with_help(&["back 5 s", "forward 5 s"]),
+        );
+        key_hints.push(
+            KeyHint::new(&[Command::PageUp, Command::PageDown], "chapter")
+                .with_help(&["previous chapter", "next chapter"]),
+        );
+        key_hints.push(
+            KeyHint::new(&[Command::Faster, Command::Slower], "speed")
+                .with_help(&["faster", "slower"]),
+        );
+        key_hints.push(KeyHint::new(&[Command::First, Command::Last], ""));
+    }
+    key_hints.push(KeyHint::arrows_up_down("node"));
+    key_hints.push(KeyHint::new(&[Command::Log], "log"));
+    if !model.pages.by_hand.tasks(model).is_empty() {
+        key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
+    }
+    key_hints.push(KeyHint::new(&[Command::Script], "commands"));
+    key_hints.push(KeyHint::new(&[Command::Why], "why"));
+    key_hints.push(KeyHint::new(&[Command::Table], ""));
+    if replay.manual_selection {
+        key_hints.push(KeyHint::new(&[Command::Back], "back to the recorded view"));
+    } else if replay.nested {
+        key_hints.push(KeyHint::new(&[Command::Back], "back"));
+    }
+    key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
+    key_hints
+}
+
+pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
+    let now = model.now;
+    let Some(replay) = &mut model.replay else { return Vec::new() };
+    let (position_ms, speed) = (replay.position_ms, replay.speed);
+    match command {
+        Command::Play if replay.playing_since.is_some() => replay.playing_since = None,
+        Command::Play => {
+            let from = if position_ms == replay.length() { 0 } else { position_ms };
+            replay.playing_since = Some((now, from));
+            return seek(model, from);
+        }
+        Command::Faster | Command::Slower => {
+            let next = if command == Command::Faster { speed * 2 } else { speed / 2 };
+            replay.speed = next.clamp(SPEED_RANGE.0, SPEED_RANGE.1);
+            replay.playing_since = replay.playing_since.map(|_| (now, position_ms));
+        }
+        Command::Left => return seek(model, position_ms.saturating_sub(SEEK_STEP_MS)),
+        Command::Right => return seek(model, position_ms.saturating_add(SEEK_STEP_MS)),
+        Command::PageUp => {
+            let grace = if replay.playing_since.is_some() { CHAPTER_GRACE_MS } else { 0 };
+            let starts = replay.chapters.iter().map(|chapter| chapter.ms);
+            let to = starts.filter(|ms| ms + grace < position_ms).max().unwrap_or_default();
+            return seek(model, to);
+        }
+        Command::PageDown => {
+            let next = replay.chapter().map_or(0, |current| current + 1);
+            let to = replay.chapters.get(next).map_or(replay.length(), |chapter| chapter.ms);
+            return seek(model, to);
+        }
+        Command::First => return seek(model, 0),
+        Command::Last => return seek(model, u64::MAX),
+        Command::Up => {
+            replay.manual_selection = true;
+            model.select_previous_node();
+        }
+        Command::Down => {
+            replay.manual_selection = true;
+            model.select_next_node();
+        }
+        Command::Back if replay.nested && !replay.manual_selection => nested::leave(model),
+        Command::Quit | Command::Interrupt if replay.nested => nested::leave(model),
+        Command::Back => {
+            replay.manual_selection = false;
+            follow(model);
+        }
+        Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+        _ => {}
+    }
+    Vec::new()
+}
+
+pub(crate) fn status_line(model: &Model, replay: &State) -> String {
+    if replay.following {
+        return "You are watching a run in another terminal. Nothing can be changed here."
+            .to_owned();
+    }
+    if let Some(caption) = replay.current_chapter().and_then(|chapter| chapter.caption.clone()) {
+        return caption;
+    }
+    match (replay.playing_since.is_some(), replay.position_ms == replay.length()) {
+        (true, _) => "A recording. Nothing runs, and no machine is contacted.".to_owned(),
+        (false, true) => "The end. PgUp goes back; Space plays it from the start.".to_owned(),
+        (false, false) => {
+            let steps = model.breadcrumbs();
+            let current = steps.iter().find(|(status, _)| *status == StepStatus::Current);
+            let step = current.map_or("the result", |(_, title)| title);
+            format!("Paused in {step}. Look at any node, log or lesson; Space continues.")
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! A replay that covers the screen it was opened from, whose run continues meanwhile.
+
+use std::ops::ControlFlow;
+
+use super::State;
+use crate::{
+    logic::run_view::RunView,
+    ui::screen::{Context, Effect, JobProgress, JobResult, Model, Msg, update},
+};
+
+/// A run that is ready to be replayed.
+#[derive(Clone, Debug)]
+pub struct LoadedReplay {
+    /// The replay's initial position and settings.
+    pub state: State,
+    /// The run's state at the initial position.
+    pub run: RunView,
+}
+
+/// Covers the screen with the replay.
+pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
+    let LoadedReplay { state, run } = loaded;
+    if model.parent.is_some() || !model.dialogs.is_empty() {
+        return;
+    }
+    let parent = std::mem::take(model);
+    let nested = Model::from(Context {
+        now: parent.now,
+        offset: parent.offset,
+        appearance: parent.appearance,
+        window: parent.window,
+        ..Context::default()
+    });
+    *model = super::open(nested, State { nested: true, ..state }, run, true);
+    model.parent = Some(Box::new(parent));
+}
+
+/// Closes the replay and restores the parent screen, which has kept receiving its events.
+pub(crate) fn leave(model: &mut Model) {
+    let Some(parent) = model.parent.take() else { return };
+    let (now, window) = (model.now, model.window);
+    *model = *parent;
+    (model.now, model.window) = (now, window);
+}
+
+/// Passes events of the covered run to its own screen. A question to the user closes the replay.
+pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<Effect>, Msg> {
+    match msg {
+        Msg::Run(_)
+        | Msg::EngineExited
+        | Msg::Progress(JobProgress::Transfer { .. })
+        | Msg::Done(
+            JobResult::Refreshed(_)
+            | JobResult::JournalRead { .. }
+            | JobResult::RepairChecked(_)
+            | JobResult::Observed(_)
+            | JobResult::Backup(_)
+            | JobResult::Exercise(_),
+        )
+        | Msg::Shell(_)
+        | Msg::ShellEnded(_)
+        | Msg::ShellFinding(_) => {
+            let now = model.now;
+            match &mut model.parent {
+                Some(parent) => {
+                    parent.now = now;
+                    ControlFlow::Break(update(parent, msg))
+                }
+                None => ControlFlow::Continue(msg),
+            }
+        }
+        Msg::Prompt { .. } | Msg::Terminate => {
+            leave(model);
+            ControlFlow::Continue(msg)
+        }
+        msg => ControlFlow::Continue(msg),
+    }
+}

@@ -1,0 +1,90 @@
+//! Applies the events of a run to the screen; some open another page.
+
+use std::time::Duration;
+
+use super::{Destination, Effect, Exit, Model, OpenedFrom, PageId, live::exercise, predictions};
+use crate::{
+    event::{Ended, Intent, RunEvent, drill::Drilled},
+    logic::record::{Detail, Record},
+};
+
+pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
+    let now = Duration::from_millis(record.ms);
+    let started_at = model.now.saturating_sub(now);
+    model.run_started_at.get_or_insert(started_at);
+    // `RunEnded` must not reopen the result if `Judged` has already shown it.
+    let had_verdict = model.run.ended.is_some();
+    model.run.apply(record);
+    if let Some(Detail::Prediction(event)) = record.detail.as_deref() {
+        predictions::on_recorded(model, event);
+    }
+    match &record.event {
+        // The progress of a check would give the fault of an exercise away.
+        RunEvent::RunStarted(started) if started.intent == Intent::Check && is_searching(model) => {
+            return vec![Effect::Open(Destination::Page(PageId::Cluster))];
+        }
+        RunEvent::Ready => {
+            exercise::on_surveyed(model);
+            if returns_to_fault(model) {
+                return vec![Effect::Exit(Exit::Check)];
+            }
+            if model.page == PageId::Run && needs_review(model) {
+                return vec![Effect::Open(Destination::Page(PageId::Review))];
+            }
+        }
+        RunEvent::TaskStarted { .. } if model.page == PageId::Run && model.overlay.is_none() => {
+            model.select_busy_node();
+        }
+        RunEvent::Went if model.page == PageId::Review => model.page = PageId::Run,
+        RunEvent::Drill { what: Drilled::Ended } => model.pages.drill.on_ended(&mut model.cx),
+        RunEvent::Judged { ended: Ended::Well } if is_reset(model) => {
+            return vec![Effect::Exit(Exit::Rerun)];
+        }
+        RunEvent::Judged { .. } if returns_to_fault(model) && !model.succeeded() => {
+            return vec![Effect::Exit(Exit::Check)];
+        }
+        RunEvent::Judged { .. } => {
+            model.finished_ms = Some(record.ms);
+            return exercise::on_verdict(model).into_iter().chain(show_result(model)).collect();
+        }
+        RunEvent::RunEnded { .. } if !had_verdict => return show_result(model),
+        _ => {}
+    }
+    let shell = model.pages.guided.on_record(&mut model.cx, record);
+    model.pages.by_hand.on_event(&mut model.cx, &record.event).into_iter().chain(shell).collect()
+}
+
+/// Whether the user has not asked for the cause of an exercise's fault yet.
+fn is_searching(model: &Model) -> bool {
+    model.replay.is_none() && model.live.hides_cause()
+}
+
+/// Whether the user has come back to practice, and this run's plan would give their fault away.
+fn returns_to_fault(model: &Model) -> bool {
+    let is_from_welcome = model.capabilities.back == Some(OpenedFrom::Welcome);
+    is_from_welcome && is_searching(model) && model.run.has_intent(Intent::Up) && !model.run.went
+}
+
+/// Whether this run resets the cluster, so that the review comes next.
+fn is_reset(model: &Model) -> bool {
+    model.replay.is_none() && model.run.has_intent(Intent::Reset)
+}
+
+/// Whether this run changes machines, and the user has not started it yet.
+pub(crate) fn needs_review(model: &Model) -> bool {
+    let changes = |intent| matches!(intent, Intent::Up | Intent::Reset);
+    !model.run.went && model.run.started.as_ref().is_some_and(|started| changes(started.intent))
+}
+
+fn show_result(model: &mut Model) -> Vec<Effect> {
+    // Keep an open shell; the result appears when the user leaves it.
+    if model.page == PageId::ByHand {
+        model.pages.by_hand.return_to = PageId::Cluster;
+        return Vec::new();
+    }
+    model.dialogs.clear();
+    if std::mem::take(&mut model.opens_drill) && model.succeeded() {
+        return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
+    }
+    vec![Effect::Open(Destination::Page(PageId::Cluster))]
+}

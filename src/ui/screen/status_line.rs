@@ -1,0 +1,103 @@
+//! The one-sentence status line: the current activity, or a notice such as an unbound key.
+
+use super::{
+    Dialog, DialogKind, Model, Overlay, PageId,
+    input::keymap::{Command, key_of},
+    live, replay,
+};
+use crate::runtime::ssh::prompt::HostKeyStatus;
+
+#[must_use]
+pub fn status_line(model: &Model) -> String {
+    if let Some(message) = &model.notice {
+        return message.clone();
+    }
+    if let Some(dialog) = model.dialogs.front() {
+        return dialog_status(dialog).to_owned();
+    }
+    match model.overlay {
+        Some(Overlay::Help) => {
+            return "In a text field, letter keys type text.".to_owned();
+        }
+        Some(Overlay::Log) if live::journal::is_available(model) => {
+            return "etcd's newest entries, as `journalctl -u etcd -f` shows them on the node."
+                .to_owned();
+        }
+        Some(Overlay::Log) => {
+            return "The last 500 lines. The full log is on disk.".to_owned();
+        }
+        Some(Overlay::Checks) => {
+            return "Exactly what ran on the node, and what it returned.".to_owned();
+        }
+        Some(Overlay::Diffs) => {
+            return "Certificates and keys are shown only by name and checksum.".to_owned();
+        }
+        Some(Overlay::Connection) => return model.pages.connect.result_line(model),
+        Some(Overlay::Why | Overlay::Table | Overlay::Script) | None => {}
+    }
+    if let Some(replay) = &model.replay {
+        return replay::status_line(model, replay);
+    }
+    model.current_page().status_line(model)
+}
+
+/// The status line below a dialog.
+fn dialog_status(dialog: &Dialog) -> &'static str {
+    match dialog {
+        Dialog::Input { kind: DialogKind::Student, .. } => {
+            "The name goes into your run logs and your report. You can leave it empty."
+        }
+        Dialog::Choose { kind: DialogKind::Stop, .. } => "Still running. Ctrl-C stops it.",
+        Dialog::Choose { kind: DialogKind::Remedy { .. }, .. } => {
+            "Nothing is written yet. Afterwards, the node is tried again."
+        }
+        Dialog::Choose { kind: DialogKind::Undo { .. }, .. } => "You can always do it again.",
+        Dialog::Input { kind: DialogKind::Bookmark, .. } => {
+            "Type a name and press Enter, or Esc to cancel."
+        }
+        Dialog::Input { kind: DialogKind::UndoAll, .. } => {
+            "Type the name and press Enter. Esc changes nothing."
+        }
+        Dialog::Input { .. } => "Type the name and press Enter. Esc leaves it running.",
+        Dialog::Choose { kind: DialogKind::HostKey(presented), .. }
+            if presented.status != HostKeyStatus::New =>
+        {
+            "Nothing is sent to a machine whose key has changed."
+        }
+        Dialog::Choose { kind: DialogKind::HostKey(_), .. } => {
+            "Nothing secret has been sent to this machine. Paste its key to compare."
+        }
+        Dialog::Choose { .. } => "Nothing has been changed yet.",
+        Dialog::Prompt(_) if dialog.takes_text() => {
+            "Kept in memory only: never written to disk, logged or recorded."
+        }
+        Dialog::Prompt(_) => "Nothing secret has been sent to this machine.",
+    }
+}
+
+#[must_use]
+pub fn unbound_key_message(model: &Model, command: Option<Command>) -> String {
+    if (command, model.page) == (Some(Command::Pause), PageId::Guided) && model.overlay.is_none() {
+        return "Guided pauses after each step anyway.".to_owned();
+    }
+    match command.and_then(key_of) {
+        Some(key) => {
+            format!("{} does nothing here. Press ? for help.", key.name)
+        }
+        None => "That key does nothing here. Press ? for help.".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ui::screen::input::keymap::KEYS;
+
+    #[test]
+    fn why_a_key_does_nothing_fits_at_80_columns() {
+        for key in KEYS {
+            let message = unbound_key_message(&Model::default(), Some(key.command));
+            assert!(message.chars().count() <= 78, "{message}");
+        }
+    }
+}

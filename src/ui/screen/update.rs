@@ -1,0 +1,468 @@
+//! Handles messages and returns effects: the dispatch that all pages share.
+
+use std::ops::ControlFlow;
+
+use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
+use tui_input::InputRequest;
+
+use super::{
+    Artifact, Destination, Dialog, Effect, Exit, Job, JobProgress, JobResult, Model, Msg, Overlay,
+    PageId, RunCommand,
+    answers::{access, certificates, etcd, nodes},
+    backups, dialog,
+    input::keymap::{Command, command_for},
+    live, navigation, pages, predictions, replay, run_events, status_line,
+};
+use crate::{
+    event::{Looked, Step, state::NodeState},
+    logic::record::Detail,
+};
+
+/// How far Page Up and Page Down scroll, in lines.
+const PAGE_LINES: usize = 8;
+
+/// Applies `msg` to the model, and returns the effects for the front end to perform.
+pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
+    // Record view changes caused by keys or by a pause, so that a replay can reproduce them.
+    let is_pause = matches!(&msg, Msg::Run(record) if matches!(record.detail.as_deref(), Some(Detail::Paused { .. })));
+    let view_before = (is_pause || matches!(msg, Msg::Key(_))).then(|| recorded_view(model));
+    let effects = dispatch(model, msg);
+    let mut effects = open_pages(model, effects);
+    if let Some(before) = view_before {
+        let view = recorded_view(model).filter(|now| Some(now) != before.as_ref());
+        effects.extend(view.map(|view| Effect::Send(RunCommand::RecordView(view))));
+    }
+    effects.extend(predictions::advance(model));
+    effects
+}
+
+/// Performs every [`Effect::Open`], and returns the remaining effects.
+fn open_pages(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
+    let mut remaining = Vec::new();
+    for effect in effects {
+        match effect {
+            Effect::Open(destination) => {
+                let effects = navigation::open(model, destination);
+                remaining.extend(open_pages(model, effects));
+            }
+            other => remaining.push(other),
+        }
+    }
+    remaining
+}
+
+/// The user's view of the run, for the recording.
+fn recorded_view(model: &Model) -> Option<Looked> {
+    let by_hand = model.page == PageId::ByHand;
+    let page = if by_hand { model.pages.by_hand.return_to } else { model.page };
+    let guided = match page {
+        PageId::Run => false,
+        PageId::Guided => true,
+        _ => return None,
+    };
+    let node = model.selected().filter(|_| model.running() && model.replay.is_none())?;
+    let step = match (by_hand, guided) {
+        (true, _) => model.pages.by_hand.step,
+        (_, true) => model.pages.guided.step,
+        _ => None,
+    };
+    let step = step.or(node.step).or_else(|| model.step())?;
+    Some(Looked { node: node.plan.name.clone(), step, guided, by_hand })
+}
+
+fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
+    let msg = match replay::nested::forward_to_parent(model, msg) {
+        ControlFlow::Continue(msg) => msg,
+        ControlFlow::Break(effects) => return effects,
+    };
+    let Model { cx, pages, .. } = model;
+    match msg {
+        Msg::Tick(now) => {
+            model.now = now;
+            let mut effects = replay::tick(model);
+            effects.extend(live::tick(&mut model.cx));
+            effects.extend(backups::tick(&mut model.cx));
+            effects.extend(model.pages.by_hand.record_if_due(&model.cx));
+            return effects;
+        }
+        Msg::SeekDone(seek) => return replay::on_seek_done(model, *seek),
+        Msg::LogExtended { timeline, chapters, running, notes } => {
+            model.notice = Some(notes).filter(|notes| !notes.is_empty()).or(model.notice.take());
+            return replay::on_log_extended(model, timeline, chapters, running);
+        }
+        Msg::ReplayLoaded(Ok(loaded)) => replay::nested::open(model, *loaded),
+        Msg::ReplayLoaded(Err(message)) => model.notice = Some(message),
+        Msg::Progress(progress) => return on_job_progress(model, progress),
+        Msg::Done(result) => return on_job_done(model, result),
+        Msg::Key(key) => return on_key(model, &key),
+        Msg::Paste(text) => return on_paste(model, &text),
+        Msg::HostKey(presented) => return access::on_host_key(cx, &presented),
+        Msg::Run(record) => return run_events::apply(model, &record),
+        Msg::EngineExited => return on_engine_exited(model),
+        Msg::Prompt { id, prompt } if cx.page == PageId::Access => {
+            return access::on_prompt(cx, id, prompt);
+        }
+        Msg::Prompt { .. } if cx.page == PageId::Nodes => {
+            // The prompt was sent just before the user left the Access page.
+            return vec![Effect::AcceptPrompts(false)];
+        }
+        Msg::Prompt { id, prompt } => cx.dialogs.push_back(Dialog::prompt(id, prompt)),
+        Msg::Resized(columns, rows) => {
+            cx.window = (columns, rows);
+            return pages.by_hand.resize(cx);
+        }
+        Msg::Shell(bytes) => {
+            pages.by_hand.on_output(&bytes);
+            return pages.by_hand.on_prompt(cx);
+        }
+        Msg::ShellFinding(finding) => return pages::by_hand::on_shell_finding(cx, finding),
+        Msg::ShellEnded(result) => pages.by_hand.ended = Some(result),
+        Msg::Redraw => return vec![Effect::Redraw],
+        Msg::Suspend => return vec![Effect::Suspend],
+        Msg::Interrupt => return on_command(model, Command::Interrupt),
+        Msg::Terminate => {
+            let stop = Effect::Send(RunCommand::Stop { at_once: false });
+            return vec![stop, Effect::Exit(Exit::Terminated)];
+        }
+    }
+    Vec::new()
+}
+
+fn on_job_progress(Model { cx, pages, .. }: &mut Model, progress: JobProgress) -> Vec<Effect> {
+    match progress {
+        JobProgress::ClusterFound(known) => pages.welcome.known(cx, known),
+        JobProgress::RouteResolved { name, route } => {
+            return nodes::on_route_resolved(cx, name, route);
+        }
+        JobProgress::Transfer { bytes, total } => pages.backups.on_progress(bytes, total),
+        JobProgress::Build { percent, task } => pages.building.set_progress(cx, percent, task),
+    }
+    Vec::new()
+}
+
+fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Effect> {
+    match result {
+        JobResult::Refreshed(status) => return pages.cluster.on_status(cx, *status),
+        JobResult::JournalRead { node, tail } => live::journal::on_read(cx, &node, tail),
+        JobResult::Observed(output) => {
+            return predictions::on_script_ended(cx, &output).into_iter().collect();
+        }
+        JobResult::RepairChecked(outlook) => pages.cluster.on_repair_checked(cx, outlook),
+        JobResult::Exercise(report) => return live::exercise::on_report(cx, report),
+        JobResult::Backup(report) => return pages.backups.on_report(cx, *report),
+        JobResult::Edit(report) => return pages.edit.on_report(cx, report),
+        JobResult::Import(report) => return pages.import.on_report(cx, report),
+        JobResult::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
+        JobResult::LoginFinished { address, login } => {
+            return access::on_login_result(cx, address, login);
+        }
+        JobResult::BuildFinished(result) => pages.building.on_finished(result),
+        JobResult::FolderRead { request, result } => {
+            certificates::on_folder_read(cx, *request, result.map(|contents| *contents));
+        }
+        JobResult::PathCompleted { prefix, completion } => {
+            if pages
+                .get(cx.page)
+                .form(cx)
+                .is_some_and(|form| form.complete(&prefix, &completion.suffix))
+            {
+                cx.notice = completion.message;
+            }
+        }
+        JobResult::CsrsWritten(result) => certificates::on_csrs_written(cx, result),
+        JobResult::Saved(result) => return etcd::on_saved(cx, result),
+        JobResult::HostChecked(checks) => return pages.welcome.on_host_checked(cx, checks),
+        JobResult::ArtifactSaved { artifact: Artifact::Plan { .. }, result } => {
+            return pages.review.on_saved(cx, result);
+        }
+        JobResult::ConnectionsListed(result) => pages.connect.on_listed(cx, result),
+        JobResult::Connected(result) => pages.connect.on_connected(cx, result),
+        JobResult::ArtifactSaved { artifact: Artifact::Certificates, result } => {
+            return pages::cluster::on_renewed(cx, result);
+        }
+        JobResult::ArtifactSaved { artifact: Artifact::Bundle, result } => {
+            pages::cluster::failure::on_bundle_saved(cx, result);
+        }
+    }
+    Vec::new()
+}
+
+/// The run's threads have ended, with or without a last event.
+fn on_engine_exited(model: &mut Model) -> Vec<Effect> {
+    model.engine_exited = true;
+    if model.page == PageId::ByHand && model.run.ended.is_none() {
+        model.pages.by_hand.return_to = PageId::Cluster;
+        return Vec::new();
+    }
+    if matches!(model.page, PageId::Cluster | PageId::Drill) || model.run.ended.is_some() {
+        return Vec::new();
+    }
+    model.dialogs.clear();
+    vec![Effect::Open(Destination::Page(PageId::Cluster))]
+}
+
+fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
+    if key.kind == KeyEventKind::Release {
+        return Vec::new();
+    }
+    model.notice = None;
+    if model.shell_has_focus() && !matches!(key.code, KeyCode::F(2..=4)) {
+        let application_cursor = model.pages.by_hand.shell.screen().application_cursor();
+        let bytes = pages::by_hand::encode_key(key, application_cursor);
+        return model.pages.by_hand.send_input(&model.cx, bytes);
+    }
+    let typing = model.typing();
+    let command = command_for(key, typing);
+    if typing {
+        return on_key_while_editing(model, key, command);
+    }
+    // A letter that is unbound on this page starts editing the focused field.
+    let is_bound = command.is_some_and(|command| model.accepts(command));
+    if !is_bound && key.kind == KeyEventKind::Press && begin_typing(model, key) {
+        return Vec::new();
+    }
+    if let Some(command) = command {
+        return on_command(model, command);
+    }
+    if key.kind == KeyEventKind::Press {
+        model.notice = Some(status_line::unbound_key_message(model, None));
+    }
+    Vec::new()
+}
+
+/// Starts editing the focused field with `key`. Returns whether a field accepted it.
+fn begin_typing(model: &mut Model, key: &KeyEvent) -> bool {
+    let covered = !model.dialogs.is_empty() || model.overlay.is_some();
+    let Some(request @ InputRequest::InsertChar(_)) = input_request(key).filter(|_| !covered)
+    else {
+        return false;
+    };
+    let (page, cx) = model.current_page_mut();
+    page.begin_typing(cx, request)
+}
+
+/// Handles a key during editing: arrows move the cursor, Enter and Tab commit, Esc reverts.
+fn on_key_while_editing(
+    model: &mut Model,
+    key: &KeyEvent,
+    command: Option<Command>,
+) -> Vec<Effect> {
+    // Up and down also leave the field, if it is the only one on its page.
+    let single_field = model.page == PageId::Access && model.dialogs.is_empty();
+    // Questions are always being edited, so the arrows are the way to move between them.
+    let has_questions =
+        matches!(model.page, PageId::Edit | PageId::Import) && model.dialogs.is_empty();
+    let leaves_field =
+        matches!(command, Some(Command::Up | Command::Down)) && (single_field || has_questions);
+    let is_edit = !leaves_field
+        && !matches!(
+            command,
+            Some(
+                Command::Enter
+                    | Command::Back
+                    | Command::Next
+                    | Command::Previous
+                    | Command::Interrupt
+                    | Command::Suspend
+            )
+        );
+    if is_edit {
+        if let Some(request) = input_request(key) {
+            type_in(model, request);
+        }
+        return Vec::new();
+    }
+    let Some(command) = command else { return Vec::new() };
+    if !model.dialogs.is_empty() || matches!(command, Command::Interrupt | Command::Suspend) {
+        return on_command(model, command);
+    }
+    let (page, cx) = model.current_page_mut();
+    let Some(form) = page.form(cx) else { return on_command(model, command) };
+    if let (Command::Next, Some(prefix)) = (command, form.path_prefix()) {
+        model.notice = Some("Looking for matching folders.".to_owned());
+        return vec![Effect::Job(Job::CompletePath { prefix })];
+    }
+    if command == Command::Back {
+        form.undo();
+        return Vec::new();
+    }
+    let (index, before) = (form.focus, form.original.clone().unwrap_or_default());
+    let changed = form.end();
+    if !single_field {
+        form.move_focus(command);
+    }
+    if changed {
+        page.on_edit(cx, index, &before)
+    } else if single_field && command != Command::Enter {
+        on_command(model, command)
+    } else {
+        Vec::new()
+    }
+}
+
+/// Types into the field being edited, or into the dialog above the page.
+fn type_in(model: &mut Model, request: InputRequest) {
+    if model.dialogs.is_empty() {
+        let (page, cx) = model.current_page_mut();
+        page.type_in(cx, request);
+    } else {
+        dialog::edit(model, request);
+    }
+}
+
+fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
+    if command == Command::Suspend {
+        return vec![Effect::Suspend];
+    }
+    if command == Command::Interrupt && model.run.stopping && model.running() {
+        return dialog::stop(model);
+    }
+    if !model.accepts(command) {
+        model.notice = Some(status_line::unbound_key_message(model, Some(command)));
+        return Vec::new();
+    }
+    if !model.dialogs.is_empty() {
+        return dialog::handle_command(model, command);
+    }
+    if model.overlay.is_some() && handle_overlay(model, command) {
+        return Vec::new();
+    }
+    match (command, model.page) {
+        (Command::Help, _) => toggle_overlay(model, Overlay::Help),
+        (Command::Why, _) => toggle_overlay(model, Overlay::Why),
+        (Command::Log, _) | (Command::Enter, PageId::Run) => toggle_overlay(model, Overlay::Log),
+        (Command::Enter, PageId::Guided) if model.pages.guided.choices(model).is_empty() => {
+            toggle_overlay(model, Overlay::Log);
+        }
+        (Command::Member(number), page) if page != PageId::Building => {
+            return predictions::answer(model, number).into_iter().collect();
+        }
+        (Command::Table, _) => toggle_overlay(model, Overlay::Table),
+        (Command::Bookmark, _) => model.dialogs.push_front(Dialog::bookmark()),
+        (Command::Diffs, PageId::Review) if model.pages.review.is_short(model) => {
+            let (page, cx) = model.current_page_mut();
+            return page.handle_command(cx, command);
+        }
+        (Command::Diffs, _) => toggle_overlay(model, Overlay::Diffs),
+        (Command::Script, PageId::Guided)
+            if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
+        {
+            return model.pages.guided.show_commands(&mut model.cx);
+        }
+        (Command::Script, _) => toggle_overlay(model, Overlay::Script),
+        (Command::Checks, _) => toggle_overlay(model, Overlay::Checks),
+        (_, _) if model.replay.is_some() => return replay::handle_command(model, command),
+        _ => {
+            let (page, cx) = model.current_page_mut();
+            return page.handle_command(cx, command);
+        }
+    }
+    Vec::new()
+}
+
+fn toggle_overlay(model: &mut Model, overlay: Overlay) {
+    model.overlay = if model.overlay == Some(overlay) { None } else { Some(overlay) };
+    (model.scroll_offset, model.lesson) = (0, None);
+}
+
+/// Returns `false` if the overlay leaves `command` to the page.
+fn handle_overlay(model: &mut Model, command: Command) -> bool {
+    // The log scrolls from the bottom, all other overlays from the top.
+    let from_end = model.overlay == Some(Overlay::Log);
+    let scrolled = model.scroll_offset;
+    let (more, less) = (|by: usize| scrolled.saturating_add(by), |by| scrolled.saturating_sub(by));
+    match command {
+        Command::Back | Command::Enter => model.overlay = None,
+        Command::Up => model.scroll_offset = if from_end { more(1) } else { less(1) },
+        Command::Down => model.scroll_offset = if from_end { less(1) } else { more(1) },
+        Command::PageUp => {
+            model.scroll_offset = if from_end { more(PAGE_LINES) } else { less(PAGE_LINES) }
+        }
+        Command::PageDown => {
+            model.scroll_offset = if from_end { less(PAGE_LINES) } else { more(PAGE_LINES) }
+        }
+        Command::Left | Command::Right if model.overlay == Some(Overlay::Why) => {
+            let Some(current) = model.lesson() else { return false };
+            let index =
+                Step::BOOTSTRAP.iter().position(|step| *step == current).unwrap_or_default();
+            let to = if command == Command::Left { index.saturating_sub(1) } else { index + 1 };
+            model.lesson = Step::BOOTSTRAP.get(to).copied().or(Some(current));
+            model.scroll_offset = 0;
+        }
+        Command::Left => model.select_previous_node(),
+        Command::Right => model.select_next_node(),
+        _ => return false,
+    }
+    // A node's log is the longest overlay, so its length bounds the scroll offset.
+    model.scroll_offset = model.scroll_offset.min(NodeState::LOG_LINES);
+    true
+}
+
+fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
+    model.notice = None;
+    if model.shell_has_focus() {
+        let bracketed = model.pages.by_hand.shell.screen().bracketed_paste();
+        let bytes = pages::by_hand::encode_paste(text, bracketed);
+        return model.pages.by_hand.send_input(&model.cx, bytes);
+    }
+    // Terminals send a carriage return for each line end of pasted text.
+    let text = &text.replace("\r\n", "\n").replace('\r', "\n");
+    // Pasted host keys are compared, whatever is selected.
+    if model.page == PageId::Access {
+        let (page, cx) = model.current_page_mut();
+        if let Some(effects) = page.on_paste(cx, text) {
+            return effects;
+        }
+    }
+    if let Err(message) = super::answers::nodes::check_paste_size(text) {
+        model.notice = Some(message);
+        return Vec::new();
+    }
+    if model.typing() {
+        // Strip the trailing newline that often comes with a copied passphrase.
+        for ch in text.trim_end_matches(['\r', '\n']).chars().filter(|c| !c.is_control()) {
+            type_in(model, InputRequest::InsertChar(ch));
+        }
+        return Vec::new();
+    }
+    if let Some(message) = dialog::compare_fingerprint(model, text) {
+        model.notice = Some(message);
+        return Vec::new();
+    }
+    if model.dialogs.is_empty() {
+        let (page, cx) = model.current_page_mut();
+        if let Some(effects) = page.on_paste(cx, text) {
+            return effects;
+        }
+    }
+    model.notice = Some("Nothing here takes pasted text.".to_owned());
+    Vec::new()
+}
+
+/// Maps a key to a line edit, following the common bindings of readline(3).
+fn input_request(key: &KeyEvent) -> Option<InputRequest> {
+    let ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
+    let alt = key.modifiers.contains(KeyModifiers::ALT);
+    Some(match (key.code, ctrl || alt) {
+        (KeyCode::Backspace, true) => InputRequest::DeletePrevWord,
+        (KeyCode::Backspace, false) => InputRequest::DeletePrevChar,
+        (KeyCode::Delete, true) => InputRequest::DeleteNextWord,
+        (KeyCode::Delete, false) => InputRequest::DeleteNextChar,
+        (KeyCode::Left, true) => InputRequest::GoToPrevWord,
+        (KeyCode::Left, false) => InputRequest::GoToPrevChar,
+        (KeyCode::Right, true) => InputRequest::GoToNextWord,
+        (KeyCode::Right, false) => InputRequest::GoToNextChar,
+        (KeyCode::Home, _) => InputRequest::GoToStart,
+        (KeyCode::End, _) => InputRequest::GoToEnd,
+        (KeyCode::Char('w'), _) if ctrl => InputRequest::DeletePrevWord,
+        (KeyCode::Char('u'), _) if ctrl => InputRequest::DeleteFromStart,
+        (KeyCode::Char('k'), _) if ctrl => InputRequest::DeleteTillEnd,
+        (KeyCode::Char(ch), false) => InputRequest::InsertChar(ch),
+        // Some terminals report AltGr, which types a character, as Ctrl+Alt.
+        (KeyCode::Char(ch), true) if ctrl && alt => InputRequest::InsertChar(ch),
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests;

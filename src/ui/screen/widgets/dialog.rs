@@ -1,0 +1,314 @@
+//! Draws a modal dialog over the page.
+
+use ratatui::{
+    buffer::Buffer,
+    layout::{Margin, Position, Rect},
+    text::{Line, Span},
+    widgets::{Clear, Widget},
+};
+
+use super::{field, header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use crate::{
+    cluster::MemberName,
+    event::Remedy,
+    runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt},
+    ui::screen::{Dialog, DialogKind, Model},
+};
+
+const MAX_WIDTH: u16 = 60;
+/// Limits the preview of a remedy's file.
+const MAX_FILE_LINES: usize = 3;
+
+/// Draws the dialog; returns the cursor's position if the user is typing.
+pub(crate) fn draw(
+    model: &Model,
+    dialog: &Dialog,
+    theme: &Theme,
+    body: Rect,
+    buf: &mut Buffer,
+) -> Option<Position> {
+    let (title, paragraphs) = dialog_text(model, dialog);
+    let width = MAX_WIDTH.min(body.width);
+    let available = usize::from(width.saturating_sub(4));
+    let lines: Vec<_> = paragraphs.iter().flat_map(|w| text::wrap(w, available, "", "")).collect();
+    let answers = if dialog.takes_text() { 1 } else { dialog.choices().len() };
+    let height = cells(lines.len() + answers + 3).min(body.height);
+    let area = Rect {
+        x: body.x + (body.width - width) / 2,
+        y: body.y + (body.height - height) / 2,
+        width,
+        height,
+    };
+    Clear.render(area.outer(Margin::new(1, 0)).intersection(body), buf);
+    let inner = Panel::inner(area);
+    let mut writer = Panel::new(title).active(true).draw(theme, area, buf);
+    let (text_area, buf) = writer.take(writer.rows_left().saturating_sub(answers));
+    let mut text_writer = RowWriter::new(text_area, buf);
+    text_writer.lines(lines);
+    if let Dialog::Prompt(pending) = dialog
+        && dialog.takes_text()
+    {
+        return Some(draw_input(
+            &field::masked_input(pending),
+            pending.input.0.cursor(),
+            inner,
+            &mut writer,
+        ));
+    }
+    if let Dialog::Input { input: line, .. } = dialog {
+        return Some(draw_input(line.0.value(), line.0.cursor(), inner, &mut writer));
+    }
+    let visible = writer.visible(answers, dialog.selected(), 0);
+    for (index, choice) in dialog.choices().iter().enumerate().take(visible.end).skip(visible.start)
+    {
+        let (pointer, style) = theme.pointer(index == dialog.selected());
+        writer.line(Line::from(vec![pointer, Span::styled(dialog.label(*choice), style)]));
+    }
+    None
+}
+
+/// Writes the line being typed; returns the cursor's position.
+fn draw_input(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>) -> Position {
+    let available = usize::from(inner.width).saturating_sub(2);
+    let [before, under, after] = field::split_at_cursor(line, cursor, available);
+    let column = cells(2 + text::width(&before));
+    writer.line(format!("> {before}{under}{after}"));
+    Position::new(inner.x.saturating_add(column), inner.bottom().saturating_sub(1))
+}
+
+fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
+    let subcommand = model.run.operation_kind().subcommand();
+    match dialog {
+        Dialog::Choose { kind: DialogKind::StartRun, .. } => (
+            "Change these machines now?",
+            vec![
+                "These are your own machines. Nothing is deleted. Anything in the way is renamed, with \
+                 the date added."
+                    .to_owned(),
+                format!("q stops safely at any time. `quorate {subcommand}` continues."),
+            ],
+        ),
+        Dialog::Choose { kind: DialogKind::Undo { node, step }, .. } => (
+            "Undo this step?",
+            vec![
+                format!(
+                    "This undoes {} on {}, and any later steps there.",
+                    step.title(),
+                    model.run.nodes.get(*node).map_or("this node", |n| n.plan.name.as_str())
+                ),
+                "Files are renamed, never deleted. The other nodes are not touched.".to_owned(),
+            ],
+        ),
+        Dialog::Choose { kind: DialogKind::Stop, .. } => (
+            "Stop?",
+            vec![
+                format!(
+                    "\"Stop after this change\" is always safe: nothing is left half done, and \
+                     `quorate {subcommand}` continues from there."
+                ),
+                "\"Stop now\" leaves the current command running on the node; the next run checks \
+                 how it ended."
+                    .to_owned(),
+            ],
+        ),
+        Dialog::Choose { kind: DialogKind::Install { packages }, .. } => (
+            "Build practice machines?",
+            ["The machines run on this computer, in a network of their own. \
+                 `quorate practice delete` removes everything."
+                .to_owned()]
+            .into_iter()
+            .chain((!packages.is_empty()).then(|| {
+                let names = packages.replace(',', "");
+                format!("This installs what they need, here, as root: apt-get install {names}")
+            }))
+            .collect(),
+        ),
+        Dialog::Choose { kind: DialogKind::HostKey(presented), .. } => host_key_text(model, presented),
+        Dialog::Choose { kind: DialogKind::MoveAside { file }, .. } => (
+            "There is already a cluster file",
+            vec![
+                format!("{file} differs from your answers."),
+                "It is never overwritten. You can keep it, or rename it with the date added.".to_owned(),
+            ],
+        ),
+        Dialog::Choose { kind: DialogKind::PastedLists(_), .. } => lists_text(),
+        Dialog::Choose { kind: DialogKind::InjectFault(_), .. } => (
+            "Break something",
+            vec!["Then find out what is wrong, and repair it.".to_owned()],
+        ),
+        Dialog::Choose { kind: DialogKind::Remedy { node, remedy }, .. } => {
+            remedy_text(node, remedy)
+        }
+        Dialog::Choose { kind: DialogKind::Student, .. } | Dialog::Input { kind: DialogKind::Student, .. } => student_text(),
+        Dialog::Choose { kind: DialogKind::Bookmark, .. } | Dialog::Input { kind: DialogKind::Bookmark, .. } => (
+            "Bookmark this moment",
+            vec!["Give it a short name. It becomes a chapter of the replay.".to_owned()],
+        ),
+        Dialog::Input { kind: DialogKind::UndoAll, name, .. } => (
+            "Undo everything?",
+            vec![
+                "This stops etcd on all machines, and renames its data, settings and certificates. \
+                 The packages stay. You then return to the review."
+                    .to_owned(),
+                format!("To confirm, type {name}:"),
+            ],
+        ),
+        Dialog::Input { kind: DialogKind::ChangeCa, name, .. } => change_ca_text(name),
+        Dialog::Input { kind: DialogKind::Restore, name, .. } => (
+            "Replace all data?",
+            ["Any current data is renamed, with the date added.".to_owned()]
+                .into_iter()
+                .chain(model.run.restore_cost().into_iter().flat_map(|loss| loss.evidence.clone()))
+                .chain([format!("To confirm, type {name}:")])
+                .collect(),
+        ),
+        Dialog::Input { kind: DialogKind::StartOver, name, .. } => (
+            "Start the lab over?",
+            vec![
+                "This removes etcd from all machines, and renames its data, settings and \
+                 certificates. A new report begins, so save this one first."
+                    .to_owned(),
+                format!("To confirm, type {name}:"),
+            ],
+        ),
+        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore | DialogKind::ChangeCa | DialogKind::StartOver, .. }
+        | Dialog::Input { .. } => lose_quorum_text(dialog),
+        Dialog::Prompt(question) => prompt_text(model, &question.prompt),
+    }
+}
+
+fn student_text() -> (&'static str, Vec<String>) {
+    let reason = "If you hand in a report, type your name. The cluster's token and all its IDs are \
+                  derived from it, so it cannot be added later.";
+    ("Your name", vec![reason.to_owned()])
+}
+
+fn lists_text() -> (&'static str, Vec<String>) {
+    let advice = "Choose the addresses at which the members reach each other.";
+    ("Which list has the members?", vec![advice.to_owned()])
+}
+
+fn change_ca_text(name: &str) -> (&'static str, Vec<String>) {
+    let warning =
+        "Clients will be locked out, unless they trust the new CA and have certificates from it.";
+    ("Change the cluster's CA?", vec![warning.to_owned(), format!("To confirm, type {name}:")])
+}
+
+/// The title and text that preview a file to copy from another node.
+fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>) {
+    let Remedy::File { from, path, owner, lines } = remedy else { return ("", Vec::new()) };
+    let mut paragraphs =
+        vec![format!("{path} ({owner}), the same on all other nodes. From {from}:")];
+    let content: Vec<_> = lines.iter().filter(|line| !line.trim().is_empty()).collect();
+    paragraphs.extend(
+        content.iter().take(MAX_FILE_LINES).map(|line| text::fit(line, usize::from(MAX_WIDTH) - 5)),
+    );
+    if content.len() > MAX_FILE_LINES {
+        paragraphs.push(format!("… and {} more lines", content.len() - MAX_FILE_LINES));
+    }
+    if lines.iter().any(|line| line.contains("…@")) {
+        paragraphs.push("It also contains a login, which is copied but never shown.".to_owned());
+    }
+    paragraphs.push(format!("Nothing else changes on {node}."));
+    ("Write this file?", paragraphs)
+}
+
+/// The title and text of a host key dialog. A changed key is shown with the previous one.
+fn host_key_text(model: &Model, presented: &PresentedHostKey) -> (&'static str, Vec<String>) {
+    let (host, fingerprint) = (&presented.host, &presented.fingerprint);
+    match &presented.status {
+        HostKeyStatus::Changed { location, known } => (
+            "The host key has changed",
+            vec![
+                format!("{host} had the key {known} ({}). Now it shows", model.describe_location(location)),
+                fingerprint.clone(),
+                "The machine was reinstalled, or someone is intercepting the connection. If you know \
+                 why, remove the old key:"
+                    .to_owned(),
+                format!("ssh-keygen -R '{host}' -f {}", model.path(&location.file)),
+            ],
+        ),
+        HostKeyStatus::Revoked(location) => (
+            "This key was revoked",
+            vec![format!("{host} shows {fingerprint}, which is revoked in {}.", model.describe_location(location))],
+        ),
+        HostKeyStatus::New | HostKeyStatus::Known(_) => {
+            let key = model.access.keys.get(host);
+            let prompt = Prompt::HostKey {
+                host: host.clone(),
+                address: presented.address,
+                key_type: presented.key_type.clone(),
+                fingerprint: fingerprint.clone(),
+                replaces: key.and_then(|key| key.replaces.clone()),
+            };
+            prompt_text(model, &prompt)
+        }
+    }
+}
+
+fn lose_quorum_text(dialog: &Dialog) -> (&'static str, Vec<String>) {
+    let name = match dialog {
+        Dialog::Input { name, .. } => name.as_str(),
+        _ => "",
+    };
+    (
+        "Stop another member and lose the quorum?",
+        vec![
+            "No write will succeed until one is back. Local reads still work, from each member's own \
+             copy. No data is lost, and a timer restarts each member."
+                .to_owned(),
+            format!("To confirm, type {name}:"),
+        ],
+    )
+}
+
+fn prompt_text(model: &Model, request: &Prompt) -> (&'static str, Vec<String>) {
+    let retry_prefix = |is_retry: &bool| if *is_retry { "That did not work. " } else { "" };
+    match request {
+        Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
+            let mut paragraphs = vec![
+                match replaces {
+                    None => format!("{host} is new to this computer. Its {key_type} key is"),
+                    Some(_) => format!("{host} is a new machine. Its {key_type} key is"),
+                },
+                fingerprint.clone(),
+            ];
+            paragraphs.push(
+                "On its console, ssh-keygen -lf /etc/ssh/ssh_host_*.pub prints the same. Paste that \
+                 here to compare."
+                    .to_owned(),
+            );
+            paragraphs.push(match replaces {
+                None => {
+                    format!("A machine posing as {host} would receive the cluster's private keys.")
+                }
+                Some(known) => format!("The old machine had {known}."),
+            });
+            ("Is this the machine you mean?", paragraphs)
+        }
+        Prompt::Passphrase { file, is_retry } => (
+            "Passphrase",
+            vec![format!("{}Passphrase for {}:", retry_prefix(is_retry), model.path(file))],
+        ),
+        Prompt::Password { user, host, is_retry, .. } => {
+            ("Password", vec![format!("{}Password for {user} on {host}:", retry_prefix(is_retry))])
+        }
+        Prompt::Interactive { host, prompt, is_retry, .. } => {
+            ("The server asks", vec![format!("{}{host}: {prompt}", retry_prefix(is_retry))])
+        }
+        Prompt::EtcdLogin { user, is_retry } => {
+            let question = user.as_ref().map_or_else(
+                || "etcd's authentication is on. User (Enter for root):".to_owned(),
+                |user| format!("Password for {user} in etcd:"),
+            );
+            ("Log in to etcd", vec![format!("{}{question}", retry_prefix(is_retry))])
+        }
+        Prompt::SudoPassword { user, host, is_retry } => (
+            "sudo password",
+            vec![format!(
+                "{}sudo on {host} needs the password for {user}. It is tried on this machine first.",
+                retry_prefix(is_retry)
+            )],
+        ),
+    }
+}

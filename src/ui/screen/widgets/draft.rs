@@ -1,0 +1,17 @@
+//! The cluster file that the wizard's answers add up to.
+
+use super::{cluster_file, overview, row_writer::RowWriter, theme::Theme};
+use crate::{
+    logic::spec::Spec,
+    ui::screen::{Context, answers::etcd},
+};
+
+/// Until the answers are complete, shows the steps that follow instead.
+pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
+    let (Ok(cluster), Ok(settings)) = (etcd::cluster(cx), cx.etcd.etcd()) else {
+        return overview::draw(cx, theme, writer);
+    };
+    let file = Spec { used_for: etcd::purpose::current(&cx.etcd), ..Spec::new(cluster, settings) }
+        .to_toml();
+    cluster_file::draw(&file, "from your answers", "not saved yet", theme, writer);
+}

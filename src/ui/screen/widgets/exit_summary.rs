@@ -1,0 +1,83 @@
+//! The summary that stays in the terminal when the screen is closed.
+
+use super::member_table;
+use crate::{
+    base::units,
+    cluster::ClusterName,
+    event::{Intent, words::number},
+    ui::screen::{
+        Model, RunMode, live, operations, problems,
+        verification::{VerificationLevel, verification_level},
+    },
+};
+
+/// The summary, with a member table that fits the window.
+#[must_use]
+pub fn lines(model: &Model) -> Vec<String> {
+    let Some(started) = &model.run.started else { return Vec::new() };
+    let name = &started.cluster;
+    if let Some(file) = &model.pages.review.saved {
+        let plan = model.run.plan.as_deref().unwrap_or_default();
+        return vec![
+            format!("The plan for {name} is saved. Nothing was changed."),
+            format!("  Plan          {file}"),
+            format!("  To run it     quorate up {name} --plan {plan}"),
+        ];
+    }
+    if !model.succeeded() {
+        return failure_summary(model, name, started.intent);
+    }
+    let total = model.run.nodes.len();
+    let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
+    let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
+    let mut lines = member_table::lines(&model.run, model.window.0.into());
+    let verdict = match verification_level(&model.run) {
+        VerificationLevel::Healthy => {
+            format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")
+        }
+        VerificationLevel::Consistent => {
+            format!("{name} is up: {total} of {total} members agree{time}. Done in {duration}.")
+        }
+        VerificationLevel::Unverified => {
+            format!("{name} needs attention: not every member could be checked{time}.")
+        }
+    };
+    lines.push(model.run.restore_result() + &verdict);
+    lines.extend(
+        live::if_unhealthy(model).map(|status| format!("Since then: {}", status.headline())),
+    );
+    let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
+    let cluster_arg = model.cluster_arg();
+    lines.push(format!("  Open a shell  quorate shell {first} {cluster_arg}"));
+    lines.push(format!("  Check again   quorate check {cluster_arg}"));
+    if model.mode == RunMode::Practice {
+        let dir = model.practice_dir.as_ref().map(|dir| format!(" --dir {}", dir.display()));
+        let dir = dir.unwrap_or_default();
+        lines.push(format!("The {} practice machines are still running.", number(total)));
+        lines.push(format!("  Shut down     quorate practice stop{dir}"));
+        lines.push(format!("  Remove        quorate practice delete{dir}"));
+    }
+    lines
+}
+
+fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<String> {
+    let duration = units::duration(model.finished_ms.unwrap_or(model.run.ms));
+    let run_kind = match intent {
+        Intent::Reset => "Reset",
+        Intent::Up if model.run.is_restore() => "Restore",
+        Intent::Up if model.run.went && model.run.has_existing_cluster() => "Update",
+        Intent::Up if model.run.went => "Setup",
+        _ => "Check",
+    };
+    let message = if intent == Intent::Check && model.live.hides_cause() {
+        Some("The exercise's fault is not repaired yet.".to_owned())
+    } else {
+        model.pages.cluster.failure.problem(model).map(|problem| problem.message)
+    };
+    let message = message.unwrap_or_else(|| problems::headline(model));
+    vec![
+        format!("{run_kind} of {name} ended after {duration}. {message}"),
+        format!("  Changed       {}", problems::describe_changes(model)),
+        format!("  To continue   {}", operations::command(model)),
+    ]
+}

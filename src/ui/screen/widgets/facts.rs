@@ -1,0 +1,196 @@
+//! What is known about the cluster besides its members: one row for each fact.
+
+use std::collections::BTreeSet;
+
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    text::{Line, Span},
+};
+
+use super::{
+    panel::{FRAME_ROWS, Panel},
+    row_writer::RowWriter,
+    text,
+    theme::Theme,
+};
+use crate::{
+    base::units,
+    logic::steps::verify::{self, measurement::nearly_full},
+    pki::inspect::SOON,
+    ui::screen::{
+        Context, backups, live,
+        verification::{VerificationLevel, verification_level},
+    },
+};
+
+pub(crate) const LABEL_WIDTH: usize = 14;
+/// A panel with all facts. Its height is fixed, so that a new fact does not move other panels.
+pub(crate) const PANEL_ROWS: u16 = 8 + FRAME_ROWS;
+
+pub(crate) struct Fact {
+    label: &'static str,
+    value: Line<'static>,
+    /// Follows the value if there is room.
+    note: String,
+    /// The last to be left out of a small panel.
+    needs_attention: bool,
+}
+
+impl Fact {
+    fn new(label: &'static str, value: impl Into<Line<'static>>) -> Self {
+        Self { label, value: value.into(), note: String::new(), needs_attention: false }
+    }
+
+    fn judged(label: &'static str, symbol: Span<'static>, value: String, theme: &Theme) -> Self {
+        let needs_attention = symbol != theme.ok();
+        let style = if needs_attention { symbol.style } else { theme.plain };
+        Self {
+            needs_attention,
+            ..Self::new(label, vec![symbol, " ".into(), Span::styled(value, style)])
+        }
+    }
+
+    fn with_note(self, note: impl Into<String>) -> Self {
+        Self { note: note.into(), ..self }
+    }
+}
+
+/// In display order, which is also the order of importance. `width` is that of the panel's content.
+pub(crate) fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
+    let facts = [
+        database(cx, theme, width.saturating_sub(LABEL_WIDTH)),
+        disk(cx, theme),
+        version(cx),
+        certificates(cx, theme),
+        last_backup(cx, theme),
+        connections(cx, theme),
+        test_write(cx),
+        cluster_id(cx, theme),
+    ];
+    facts.into_iter().flatten().collect()
+}
+
+pub(crate) fn draw_panel(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let mut writer = Panel::new("Details").draw(theme, area, buf);
+    draw(all(cx, theme, writer.width()), theme, &mut writer);
+}
+
+/// Draws as many facts as fit.
+pub(crate) fn draw(mut facts: Vec<Fact>, theme: &Theme, writer: &mut RowWriter<'_>) {
+    while facts.len() > writer.rows_left() {
+        facts.remove(
+            facts.iter().rposition(|fact| !fact.needs_attention).unwrap_or(facts.len() - 1),
+        );
+    }
+    for Fact { label, value, note, .. } in facts {
+        let mut line = Line::from(theme.muted(text::pad_to_width(label, LABEL_WIDTH)));
+        line.extend(value);
+        if line.width() + text::width(&note) <= writer.width() {
+            line.push_span(theme.muted(note));
+        }
+        writer.line(line);
+    }
+}
+
+fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
+    let reports = cx.run.nodes.iter().filter_map(|node| live::report(cx, node.plan.name.as_str()));
+    let (largest, quota) = (reports.map(|seen| seen.db_bytes).max()?, live::quota(cx));
+    let size = text::bytes_of(largest, quota);
+    let is_tight = nearly_full(largest, quota).is_some();
+    let mut fact = if is_tight {
+        Fact::judged("database", theme.warning(), size, theme)
+    } else {
+        Fact::new("database", size)
+    };
+    let cells = width.saturating_sub(fact.value.width() + 2);
+    if let Some(quota) = quota.filter(|_| cells >= 8) {
+        // A database is never empty, so its bar has at least one cell.
+        let used = largest.max(quota.div_ceil(cells as u64));
+        fact.value.push_span("  ");
+        fact.value.extend(theme.bar(
+            used,
+            quota,
+            cells,
+            if is_tight { theme.warn } else { theme.busy },
+        ));
+    }
+    Some(fact)
+}
+
+fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
+    let (us, _) = cx.run.nodes.iter().filter_map(|node| node.fsync).max()?;
+    let value = format!("99% within {}", units::millis(us));
+    Some(match (cx.run.nodes.iter().any(verify::has_slow_disk), cx.practice()) {
+        (false, _) => Fact::new("disk writes", value),
+        (true, true) => Fact::judged("disk writes", theme.warning(), value, theme)
+            .with_note(", fine for practice"),
+        (true, false) => {
+            Fact::judged("disk writes", theme.warning(), value, theme).with_note(", goal 10 ms")
+        }
+    })
+}
+
+fn version(cx: &Context) -> Option<Fact> {
+    let reports = cx.run.nodes.iter().filter_map(|node| live::report(cx, node.plan.name.as_str()));
+    let versions: BTreeSet<_> = reports.map(|seen| seen.version).collect();
+    let versions: Vec<_> = versions.iter().map(ToString::to_string).collect();
+    (!versions.is_empty()).then(|| Fact::new("etcd", versions.join(" and ")))
+}
+
+fn certificates(cx: &Context, theme: &Theme) -> Option<Fact> {
+    let (day, days_left) = cx.certificate_expiry()?;
+    if days_left < 0 {
+        return Some(Fact::judged("certificates", theme.error(), format!("expired {day}"), theme));
+    }
+    let symbol = if days_left < i64::from(SOON) { theme.warning() } else { theme.ok() };
+    let value = format!("{days_left} {} left", if days_left == 1 { "day" } else { "days" });
+    Some(Fact::judged("certificates", symbol, value, theme).with_note(format!(" ({day})")))
+}
+
+fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
+    let (status, now) = backups::listing(cx)?;
+    Some(match status.last_good() {
+        Some(last) => {
+            let age = format!("{} ago", units::age(now.saturating_sub(last.taken_unix)));
+            Fact::new("last backup", age).with_note(format!(", on {}", last.place()))
+        }
+        None if cx.practice() => Fact::new("last backup", theme.muted("none yet")),
+        None => Fact::judged("last backup", theme.warning(), "none found".to_owned(), theme),
+    })
+}
+
+fn connections(cx: &Context, theme: &Theme) -> Option<Fact> {
+    let paths = || cx.run.nodes.iter().flat_map(|node| &node.paths);
+    let (total, broken) = (paths().count(), cx.cluster().broken_paths.len());
+    if broken > 0 {
+        return Some(Fact::judged(
+            "connections",
+            theme.error(),
+            format!("{broken} of {total} broken"),
+            theme,
+        ));
+    }
+    // The run's measurement says nothing about a cluster that has had a fault since.
+    let is_current = total > 0 && paths().all(|path| path.fault.is_none()) && !cx.run.was_unhealthy;
+    is_current.then(|| {
+        Fact::judged("connections", theme.ok(), format!("all {total} work"), theme)
+            .with_note(", member to member")
+    })
+}
+
+fn test_write(cx: &Context) -> Option<Fact> {
+    let time = cx.verdict_time().filter(|_| cx.succeeded())?;
+    match verification_level(&cx.run) {
+        VerificationLevel::Healthy => Some(Fact::new("test write", format!("read back at {time}"))),
+        VerificationLevel::Consistent => {
+            Some(Fact::new("test write", "none").with_note("; a check only reads"))
+        }
+        VerificationLevel::Unverified => None,
+    }
+}
+
+fn cluster_id(cx: &Context, theme: &Theme) -> Option<Fact> {
+    let seen = cx.run.nodes.iter().find_map(|node| live::report(cx, node.plan.name.as_str()))?;
+    Some(Fact::new("cluster ID", theme.muted(seen.cluster.to_string())))
+}

@@ -1,0 +1,201 @@
+//! Draws the first two rows: the cluster's name, a badge with its state, and the steps.
+
+use ratatui::{
+    buffer::Buffer,
+    style::Style,
+    text::{Line, Span},
+};
+
+use super::{layout::Parts, replay, row_writer::RowWriter, text, theme::Theme};
+use crate::{
+    base::units,
+    event::words::count,
+    logic::run_view::cluster::ClusterHealth,
+    ui::screen::{
+        Model, PageId, RunMode, StepStatus,
+        answers::{etcd, nodes},
+        edits::member_count,
+        health,
+        navigation::wizard,
+    },
+};
+
+const NO_CHANGES: &str = "no changes yet";
+
+pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+    let right = state(model, theme);
+    // The last column stays blank, as in the last two rows.
+    let column = usize::from(parts.header.width).saturating_sub(right.width() + 1);
+    let mut writer = RowWriter::new(parts.header, buf);
+    writer.put(1, title(model, theme, column.saturating_sub(2)));
+    writer.put(cells(column), right);
+    // The step that fails a check would give the fault of an exercise away.
+    let is_running_steps = health::checked_at(model).is_none() && !model.live.hides_cause();
+    if !is_about_cluster(model) || is_running_steps {
+        let width = usize::from(parts.breadcrumbs.width).saturating_sub(1);
+        RowWriter::new(parts.breadcrumbs, buf).put(1, breadcrumbs(model, theme, width));
+    }
+}
+
+/// The cluster's name, size and kind. The size is left out first if they do not fit.
+fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
+    let mut line = Line::from(vec![Span::styled("quorate", theme.accent), "  ".into()]);
+    let Some((name, total)) = cluster(model) else {
+        line.push_span(theme.muted(env!("CARGO_PKG_VERSION")));
+        return line;
+    };
+    let mode = match &model.mode {
+        _ if model.replay.as_ref().is_some_and(|replay| replay.following) => {
+            Span::styled("READ-ONLY", theme.strong)
+        }
+        RunMode::Live => Span::styled("LIVE", theme.warn),
+        // The default name says so already.
+        RunMode::Practice if name == "practice" => Span::default(),
+        RunMode::Practice => theme.muted("practice"),
+        RunMode::Replay(day) => theme.muted(format!("REPLAY of {day}")),
+    };
+    let available = width.saturating_sub(line.width() + mode.width() + 3);
+    let size = format!(" · {}", count(total, "member"));
+    let has_room = text::width(&name) + text::width(&size) <= available;
+    line.push_span(text::fit_end(&name, available));
+    line.extend(has_room.then(|| theme.muted(size)));
+    line.extend((available > 0 && mode.width() > 0).then(|| theme.muted(" · ")));
+    line.push_span(mode);
+    line
+}
+
+/// The name and size of the cluster that is open, or that the wizard describes.
+fn cluster(model: &Model) -> Option<(String, usize)> {
+    let Some(started) = &model.run.started else {
+        let draft = || (etcd::name(model).to_string(), nodes::rows(&model.nodes.form));
+        return wizard::is_open(model).then(draft);
+    };
+    // While members join or leave, the cluster differs from its file.
+    let total = match model.run.changes.voters().len() {
+        0 => member_count(model),
+        voters => voters,
+    };
+    Some((started.cluster.to_string(), total))
+}
+
+/// The right side of the title row: the badge, and a note such as the elapsed time.
+fn state(model: &Model, theme: &Theme) -> Line<'static> {
+    if model.page == PageId::Unreadable {
+        return Line::default();
+    }
+    if model.run.started.is_none() {
+        return theme.muted(NO_CHANGES).into();
+    }
+    let (label, role) = badge(model, theme);
+    let checked = health::checked_at(model).filter(|_| is_about_cluster(model));
+    let elapsed = units::elapsed(model.run_ms());
+    let note = match (model.replay.as_ref().filter(|replay| !replay.following), checked) {
+        (Some(replay), _) => replay::position_label(replay),
+        (None, Some(time)) => format!("checked {time}"),
+        (None, None) => {
+            activity(model).map_or(elapsed.clone(), |text| format!("{text} · {elapsed}"))
+        }
+    };
+    Line::from(vec![theme.badge(label, role), theme.muted(format!(" {note}"))])
+}
+
+/// The cluster's state. Until its members start, there is only the state of the run.
+fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
+    match model.cluster().health {
+        ClusterHealth::NotStarted => run_badge(model, theme),
+        health => (health.label(), theme.health(health)),
+    }
+}
+
+fn run_badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
+    let label = match (has_changed(model), model.running()) {
+        (_, false) if model.succeeded() => return (ClusterHealth::NotStarted.label(), theme.plain),
+        (_, false) => return ("STOPPED", theme.warn),
+        _ if model.page == PageId::ByHand => "BY HAND",
+        (false, true) if model.run.ready => "READY",
+        (false, true) => "CHECKING",
+        (true, true) if model.run_until.is_some() || model.run.guidance.pause().is_some() => {
+            "PAUSED"
+        }
+        (true, true) => "RUNNING",
+    };
+    (label, theme.busy)
+}
+
+/// Whether the run, or the user in its shell, may have changed a node.
+fn has_changed(model: &Model) -> bool {
+    let run = &model.run;
+    run.went || model.page == PageId::ByHand || run.nodes.iter().any(|n| !n.by_hand.is_empty())
+}
+
+/// What the badge leaves out about the run.
+fn activity(model: &Model) -> Option<String> {
+    if let Some(drill) = model.run.drill.as_ref().filter(|drill| !drill.ended) {
+        return Some(match drill.stopped().count() {
+            0 => "drill".to_owned(),
+            count => format!("{count} stopped by you"),
+        });
+    }
+    let activity = match (has_changed(model), model.running()) {
+        _ if model.succeeded() => return None,
+        (false, _) => NO_CHANGES,
+        (true, true) if model.cluster().health == ClusterHealth::NotStarted => return None,
+        (true, true) if model.run_until.is_some() || model.run.guidance.pause().is_some() => {
+            "paused"
+        }
+        (true, true) => "running",
+        (true, false) => "stopped safely",
+    };
+    Some(activity.to_owned())
+}
+
+fn is_about_cluster(model: &Model) -> bool {
+    matches!(
+        model.page,
+        PageId::Cluster
+            | PageId::Changes
+            | PageId::Backups
+            | PageId::Connect
+            | PageId::Edit
+            | PageId::Exercises
+    ) || model.live.shell.is_some()
+}
+
+/// Labels every step if the line fits `width`, otherwise only current and failed steps.
+fn breadcrumbs(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
+    let steps = model.breadcrumbs();
+    let full = breadcrumb_line(&steps, theme, |_| true);
+    if full.width() <= width {
+        return full;
+    }
+    breadcrumb_line(&steps, theme, |status| {
+        matches!(status, StepStatus::Current | StepStatus::Failed)
+    })
+}
+
+fn breadcrumb_line(
+    steps: &[(StepStatus, &'static str)],
+    theme: &Theme,
+    shows_name: impl Fn(StepStatus) -> bool,
+) -> Line<'static> {
+    let mut line = Line::default();
+    for (index, (status, name)) in steps.iter().enumerate() {
+        line.extend((index > 0).then(|| theme.muted(" ─ ")));
+        let is_named = shows_name(*status);
+        let has_symbol = *status != StepStatus::Pending || !is_named;
+        line.extend(has_symbol.then(|| theme.status(*status)));
+        line.extend((has_symbol && is_named).then(|| Span::raw(" ")));
+        let style = match status {
+            StepStatus::Current => theme.accent,
+            StepStatus::Failed => theme.bad,
+            StepStatus::Done | StepStatus::Pending => theme.dim,
+        };
+        line.extend(is_named.then(|| Span::styled(*name, style)));
+    }
+    line
+}
+
+/// Converts a cell count to ratatui's `u16`, saturating.
+pub(crate) fn cells(count: usize) -> u16 {
+    u16::try_from(count).unwrap_or(u16::MAX)
+}

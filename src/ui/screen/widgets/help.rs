@@ -1,0 +1,149 @@
+//! The help overlay (`?`): key bindings, an etcd glossary, and a legend of symbols.
+
+use ratatui::{
+    buffer::Buffer,
+    layout::{Margin, Rect},
+    text::{Line, Span},
+    widgets::{Clear, Widget},
+};
+
+use super::{
+    header::cells,
+    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
+    row_writer::RowWriter,
+    text,
+    theme::Theme,
+};
+use crate::{
+    logic::training::lesson,
+    ui::screen::{
+        Model,
+        input::{key_hints, keymap::KEYS},
+    },
+};
+
+const DESCRIPTION_COLUMN: usize = 10;
+/// Wide enough for the legend, and for most definitions in one line.
+const DIALOG_WIDTH: u16 = 96;
+/// The least of the page that stays visible around the dialog.
+const DIALOG_MARGIN: Margin = Margin::new(6, 2);
+
+/// The middle of `area`, if the whole help fits there. Otherwise, the help replaces the page.
+pub(crate) fn dialog_area(model: &Model, theme: &Theme, area: Rect) -> Option<Rect> {
+    let rows = lines(model, theme, (DIALOG_WIDTH - FRAME_COLUMNS).into()).len();
+    // A blank row and the legend follow the text.
+    let (height, room) = (cells(rows + 2) + FRAME_ROWS, area.inner(DIALOG_MARGIN));
+    let x = room.x + room.width.checked_sub(DIALOG_WIDTH)? / 2;
+    let y = room.y + room.height.checked_sub(height)? / 2;
+    Some(Rect::new(x, y, DIALOG_WIDTH, height))
+}
+
+pub(crate) fn draw_dialog(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    Clear.render(area.outer(Margin::new(1, 0)), buf);
+    let mut writer = panel().draw(theme, area, buf);
+    writer.lines(lines(model, theme, writer.width()));
+    writer.blank();
+    writer.line(legend(theme, writer.width()));
+}
+
+pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
+    let mut inner = panel().fill(theme, &mut writer, 1);
+    let lines = lines(model, theme, inner.width());
+    let skip = model.scroll_offset.min(lines.len().saturating_sub(inner.rows_left()));
+    inner.lines(lines.into_iter().skip(skip));
+    inner.overflow_hint(theme.muted("… PgDn: more keys and a glossary"));
+    writer.put(1, legend(theme, writer.width().saturating_sub(1)));
+}
+
+fn panel() -> Panel {
+    Panel::new("Keys on this page").active(true)
+}
+
+/// The keys of the page below, which work once the help is closed, and the glossary.
+fn lines(model: &Model, theme: &Theme, cells: usize) -> Vec<Line<'static>> {
+    let mut lines = key_lines(model, theme);
+    lines.extend([Line::default(), Span::styled("Glossary", theme.strong).into()]);
+    lines.extend(glossary(theme, cells).into_iter().flatten());
+    lines
+}
+
+fn legend(theme: &Theme, cells: usize) -> Line<'static> {
+    let legend = [
+        (theme.ok(), "done"),
+        (theme.error(), "failed"),
+        (theme.warning(), "warning"),
+        (theme.running(), "running"),
+        ("·".into(), "to do"),
+        (Span::styled("●", theme.good), "up"),
+        (Span::styled("★", theme.leader), "leader"),
+        ("○".into(), "not started"),
+    ];
+    let mut line = Line::default();
+    for (symbol, word) in legend {
+        if line.width() + word.len() + 2 <= cells {
+            line.extend([symbol, theme.muted(format!(" {word}  "))]);
+        }
+    }
+    line
+}
+
+/// Fills the rest of an area with as many whole entries of the glossary as fit.
+pub(crate) fn draw_glossary(theme: &Theme, writer: &mut RowWriter<'_>) {
+    let panel = Panel::new("Glossary").summary(theme.key_hint("? shows all"));
+    let mut writer = panel.fill(theme, writer, 0);
+    let entries = glossary(theme, writer.width());
+    let has_gaps =
+        entries.iter().map(|entry| entry.len() + 1).sum::<usize>() <= writer.rows_left() + 1;
+    for entry in entries {
+        if entry.len() <= writer.rows_left() {
+            writer.lines(entry);
+            writer.take(has_gaps.into());
+        }
+    }
+}
+
+/// The height of a panel of this width with the whole glossary.
+pub(crate) fn glossary_rows(theme: &Theme, width: u16) -> u16 {
+    let entries = glossary(theme, width.saturating_sub(FRAME_COLUMNS).into());
+    cells(entries.iter().map(Vec::len).sum()) + FRAME_ROWS
+}
+
+/// Neighbors with the same label, such as `↑` and `↓`, share a line.
+fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
+    let key_hints = key_hints::hints_without_overlay(model);
+    let mut rows: Vec<(String, &str)> = Vec::new();
+    for key in KEYS {
+        let Some(hint) = key_hints.iter().find(|hint| hint.commands.contains(&key.command)) else {
+            continue;
+        };
+        let label = match hint.help_for(key.command) {
+            "" => key.description,
+            label => label,
+        };
+        let fits =
+            |names: &str| text::width(names) + 1 + text::width(key.name) < DESCRIPTION_COLUMN;
+        match rows.last_mut() {
+            Some((names, last)) if *last == label && fits(names) => names.extend([" ", key.name]),
+            _ => rows.push((key.name.to_owned(), label)),
+        }
+    }
+    let line = |(names, label): (String, &str)| {
+        let names = Span::styled(text::pad_to_width(&names, DESCRIPTION_COLUMN), theme.accent);
+        Line::from(vec![names, label.to_owned().into()])
+    };
+    rows.into_iter().map(line).collect()
+}
+
+/// The lines of each entry. In a narrow area, a definition is below its term.
+fn glossary(theme: &Theme, cells: usize) -> Vec<Vec<Line<'static>>> {
+    let entry = |(word, definition): &(&str, &str)| {
+        let term = Span::styled(text::pad_to_width(word, DESCRIPTION_COLUMN), theme.strong);
+        let indent = if cells < 50 { 2 } else { DESCRIPTION_COLUMN };
+        let mut lines = text::wrap(definition, cells.saturating_sub(indent), "", "").into_iter();
+        let beside = if cells < 50 { None } else { lines.next() };
+        let first = Line::from(vec![term, theme.muted(beside.unwrap_or_default())]);
+        let rest = lines.map(|line| theme.muted(" ".repeat(indent) + &line).into());
+        std::iter::once(first).chain(rest).collect()
+    };
+    lesson::glossary().iter().map(entry).collect()
+}

@@ -1,0 +1,79 @@
+//! etcd's journal on the selected node, with the newest entry last.
+
+use jiff::{Timestamp, tz::Offset};
+use ratatui::text::{Line, Span};
+
+use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use crate::{
+    logic::survey::journal::{JournalEntry, Level},
+    ui::screen::{Context, Overlay, live::journal},
+};
+
+/// The time of day and a space.
+const TIME_WIDTH: usize = 9;
+
+/// As an overlay, the journal scrolls and wraps. As a panel, each entry has one row.
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let Some(node) = cx.selected() else { return };
+    let is_overlay = cx.overlay == Some(Overlay::Log);
+    let summary = match journal::tail(cx) {
+        Some(Ok(_)) if is_overlay && cx.scroll_offset > 0 => "paused while you scroll",
+        Some(Ok(_)) if is_overlay => "following",
+        Some(Ok(_)) => "following · l shows all",
+        _ => "",
+    };
+    let name = text::fit_end(node.plan.name.as_str(), writer.width().saturating_sub(24));
+    let panel = Panel::new(name).subtitle("etcd's journal").summary(summary).active(is_overlay);
+    let mut writer = panel.fill(theme, &mut writer, 0);
+    let entries = match journal::tail(cx) {
+        None => return writer.line(theme.muted("Reading the journal.")),
+        Some(Err(error)) => {
+            return writer.message(theme.error(), &format!("Cannot read the journal: {error}."));
+        }
+        Some(Ok(tail)) if tail.entries.is_empty() => {
+            return writer.line(theme.muted("The journal has no entries for etcd."));
+        }
+        Some(Ok(tail)) => &tail.entries,
+    };
+    let (width, rows) = (writer.width(), writer.rows_left());
+    let wanted = rows + if is_overlay { cx.scroll_offset } else { 0 };
+    let newest_first = entries.iter().rev().flat_map(|entry| {
+        let wrap_width = if is_overlay { width.saturating_sub(TIME_WIDTH) } else { usize::MAX };
+        lines(cx, entry, theme, wrap_width).into_iter().rev()
+    });
+    let lines: Vec<_> = newest_first.take(wanted).collect();
+    for line in lines.into_iter().rev().take(rows) {
+        writer.line(line);
+    }
+}
+
+fn lines(cx: &Context, entry: &JournalEntry, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let (mark, style) = match entry.level {
+        Level::Info => ("", theme.plain),
+        Level::Warning => ("! ", theme.warn),
+        Level::Error => ("✗ ", theme.bad),
+    };
+    let message = text::wrap_code(&format!("{mark}{}", entry.message), width);
+    let mut lines: Vec<Line<'_>> =
+        message.into_iter().map(|row| vec![Span::styled(row, style)].into()).collect();
+    match lines.last_mut() {
+        _ if entry.fields.is_empty() => {}
+        Some(last) if last.width() + 2 + text::width(&entry.fields) <= width => {
+            last.push_span(theme.muted(format!("  {}", entry.fields)));
+        }
+        _ => {
+            let fields = text::wrap_code(&format!("  {}", entry.fields), width);
+            lines.extend(fields.into_iter().map(|row| theme.muted(row).into()));
+        }
+    }
+    let time = Timestamp::from_second(entry.at_unix).ok();
+    let time = time.map(|time| cx.offset.unwrap_or(Offset::UTC).to_datetime(time));
+    let mut time = time.map(|time| time.strftime("%H:%M:%S").to_string());
+    for line in &mut lines {
+        line.spans.insert(
+            0,
+            theme.muted(text::pad_to_width(&time.take().unwrap_or_default(), TIME_WIDTH)),
+        );
+    }
+    lines
+}

@@ -1,0 +1,102 @@
+//! A step's lesson: whole, or as many sentences as fit.
+
+use ratatui::text::{Line, Span};
+
+use super::{prose, row_writer::RowWriter, theme::Theme};
+use crate::{
+    event::Step,
+    logic::{
+        steps::OperationKind,
+        training::{
+            exercise::Repair,
+            lesson::{Block, Lesson, backups, behind_change, lesson_for},
+        },
+    },
+    ui::screen::{Context, Overlay, live::repair_shell},
+};
+
+/// The lesson for `step`, without the parts about a lab that the user does not follow.
+pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
+    for_user(cx, lesson_for(step, cx.run.installs_release))
+}
+
+/// The lesson for what the run is doing. A rejoin and a restore go through the steps of a setup, but
+/// for other reasons.
+pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
+    let pause = cx.run.guidance.last_pause.as_ref().filter(|_| cx.running());
+    let change = pause.and_then(|pause| behind_change(pause.change()?.kind));
+    let of_run = if is_rebuild(cx) { Some(backups()) } else { change };
+    let lesson = match repair_shell::guided_repair(cx) {
+        Some(Repair::Up) => Some(of(cx, Step::Members)),
+        Some(Repair::Restore) => Some(backups()),
+        None => of_run.filter(|_| step != Step::Verify),
+    };
+    lesson.map_or_else(|| of(cx, step), |own| for_user(cx, own))
+}
+
+pub(crate) fn is_rebuild(cx: &Context) -> bool {
+    matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover)
+}
+
+fn for_user(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
+    if !cx.follows_lab() {
+        (lesson.lab, lesson.rationale, lesson.question) = Default::default();
+    }
+    lesson
+}
+
+/// Draws the lesson that the user picked, or else the one for `step`. `all` adds the sections that
+/// the guided page already shows.
+pub(crate) fn draw(
+    cx: &Context,
+    step: Option<Step>,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    all: bool,
+    skip: usize,
+) {
+    let all = all || cx.overlay == Some(Overlay::Why);
+    let current = || current(cx, step.unwrap_or(Step::Verify));
+    sections(&cx.lesson.map_or_else(current, |picked| of(cx, picked)), theme, writer, all, skip);
+}
+
+/// Draws a lesson's sections. Without `all`, only its background and exercises.
+pub(crate) fn sections(
+    lesson: &Lesson<'_>,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    all: bool,
+    mut skip: usize,
+) {
+    let parts = [
+        ("", &lesson.purpose, all),
+        ("The lab", &lesson.lab, all),
+        ("quorate", &lesson.commands, all),
+        ("Because", &lesson.rationale, all),
+        ("", &lesson.background, true),
+        ("Try it", &lesson.try_it, true),
+        ("Question for your report", &lesson.question, true),
+    ];
+    let shown = parts.into_iter().filter(|(_, blocks, shown)| *shown && !blocks.is_empty());
+    for (title, blocks, _) in shown {
+        if !title.is_empty() {
+            prose::line(writer, Span::styled(title, theme.strong).into(), &mut skip);
+        }
+        prose::write(writer, theme, blocks, &mut skip);
+        prose::line(writer, Line::default(), &mut skip);
+    }
+}
+
+/// Wraps as many whole sentences of the first paragraph as fit in `max_rows` lines.
+pub(crate) fn first_sentences(
+    blocks: &[Block<'_>],
+    theme: &Theme,
+    cells: usize,
+    max_rows: usize,
+) -> Vec<Line<'static>> {
+    let Some(Block::Text(text)) = blocks.first() else { return Vec::new() };
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let ends = text.match_indices(". ").map(|(index, _)| index + 1).chain([text.len()]);
+    let wrap = |end| Some(prose::lines(&Block::Text(text.get(..end)?), theme, cells));
+    ends.filter_map(wrap).take_while(|lines| lines.len() <= max_rows).last().unwrap_or_default()
+}

@@ -1,0 +1,33 @@
+//! A node's latest output, already sanitized by the SSH transport.
+
+use super::{activity, panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use crate::ui::screen::{Context, Overlay, live};
+
+/// Draws the tail of the selected node's log, which is scrollable as an overlay.
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let Some(node) = cx.selected() else { return };
+    // For a member that is down, etcd's own log is more useful than quorate's.
+    let etcd_log = live::etcd_log(cx, node.plan.name.as_str());
+    let log: Vec<&String> =
+        if etcd_log.is_empty() { node.log.iter().collect() } else { etcd_log.iter().collect() };
+    let is_overlay = cx.overlay == Some(Overlay::Log);
+    if log.is_empty() {
+        // Most tasks print nothing, so their titles show what has happened on the node.
+        let (area, buf) = writer.take(writer.rows_left());
+        return activity::draw(cx, theme, area, buf);
+    }
+    let panel = if etcd_log.is_empty() {
+        Panel::new(node.plan.name.as_str()).subtitle("output")
+    } else {
+        Panel::new(format!("etcd's log on {}", node.plan.name))
+    };
+    let mut writer = panel.active(is_overlay).fill(theme, &mut writer, 0);
+    let (available, cells) = (writer.rows_left(), writer.width());
+    // The pane shows only the end of the log, so it need not wrap the rest.
+    let (skip, scrolled) =
+        if is_overlay { (0, cx.scroll_offset) } else { (log.len().saturating_sub(available), 0) };
+    let lines: Vec<_> =
+        log.iter().skip(skip).flat_map(|line| text::wrap_code(line, cells)).collect();
+    let from = lines.len().saturating_sub(available + scrolled);
+    writer.lines(lines.into_iter().skip(from).take(available));
+}

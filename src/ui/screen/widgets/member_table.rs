@@ -1,0 +1,182 @@
+//! etcdctl's member list, or the same facts in 80 columns if it does not fit.
+
+pub(crate) mod live;
+
+use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use crate::{
+    event::{
+        RunState,
+        observation::KnownMember,
+        table::{member_table, predicted},
+    },
+    ui::screen::{Context, Overlay},
+};
+
+/// Returns the first responder's member list, or the planned one if no member has responded. The
+/// flag is set if that etcd version supports learners.
+pub(crate) fn members(run: &RunState) -> (Vec<KnownMember>, bool) {
+    let responder = run.nodes.iter().find_map(|n| n.member.as_ref());
+    if let Some(member) = responder {
+        return (member.knows.clone(), member.version.knows_learners());
+    }
+    let plans = run.nodes.iter().map(|n| &n.plan);
+    let planned: Vec<_> = plans.map(|p| (p.name.clone(), p.address, p.id)).collect();
+    (predicted(&planned), true)
+}
+
+/// The latest member list that etcd has reported, or else [`members`].
+pub(crate) fn latest(cx: &Context) -> (Vec<KnownMember>, bool) {
+    let (verified, has_learners) = members(&cx.run);
+    let listed: Vec<_> =
+        cx.cluster().members.into_iter().filter_map(|member| member.entry).collect();
+    (if listed.is_empty() { verified } else { listed }, has_learners)
+}
+
+/// The table with etcdctl's columns, or the narrow one if that is wider than `columns`.
+#[must_use]
+pub fn lines(run: &RunState, columns: usize) -> Vec<String> {
+    format(members(run), columns)
+}
+
+fn format((mut members, has_learners): (Vec<KnownMember>, bool), columns: usize) -> Vec<String> {
+    let full: Vec<_> = member_table(&members, has_learners).lines().map(str::to_owned).collect();
+    if full.iter().all(|line| text::width(line) <= columns) {
+        return full;
+    }
+    members.sort_by_key(|member| member.id);
+    compact_lines(&members, has_learners, columns)
+}
+
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let panel = Panel::new("Member table").subtitle("etcdctl member list");
+    let is_overlay = cx.overlay == Some(Overlay::Table);
+    let mut writer = panel.active(is_overlay).fill(theme, &mut writer, 0);
+    let skip = if is_overlay { cx.scroll_offset } else { 0 };
+    for line in format(latest(cx), writer.width()).into_iter().skip(skip) {
+        writer.line(line);
+    }
+    writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { "t" }));
+}
+
+const ID_WIDTH: usize = 18;
+const LEARNER: &str = "LEARNER";
+
+/// Formats the table to fit `width`. The client URLs are usually at the peer URLs' addresses, which a
+/// last line says. Otherwise, or if a row is too long, every member takes several rows.
+fn compact_lines(members: &[KnownMember], has_learners: bool, width: usize) -> Vec<String> {
+    let status =
+        |member: &KnownMember| if member.name.is_empty() { "unstarted" } else { "started" };
+    let widest = |measure: &dyn Fn(&KnownMember) -> usize| {
+        members.iter().map(measure).max().unwrap_or_default() + 2
+    };
+    let title = if has_learners { LEARNER } else { "" };
+    let (status_width, longest) =
+        (widest(&|m| status(m).len()), widest(&|m| text::width(&m.name).max(4)));
+    let for_name = width.saturating_sub(ID_WIDTH + status_width + title.len());
+    let peers_width = widest(&|member| text::width(&member.peer_urls.join(",")));
+    let note = client_note(members).filter(|_| longest + peers_width <= for_name);
+    let name_width = longest.min(for_name).saturating_sub(2);
+    let peers_width = if note.is_some() { peers_width } else { 0 };
+    let line = |[id, status, name, peers, learner]: [&str; 5]| {
+        let name = text::pad_to_width(&text::fit_end(name, name_width), name_width + 2);
+        let peers = text::pad_to_width(peers, peers_width);
+        format!("{id:<ID_WIDTH$}{status:<status_width$}{name}{peers}{learner}")
+            .trim_end()
+            .to_owned()
+    };
+    let mut lines = vec![line(["ID", "STATUS", "NAME", "PEER ADDRS", title])];
+    for member in members {
+        let (id, peers) = (member.id.to_string(), member.peer_urls.join(","));
+        let learner = if has_learners { member.learner.to_string() } else { String::new() };
+        lines.push(line([&id, status(member), &member.name, &peers, &learner]));
+        if note.is_none() {
+            let is_whole = text::width(&member.name) <= name_width;
+            let details = [
+                ("name  ", member.name.clone()),
+                ("peer  ", peers),
+                ("client", member.client_urls.join(",")),
+            ];
+            for (label, text) in details.into_iter().skip(usize::from(is_whole)) {
+                lines.extend(text::wrap_code(&format!("  {label} {text}"), width));
+            }
+        }
+    }
+    lines.extend(note);
+    lines
+}
+
+/// Says where clients connect, if that is one port at each started member's peer address.
+fn client_note(members: &[KnownMember]) -> Option<String> {
+    let port = |member: &KnownMember| {
+        let ([peer], [client]) = (member.peer_urls.as_slice(), member.client_urls.as_slice())
+        else {
+            return None;
+        };
+        let ((host, _), (client_host, port)) = (peer.rsplit_once(':')?, client.rsplit_once(':')?);
+        (host == client_host).then(|| port.to_owned())
+    };
+    let mut ports = members.iter().filter(|member| !member.client_urls.is_empty()).map(port);
+    let first = ports.next()??;
+    let is_shared = ports.all(|port| port.as_ref() == Some(&first));
+    is_shared.then(|| format!("clients: the same addresses, port {first}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn member(id: &str, name: &str, peer: &str, client: &str) -> KnownMember {
+        KnownMember {
+            id: id.parse().unwrap(),
+            name: name.to_owned(),
+            peer_urls: vec![format!("https://{peer}:2380")],
+            client_urls: vec![format!("https://{client}:2379")],
+            learner: false,
+        }
+    }
+
+    #[test]
+    fn every_column_fits_in_80_cells() {
+        let five = member("3085a2e022f4d9b4", "icc-etcd-5", "198.18.30.36", "198.18.30.36");
+        let two = member("503dc7b516e412ac", "icc-etcd-2", "198.18.30.33", "198.18.30.33");
+        insta::assert_snapshot!(compact_lines(&[five, two], true, 80).join("\n"), @r"
+        ID                STATUS   NAME        PEER ADDRS                 LEARNER
+        3085a2e022f4d9b4  started  icc-etcd-5  https://198.18.30.36:2380  false
+        503dc7b516e412ac  started  icc-etcd-2  https://198.18.30.33:2380  false
+        clients: the same addresses, port 2379
+        ");
+    }
+
+    #[test]
+    fn a_member_takes_more_rows_if_it_does_not_fit_in_one() {
+        let peer = "[2001:db8:1234:5678:9abc:def0:1234:5678]";
+        let long = member("3085a2e022f4d9b4", "icc-etcd-5", peer, peer);
+        insta::assert_snapshot!(compact_lines(&[long], true, 80).join("\n"), @r"
+        ID                STATUS   NAME        LEARNER
+        3085a2e022f4d9b4  started  icc-etcd-5  false
+          peer   https://[2001:db8:1234:5678:9abc:def0:1234:5678]:2380
+          client https://[2001:db8:1234:5678:9abc:def0:1234:5678]:2379
+        ");
+        let two_addresses = member("503dc7b516e412ac", "icc-etcd-2", "198.18.30.33", "10.0.0.2");
+        insta::assert_snapshot!(compact_lines(&[two_addresses], false, 80).join("\n"), @r"
+        ID                STATUS   NAME
+        503dc7b516e412ac  started  icc-etcd-2
+          peer   https://198.18.30.33:2380
+          client https://10.0.0.2:2379
+        ");
+    }
+
+    #[test]
+    fn nothing_is_lost_at_any_width() {
+        let name = "a-member-with-a-rather-long-name";
+        let long = member("3085a2e022f4d9b4", name, "198.18.30.36", "198.18.30.36");
+        for width in 60..130 {
+            let lines = compact_lines(std::slice::from_ref(&long), true, width);
+            assert!(lines.iter().all(|line| text::width(line) <= width), "{width}: {lines:?}");
+            let all = lines.concat();
+            for part in ["3085a2e022f4d9b4", name, "198.18.30.36:2380", "2379", "false"] {
+                assert!(all.contains(part), "{width}: {part} is missing in {lines:?}");
+            }
+        }
+    }
+}

@@ -1,0 +1,35 @@
+//! The six steps of a setup.
+
+use super::{
+    lesson,
+    numbered_steps::{self, NumberedStep},
+    panel::Panel,
+    row_writer::RowWriter,
+    theme::Theme,
+};
+use crate::{event::Step, logic::script::layout, ui::screen::Context};
+
+pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    steps(cx, theme, &mut Panel::new("How a setup works").fill(theme, &mut writer, 0), 0);
+}
+
+/// Writes the steps. The last `below` rows stay free.
+pub(crate) fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, below: usize) {
+    let etcd = cx.version().map_or_else(|| "etcd".to_owned(), |version| format!("etcd {version}"));
+    let preflight =
+        if cx.run.ready { "done: every machine was checked" } else { "checks every machine first" };
+    let texts = [
+        preflight.to_owned(),
+        "each member can prove who it is".to_owned(),
+        format!("{etcd}, on every machine"),
+        format!("{}, which names all members", layout::ENV_FILE),
+        "all members together".to_owned(),
+        "writes through one member, reads from another".to_owned(),
+    ];
+    let steps = Step::BOOTSTRAP.into_iter().zip(texts).map(|(step, summary)| NumberedStep {
+        title: step.title(),
+        summary,
+        reason: lesson::of(cx, step).purpose,
+    });
+    numbered_steps::draw(&steps.collect::<Vec<_>>(), theme, writer, below);
+}

@@ -1,0 +1,193 @@
+//! Lays out a run in progress: its steps or changes, the selected node, the lesson and the cluster.
+
+use ratatui::{buffer::Buffer, layout::Rect, text::Line};
+
+use super::{
+    activity, change_list, cluster_panel, history,
+    layout::{split_bottom, split_right, split_top},
+    lesson, member_table,
+    panel::{FRAME_ROWS, Panel},
+    prose, quorum,
+    row_writer::RowWriter,
+    script, step_panels,
+    theme::Theme,
+};
+use crate::{
+    event::Step,
+    logic::{
+        run_view::cluster::{ClusterHealth, ClusterState},
+        training::lesson::Block,
+    },
+    ui::screen::Context,
+};
+
+/// From this height on, in rows, the whole lesson and the commands get panels too.
+const MIN_TALL_HEIGHT: u16 = 28;
+/// The height of a lesson's first sentences in their panel, in rows.
+const SHORT_LESSON_ROWS: u16 = 5;
+/// The least that the selected node's panel gets, in rows.
+const MIN_ACTIVITY_ROWS: u16 = 5;
+/// From this width on, in columns, the lesson is beside the selected node.
+const MIN_WIDTH_FOR_TWO_PANELS: u16 = 112;
+/// The steps of a change have no lessons of their own, except for the member list.
+const ROLLING_CHANGE: [Block<'static>; 3] = [
+    Block::Text("Members change one at a time. Each stops only while the others can spare it."),
+    Block::Text(
+        "Before each step, quorate surveys the nodes again. A restarted member has to serve before \
+         the next one stops, and the leader is last.",
+    ),
+    Block::Text("If the run is interrupted, `quorate up` continues it."),
+];
+
+/// The width of the right column, with the picture.
+pub(crate) fn side_width(width: u16) -> u16 {
+    (width * 7 / 20).clamp(24, 66)
+}
+
+pub(crate) fn is_tall(area: Rect) -> bool {
+    area.height >= MIN_TALL_HEIGHT
+}
+
+/// The setup's four panels, with the details below them. `step` is the step to explain.
+pub(crate) fn draw_setup(
+    cx: &Context,
+    theme: &Theme,
+    step: Step,
+    focus: Option<Step>,
+    area: Rect,
+    buf: &mut Buffer,
+) {
+    let rows = step_panels::rows(cx).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
+    let (panels, rest) = split_top(area, rows);
+    step_panels::draw(cx, theme, focus, panels, buf);
+    let (main, side) = split_right(rest, side_width(area.width));
+    if is_tall(area) {
+        return draw_details(cx, theme, step, (main, side), buf);
+    }
+    let has_room = main.height >= MIN_ACTIVITY_ROWS + SHORT_LESSON_ROWS;
+    let (node, why) = split_bottom(main, if has_room { SHORT_LESSON_ROWS } else { 0 });
+    activity::draw(cx, theme, node, buf);
+    draw_short_lesson(cx, theme, step, why, buf);
+    cluster_panel::draw(cx, theme, side, buf);
+}
+
+/// The numbered changes to an existing cluster, beside its picture.
+pub(crate) fn draw_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let (headline, area) = split_top(area, 1);
+    RowWriter::new(headline, buf).put(1, describe_cluster(&cx.cluster(), theme));
+    if is_tall(area) {
+        return draw_tall_changes(cx, theme, step, area, buf);
+    }
+    let (main, side) = split_right(area, side_width(area.width));
+    let wanted = change_list::rows(cx, theme, main.width);
+    let rows = wanted.clamp(11, 13).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
+    let ((list, node), (picture, why)) = (split_top(main, rows), split_top(side, rows));
+    change_list::draw(cx, theme, list, buf);
+    cluster_panel::draw(cx, theme, picture, buf);
+    activity::draw(cx, theme, node, buf);
+    draw_short_lesson(cx, theme, step, why, buf);
+}
+
+/// The changes and their reason beside the picture, the member table, and the selected node.
+fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let (side, table_rows) = (side_width(area.width), member_table::live::height(cx));
+    let list_rows = change_list::rows(cx, theme, area.width - side);
+    let top_rows = (list_rows + SHORT_LESSON_ROWS).max(cluster_panel::rows(side));
+    let max_rows = area.height.saturating_sub(table_rows + MIN_ACTIVITY_ROWS + 3);
+    let (top, rest) = split_top(area, top_rows.min(max_rows));
+    let (main, picture) = split_right(top, side);
+    let has_lesson = main.height >= list_rows + SHORT_LESSON_ROWS;
+    let (list, why) = split_top(main, if has_lesson { list_rows } else { main.height });
+    change_list::draw(cx, theme, list, buf);
+    if why.height > SHORT_LESSON_ROWS + 2 {
+        draw_lesson(cx, theme, step, why, buf);
+    } else {
+        draw_short_lesson(cx, theme, step, why, buf);
+    }
+    cluster_panel::draw(cx, theme, picture, buf);
+    let (table, rest) = split_top(rest, table_rows);
+    member_table::live::draw(cx, theme, None, table, buf);
+    let (node, changes) = split_right(rest, side);
+    history::draw(cx, theme, changes, buf);
+    let task = cx.selected().and_then(|node| activity::current_task(cx, node));
+    let task = task.filter(|_| node.width >= MIN_WIDTH_FOR_TWO_PANELS);
+    let (tasks, commands) = split_right(node, if task.is_some() { node.width / 2 } else { 0 });
+    activity::draw(cx, theme, tasks, buf);
+    if let Some(task) = task {
+        script::draw_task(task, theme, commands, buf);
+    }
+}
+
+/// How many members are up during a change, and what that means for clients.
+pub(crate) fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
+    let count = format!("{} of {} members up.", cluster.up(), cluster.voters().count());
+    let meaning = quorum::meaning(cluster);
+    match cluster.health {
+        ClusterHealth::Unknown => theme.headline(theme.running(), "Checking the members.", ""),
+        ClusterHealth::Healthy => theme.headline(theme.ok(), &count, "There is a quorum."),
+        ClusterHealth::Degraded => theme.headline(theme.warning(), &count, meaning),
+        ClusterHealth::NoQuorum | ClusterHealth::NoWrites => {
+            theme.headline(theme.error(), &count, meaning)
+        }
+        ClusterHealth::NotStarted | ClusterHealth::Forming => {
+            theme.headline(theme.running(), &count, meaning)
+        }
+    }
+}
+
+/// The panels of a tall window. A wide one also shows what the other nodes are doing.
+fn draw_details(
+    cx: &Context,
+    theme: &Theme,
+    step: Step,
+    (main, side): (Rect, Rect),
+    buf: &mut Buffer,
+) {
+    let (picture, below) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
+    cluster_panel::draw(cx, theme, picture, buf);
+    let (node, why) = if main.width >= MIN_WIDTH_FOR_TWO_PANELS {
+        activity::draw_all(cx, theme, below, buf);
+        split_right(main, main.width / 2)
+    } else {
+        (main, below)
+    };
+    let task = cx.selected().and_then(|node| activity::current_task(cx, node));
+    let rows = task.map_or(0, |task| script::rows(task, node.width).min(node.height * 2 / 5));
+    let (tasks, commands) = split_bottom(node, rows);
+    activity::draw(cx, theme, tasks, buf);
+    if let Some(task) = task {
+        script::draw_task(task, theme, commands, buf);
+    }
+    draw_lesson(cx, theme, step, why, buf);
+}
+
+fn draw_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let mut writer = Panel::new("Why").draw(theme, area, buf);
+    if is_rolling(cx, step) {
+        prose::write(&mut writer, theme, &ROLLING_CHANGE, &mut 0);
+        writer.blank();
+        prose::write(&mut writer, theme, &lesson::of(cx, Step::Members).background, &mut 0);
+    } else {
+        lesson::sections(&lesson::current(cx, step), theme, &mut writer, true, 0);
+    }
+    writer.overflow_hint(theme.more("w"));
+}
+
+fn draw_short_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
+    let purpose = if is_rolling(cx, step) {
+        ROLLING_CHANGE.into()
+    } else {
+        lesson::current(cx, step).purpose
+    };
+    let rows = usize::from(area.height.saturating_sub(FRAME_ROWS));
+    let mut writer = Panel::new("Why").summary(theme.key_hint("w: more")).draw(theme, area, buf);
+    for line in lesson::first_sentences(&purpose, theme, writer.width(), rows) {
+        writer.line(line);
+    }
+}
+
+fn is_rolling(cx: &Context, step: Step) -> bool {
+    !cx.run.changes.is_empty()
+        && !lesson::is_rebuild(cx)
+        && !matches!(step, Step::Members | Step::Verify)
+}

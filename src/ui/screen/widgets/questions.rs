@@ -1,0 +1,20 @@
+//! Draws a page's questions.
+
+use ratatui::text::Line;
+
+use super::{field, row_writer::RowWriter, text, theme::Theme};
+use crate::ui::screen::input::questions::Questions;
+
+const LABEL_WIDTH: usize = 15;
+
+pub(crate) fn draw(questions: &Questions, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let form = &questions.form;
+    let cells = writer.width().saturating_sub(LABEL_WIDTH + 2);
+    for (index, question) in form.fields.iter().enumerate() {
+        let (pointer, _) = theme.pointer(index == form.focus);
+        let mut line =
+            Line::from(vec![pointer, theme.muted(text::pad_to_width(question.label, LABEL_WIDTH))]);
+        line.extend(field::spans(form, index, cells, theme));
+        writer.line(line);
+    }
+}

@@ -1,0 +1,76 @@
+//! The script overlay (`x`): the exact commands for the selected node.
+
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    text::{Line, Span},
+};
+
+use super::{
+    header::cells,
+    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
+    prose,
+    row_writer::RowWriter,
+    text,
+    theme::Theme,
+};
+use crate::{
+    event::state::TaskState,
+    ui::screen::{Model, PageId},
+};
+
+/// The tasks of the selected node, in order: the check, and the commands that run if it fails.
+pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
+    let Some(node) = model.selected() else { return };
+    let panel = Panel::new(node.plan.name.as_str()).subtitle("commands").active(true);
+    let mut writer = panel.fill(theme, &mut writer, 0);
+    let mut skip = model.scroll_offset;
+    let available = writer.width().saturating_sub(4);
+    // Step by step, only the commands of the current step matter.
+    let step = match model.page {
+        PageId::ByHand => model.pages.by_hand.step,
+        PageId::Guided => model.pages.guided.commands_step(model),
+        _ => None,
+    };
+    let is_shown = |task: &&TaskState| {
+        step.is_none_or(|step| model.run.is_planned(&node.plan.name, step, task))
+    };
+    for task in node.tasks.iter().filter(is_shown) {
+        let title = format!("{}  {}", task.plan.id, task.plan.title);
+        prose::line(&mut writer, Line::from(Span::styled(title, theme.strong)), &mut skip);
+        for (label, script) in
+            [("check", &task.plan.holds), ("if it fails, run", &task.plan.change)]
+        {
+            prose::line(&mut writer, theme.muted(format!("  {label}")).into(), &mut skip);
+            for line in script.lines().flat_map(|line| text::wrap_code(line, available)) {
+                prose::line(&mut writer, Line::raw(format!("    {line}")), &mut skip);
+            }
+        }
+        for message in task.says.iter().filter(|_| !task.holds) {
+            let line = Line::from(vec!["  ".into(), theme.warning(), format!(" {message}").into()]);
+            prose::line(&mut writer, line, &mut skip);
+        }
+    }
+    if !node.tasks.iter().any(|task| is_shown(&task)) {
+        writer.line("No commands yet.");
+    }
+    writer.overflow_hint(theme.more("PgDn"));
+}
+
+/// The height at which a panel of this width shows the whole script of `task`.
+pub(crate) fn rows(task: &TaskState, width: u16) -> u16 {
+    let width = usize::from(width.saturating_sub(FRAME_COLUMNS));
+    let lines = task.plan.change.lines().map(|line| text::wrap_code(line, width).len());
+    cells(lines.sum()).saturating_add(FRAME_ROWS)
+}
+
+/// The script that changes the node in `task`.
+pub(crate) fn draw_task(task: &TaskState, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let mut writer =
+        Panel::new("Commands").subtitle(task.plan.id.to_string()).draw(theme, area, buf);
+    let style = if task.running { theme.plain } else { theme.dim };
+    let (width, rows) = (writer.width(), writer.rows_left());
+    let lines = task.plan.change.lines().flat_map(|line| text::wrap_code(line, width));
+    lines.take(rows + 1).for_each(|line| writer.line(Span::styled(line, style)));
+    writer.overflow_hint(theme.more("x"));
+}

@@ -1,0 +1,105 @@
+//! The sidebar: why a step is done, or what to do next. If there is no room for it, `w` shows it
+//! over the page.
+
+use ratatui::{buffer::Buffer, layout::Rect};
+
+use super::{
+    cluster_panel, facts,
+    header::cells,
+    help,
+    layout::split_top,
+    panel::{FRAME_ROWS, Panel},
+    row_writer::RowWriter,
+    sketch, text,
+    theme::Theme,
+};
+use crate::{
+    cluster::quorum,
+    ui::screen::{Model, Overlay},
+};
+
+/// The least that is worth a second panel below the sidebar, in rows.
+const MIN_SPARE_ROWS: u16 = 9;
+const MAX_PICTURE_ROWS: u16 = 23;
+
+fn title(model: &Model) -> String {
+    match model.lesson().filter(|_| model.overlay == Some(Overlay::Why)) {
+        Some(step) => step.title().to_owned(),
+        None => model.current_page().sidebar_title(model),
+    }
+}
+
+/// Draws the sidebar. The rows that it does not need show the cluster and the glossary.
+pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let rows = Panel::measure(&mut RowWriter::new(area, buf), |writer| {
+        model.current_page().draw_sidebar(model, theme, writer, 0);
+    });
+    let (text, spare) = split_top(area, cells(rows).saturating_add(FRAME_ROWS));
+    if spare.height < MIN_SPARE_ROWS || model.overlay == Some(Overlay::Why) {
+        return draw(model, theme, RowWriter::new(area, buf));
+    }
+    draw(model, theme, RowWriter::new(text, buf));
+    let (has_picture, has_run) =
+        (model.current_page().wants_picture(), !model.run.nodes.is_empty());
+    let wanted = spare.height.saturating_sub(help::glossary_rows(theme, area.width));
+    let rows = match (has_picture, has_run) {
+        (false, true) if model.succeeded() => facts::PANEL_ROWS,
+        (false, _) => 0,
+        (true, _) => wanted.clamp(cluster_panel::rows(area.width).min(13), MAX_PICTURE_ROWS),
+    };
+    let is_alone = rows > 0 && spare.height < rows + MIN_SPARE_ROWS;
+    let (top, glossary) = split_top(spare, if is_alone { spare.height } else { rows });
+    match (has_picture, has_run) {
+        (false, _) => facts::draw_panel(model, theme, top, buf),
+        (true, true) => cluster_panel::draw(model, theme, top, buf),
+        (true, false) => sketch::draw(model, theme, top, buf),
+    }
+    help::draw_glossary(theme, &mut RowWriter::new(glossary, buf));
+}
+
+pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
+    let is_overlay = model.overlay == Some(Overlay::Why);
+    let mut writer = Panel::new(title(model)).active(is_overlay).fill(theme, &mut writer, 0);
+    let skip = if is_overlay { model.scroll_offset } else { 0 };
+    model.current_page().draw_sidebar(model, theme, &mut writer, skip);
+    writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { "w" }));
+}
+
+/// Writes paragraphs, skipping the first `skip`.
+pub(crate) fn paragraphs(writer: &mut RowWriter<'_>, lines: &[String], skip: usize) {
+    lines.iter().skip(skip).for_each(|line| paragraph(writer, line));
+}
+
+/// Writes a wrapped paragraph. An indented line is treated as code.
+fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
+    if line.is_empty() {
+        writer.blank();
+    } else if line.starts_with("  ") {
+        for line in text::wrap_code(line, writer.width()) {
+            writer.line(line);
+        }
+    } else {
+        writer.paragraph(line);
+    }
+}
+
+/// Sidebar text on why a cluster has an odd number of members.
+pub(crate) fn quorum_help() -> Vec<String> {
+    let mut lines: Vec<String> = vec![
+        "etcd stores everything a Kubernetes cluster knows. A write succeeds once more than half of \
+         the members have it on disk. That majority is the quorum: 3 of 5."
+            .to_owned(),
+        String::new(),
+        "  members   needed   can fail".to_owned(),
+    ];
+    for n in [1, 3, 4, 5, 7] {
+        lines.push(format!("  {n:^7}   {:^6}   {:^8}", quorum(n), n - quorum(n)));
+    }
+    lines.push(String::new());
+    lines.push(
+        "Four members can lose only one, the same as three. The fourth just adds a machine that can \
+         break."
+            .to_owned(),
+    );
+    lines
+}

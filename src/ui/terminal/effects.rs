@@ -1,0 +1,138 @@
+//! Performs the effects of every screen: a run, the wizard, a replay or a single page.
+
+use std::{
+    io,
+    ops::ControlFlow,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+        mpsc::{Sender, SyncSender},
+    },
+};
+
+use ratatui::{Terminal, backend::Backend};
+
+use super::{Services, by_hand::OpenShell, guard, jobs, prompter::PendingPrompts, replay};
+use crate::{
+    cluster::MemberName,
+    runtime::ssh::Cancel,
+    ui::screen::{Effect, Exit, Job, Msg, ReplaySource, RunCommand},
+};
+
+/// Everything that effects act on. An effect does nothing on a screen that lacks its target.
+#[derive(Default)]
+pub(super) struct EffectRunner {
+    pub(super) services: Option<Arc<dyn Services>>,
+    /// The run's commands.
+    pub(super) commands: Option<Sender<RunCommand>>,
+    pub(super) pending: PendingPrompts,
+    /// Whether the screen accepts prompts; only the wizard's prompter checks this.
+    pub(super) prompts_enabled: Arc<AtomicBool>,
+    /// Takes the positions for the replay's thread.
+    pub(super) seek_tx: Option<Sender<u64>>,
+    pub(super) shell: Option<OpenShell>,
+    /// Cancels the logins that have started so far.
+    pub(super) cancel: Cancel,
+}
+
+impl EffectRunner {
+    /// Breaks if the effect closes the screen.
+    #[deny(clippy::wildcard_enum_match_arm)]
+    pub(super) fn perform(
+        &mut self,
+        effect: Effect,
+        screen: &mut Terminal<impl Backend<Error = io::Error>>,
+        messages: &SyncSender<Msg>,
+    ) -> io::Result<ControlFlow<Exit>> {
+        match effect {
+            // `update` opens pages itself.
+            Effect::Open(_) => {}
+            Effect::Send(command) => self.send(command),
+            Effect::Reply { id, reply } => self.pending.answer(id, reply),
+            Effect::AcceptPrompts(enabled) => self.accept_prompts(enabled),
+            Effect::CancelLogins => self.cancel_logins(),
+            Effect::Job(job) => self.start_job(job, messages),
+            Effect::OpenShell { node, rows, columns } => {
+                self.open_shell(&node, (rows, columns), messages);
+            }
+            Effect::ResizeShell { rows, columns } => {
+                if let Some(shell) = &self.shell {
+                    shell.resize(rows, columns);
+                }
+            }
+            Effect::ShellInput(bytes) => {
+                if let Some(shell) = &self.shell {
+                    shell.send_keys(bytes);
+                }
+            }
+            Effect::CloseShell => self.shell = None,
+            Effect::OpenReplay(source) => self.open_replay(source, messages),
+            Effect::Seek { to_ms } => {
+                if let Some(seek_tx) = &self.seek_tx {
+                    // The send fails once the replay is closed.
+                    let _ = seek_tx.send(to_ms);
+                }
+            }
+            Effect::Suspend => {
+                guard::suspend()?;
+                screen.clear()?;
+            }
+            Effect::Redraw => {
+                guard::reacquire_if_lost()?;
+                screen.clear()?;
+            }
+            Effect::Exit(exit) => return Ok(ControlFlow::Break(exit)),
+        }
+        Ok(ControlFlow::Continue(()))
+    }
+
+    fn send(&self, command: RunCommand) {
+        if let Some(commands) = &self.commands {
+            // The send fails once the run has ended, which is harmless.
+            drop(commands.send(command));
+        }
+    }
+
+    pub(super) fn accept_prompts(&self, enabled: bool) {
+        self.prompts_enabled.store(enabled, Ordering::SeqCst);
+        if !enabled {
+            self.pending.drop_all();
+        }
+    }
+
+    /// Logins are not joined; they notice the cancellation at their next step.
+    pub(super) fn cancel_logins(&mut self) {
+        std::mem::take(&mut self.cancel).cancel();
+    }
+
+    pub(super) fn start_job(&self, job: Job, messages: &SyncSender<Msg>) {
+        let Some(services) = self.services.clone() else { return };
+        let (name, cancel) = (jobs::thread_name(&job), self.cancel.clone());
+        let started = jobs::spawn(name.clone(), messages, move |progress| {
+            services.run(job, &cancel, progress)
+        });
+        if let Err(error) = started {
+            tracing::error!("failed to start the thread {name}: {error}");
+        }
+    }
+
+    fn open_shell(&mut self, node: &MemberName, size: (u16, u16), messages: &SyncSender<Msg>) {
+        // Only one shell can be open at a time.
+        self.shell = None;
+        let Some(opener) = self.services.as_deref().and_then(Services::shell_opener) else {
+            return;
+        };
+        match OpenShell::start(opener, node, size, messages) {
+            Ok(shell) => self.shell = Some(shell),
+            Err(error) => tracing::error!("failed to open a shell on {node}: {error}"),
+        }
+    }
+
+    fn open_replay(&mut self, source: ReplaySource, messages: &SyncSender<Msg>) {
+        let Some(services) = self.services.clone() else { return };
+        match replay::spawn_embedded(move || services.open_log(source), messages.clone()) {
+            Ok(seek_tx) => self.seek_tx = Some(seek_tx),
+            Err(error) => tracing::error!("failed to show a run again: {error}"),
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! The wizard's trial login to a node.
+
+use std::{
+    net::{IpAddr, ToSocketAddrs},
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::Arc,
+    time::Instant,
+};
+
+use crate::{
+    cluster::{Address, Member},
+    runtime::{
+        engine::{ConnectFailure, Connection, Connector, observe},
+        ssh::{Cancel, ssh_config::Settings},
+    },
+    ui::screen::{
+        JobProgress, JobResult, LoginRequest,
+        answers::nodes::{LoginResult, LoginStage, SshRoute},
+    },
+};
+
+/// Tries to log in to a node. Returns `None` if it has no address yet, or on cancellation.
+pub fn try_login(
+    connector: &dyn Connector,
+    request: &LoginRequest,
+    cancel: &Cancel,
+    progress: &mut dyn FnMut(JobProgress),
+) -> Option<JobResult> {
+    // A panic fails only this login, not the whole wizard.
+    let login =
+        catch_unwind(AssertUnwindSafe(|| log_in_and_survey(connector, request, cancel, progress)));
+    let (address, login) = login.unwrap_or_else(|_| {
+        let reason = "internal error; please report it".to_owned();
+        request
+            .address
+            .map(|address| (address, LoginResult::Failed { stage: LoginStage::Connect, reason }))
+    })?;
+    Some(JobResult::LoginFinished { address, login })
+}
+
+/// Finds the address, logs in, surveys the node and logs out; changes nothing.
+fn log_in_and_survey(
+    connector: &dyn Connector,
+    request: &LoginRequest,
+    cancel: &Cancel,
+    progress: &mut dyn FnMut(JobProgress),
+) -> Option<(Address, LoginResult)> {
+    let route = resolve_route(&request.alias);
+    let address = request.address.or(route.address);
+    let ssh_host = route.host.clone();
+    progress(JobProgress::RouteResolved { name: request.name.clone(), route });
+    let address = address?;
+    let member = Member {
+        name: request.name.clone(),
+        address,
+        login: request.cluster.login.clone(),
+        ssh_host,
+    };
+    let started_at = Instant::now();
+    let login = match connector.connect(&member, cancel) {
+        Ok(mut connection) => {
+            let took_ms = u64::try_from(started_at.elapsed().as_millis()).ok();
+            let survey = observe::survey(
+                connection.host.as_mut(),
+                &request.cluster,
+                &member,
+                &Arc::default(),
+            );
+            let facts = survey.ok().and_then(Result::ok).map(Box::new);
+            let Connection { user, auth_method, root_method: root, .. } = connection;
+            LoginResult::LoggedIn { user, auth_method, root, took_ms, facts }
+        }
+        Err(failure) => {
+            LoginResult::Failed { stage: failed_login_stage(&failure), reason: failure.reason }
+        }
+    };
+    (!cancel.is_cancelled()).then_some((address, login))
+}
+
+fn failed_login_stage(failure: &ConnectFailure) -> LoginStage {
+    match failure.finding.id() {
+        "host-key-unknown" => LoginStage::NewKey,
+        "host-key-changed" | "host-key-revoked" | "known-hosts" => LoginStage::ChangedKey,
+        "login-refused" => LoginStage::Login,
+        "no-root" => LoginStage::Root,
+        _ => LoginStage::Connect,
+    }
+}
+
+/// Looks the name up in ssh's configuration, then with this computer's resolver.
+fn resolve_route(alias: &str) -> SshRoute {
+    let config = Settings::for_alias(alias).ok().flatten();
+    let host = config.as_ref().map(|_| alias.to_owned());
+    let via = config.as_ref().map(|settings| settings.jump.clone()).unwrap_or_default();
+    let target = config.map_or_else(|| alias.to_owned(), |settings| settings.host);
+    // Names are only for logging in; peers need an address.
+    let resolved = target.parse::<IpAddr>().ok().or_else(|| {
+        let all = (target.as_str(), 22).to_socket_addrs().ok()?;
+        // Loopback addresses are useless to other nodes.
+        all.map(|address| address.ip()).find(|ip| !ip.is_loopback())
+    });
+    let address = resolved.and_then(|ip| ip.to_string().parse().ok());
+    SshRoute { host, address, via, target: Some(target) }
+}

@@ -1,0 +1,51 @@
+//! Runs the wizard: collects answers, tests nodes while the user types, and ends with a choice.
+
+use std::{
+    io,
+    sync::{Arc, atomic::AtomicBool, mpsc::Receiver},
+};
+
+use super::{
+    Question, Services, Session, effects::EffectRunner, prompter, services::set_capabilities,
+};
+use crate::ui::screen::{Exit, Job, Model, view};
+
+/// The wizard's connection to its services, and to their prompts.
+pub struct WizardLink {
+    /// The receiver returned by [`super::prompter()`].
+    pub questions: Receiver<Question>,
+    /// Whether the screen accepts questions; if not, they stay unanswered.
+    pub prompts_enabled: Arc<AtomicBool>,
+    pub services: Arc<dyn Services>,
+}
+
+/// Shows the wizard, beginning with the model's page; returns the model with the answers and the
+/// choice.
+///
+/// # Errors
+/// If the terminal cannot be set up or written to.
+pub fn wizard(
+    session: &mut Session,
+    mut model: Model,
+    link: WizardLink,
+) -> io::Result<(Exit, Model)> {
+    let WizardLink { questions, prompts_enabled, services } = link;
+    // The services can add entries to the menu, whose selection is an index.
+    let selected = model.pages.welcome.selected(&model.cx);
+    set_capabilities(&mut model.capabilities, Some(services.as_ref()));
+    if let Some(item) = selected {
+        model.pages.welcome.select(&model.cx, &item);
+    }
+    model.etcd.propose_token(Some(jiff::Zoned::now().year()));
+    let scan = Job::Scan { check_host: model.pages.welcome.checks.is_empty() };
+    let mut effects =
+        EffectRunner { services: Some(services), prompts_enabled, ..EffectRunner::default() };
+    let exit = session.show(&mut model, view, &mut effects, |effects, messages| {
+        prompter::forward(questions, effects.pending.clone(), messages.clone())?;
+        effects.start_job(scan, messages);
+        Ok(())
+    });
+    effects.cancel_logins();
+    effects.accept_prompts(false);
+    Ok((exit?, model))
+}
