@@ -3,13 +3,13 @@
 //! The planner changes one member at a time, and keeps the cluster serving. Here all members stop,
 //! and the newest data passes through this computer, so the order of the steps is fixed.
 
-mod node;
+mod switching_node;
 
 use std::{collections::BTreeMap, path::Path};
 
-use self::node::Node;
-pub use self::node::NodeError;
+use self::switching_node::SwitchingNode;
 use crate::{
+    base::parallel::in_parallel,
     cluster::{MemberName, quorum},
     logic::{
         reconcile::tls_switch::NodeStep,
@@ -18,9 +18,8 @@ use crate::{
     runtime::{
         backup::{self, Backup, BackupError, Nodes},
         engine::{
-            Vault,
+            NodeError, Vault,
             node_locks::{LostLock, NodeLocks},
-            observe,
         },
     },
 };
@@ -55,7 +54,7 @@ pub enum Survivor {
 
 pub struct TlsSwitch<'a> {
     access: &'a Nodes,
-    nodes: Vec<Node<'a>>,
+    nodes: Vec<SwitchingNode<'a>>,
     locks: &'a NodeLocks,
     /// An earlier run may have started the new cluster, too.
     may_have_started: bool,
@@ -70,7 +69,9 @@ impl<'a> TlsSwitch<'a> {
         locks: &'a NodeLocks,
     ) -> Self {
         let contexts = NodeContext::all(&access.cluster, vault.node_files(), surveys);
-        let nodes = contexts.map(|context| Node::new(context, vault, &*access.connector)).collect();
+        let nodes = contexts
+            .map(|context| SwitchingNode::new(context, vault, &*access.connector))
+            .collect();
         let may_have_started = surveys.values().any(|node| node.facts.in_tls_switch);
         Self { access, nodes, locks, may_have_started }
     }
@@ -82,7 +83,7 @@ impl<'a> TlsSwitch<'a> {
     pub fn prepare(&mut self, dir: &Path, report: &dyn Fn(Stage)) -> Result<Backup, SwitchError> {
         report(Stage::Prepare);
         self.locks.ensure_held()?;
-        self.each(Node::prepare).into_iter().collect::<Result<(), _>>()?;
+        self.each(SwitchingNode::prepare).into_iter().collect::<Result<(), _>>()?;
         report(Stage::BackUp);
         Ok(backup::take(self.access, dir, &mut |_, _| {})?)
     }
@@ -147,12 +148,12 @@ impl<'a> TlsSwitch<'a> {
 
     fn each<T: Send>(
         &mut self,
-        work: impl Fn(&mut Node<'a>) -> Result<T, NodeError> + Sync,
+        work: impl Fn(&mut SwitchingNode<'a>) -> Result<T, NodeError> + Sync,
     ) -> Vec<Result<T, NodeError>> {
-        let results = observe::in_parallel(&mut self.nodes, work).into_iter().zip(&self.nodes);
-        results
-            .map(|(result, node)| result.unwrap_or_else(|| Err(node.error(&"internal error"))))
-            .collect()
+        let results = in_parallel(&mut self.nodes, work).into_iter().zip(&self.nodes);
+        let panicked =
+            |node: &SwitchingNode<'_>| NodeError::other(&node.member().name, &"internal error");
+        results.map(|(result, node)| result.unwrap_or_else(|_| Err(panicked(node)))).collect()
     }
 }
 

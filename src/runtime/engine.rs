@@ -17,6 +17,7 @@ pub(crate) mod exec;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod job;
 pub mod message;
+pub mod node;
 pub mod node_locks;
 pub mod observe;
 #[warn(clippy::disallowed_methods)] // pure
@@ -41,6 +42,7 @@ pub use self::{
     command::{DrillStep, RunCommand},
     config::RunConfig,
     connector::{ConnectFailure, Connection, Connector},
+    node::{Node, NodeError},
     vault::{Vault, VaultError},
 };
 use self::{coordinator::Coordinator, message::Message};

@@ -23,7 +23,7 @@ mod releases;
 mod settings;
 mod tools;
 
-use std::{fs, net::Ipv4Addr, path::PathBuf, thread};
+use std::{fs, net::Ipv4Addr, panic::resume_unwind, path::PathBuf};
 
 pub use self::{
     check::{Check, MACHINES_LABEL, Verdict, check, check_platform, privileged_commands},
@@ -39,6 +39,7 @@ use self::{
     settings::{resolve_settings, settings, validate},
 };
 use crate::{
+    base::parallel,
     cluster::{EtcdVersion, MemberName, Release, Secret, Token, etcd::Source},
     logic::student::Student,
 };
@@ -170,12 +171,12 @@ pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Runni
     let config = machine_config(&lab_dir, &machines)?;
     network::up(&lab_dir, settings.subnet)?;
     let down: Vec<_> = machines.iter().filter(|m| !m.is_running()).collect();
-    in_parallel(&down, |m| {
+    on_each(&down, |m| {
         m.kill()?;
         m.start(&config)
     })?;
     write_known_hosts(&lab_dir, &machines)?;
-    in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::wait_for_ssh)?;
+    on_each(&machines.iter().collect::<Vec<_>>(), Machine::wait_for_ssh)?;
     Ok(RunningLab {
         cluster_file: lab_dir.file(lab::CLUSTER_FILE),
         machines: config.hosts,
@@ -190,7 +191,7 @@ pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Runni
 pub fn stop(options: &Options) -> Result<(), Error> {
     let (lab_dir, settings) = lock_existing(options)?;
     let machines = machines(&lab_dir, &settings)?;
-    in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::stop)?;
+    on_each(&machines.iter().collect::<Vec<_>>(), Machine::stop)?;
     network::down(&lab_dir)
 }
 
@@ -243,13 +244,13 @@ pub fn recreate_machines(options: &Options, names: &[MemberName]) -> Result<(), 
     let new: Vec<_> = machines.iter().filter(|m| names.contains(&m.name)).collect();
     let config = machine_config(&lab_dir, &machines)?;
     network::up(&lab_dir, settings.subnet)?;
-    in_parallel(&new, |machine| {
+    on_each(&new, |machine| {
         machine.kill()?;
         machine.delete_disk()?;
         machine.start(&config)
     })?;
     write_known_hosts(&lab_dir, &machines)?;
-    in_parallel(&new, Machine::wait_for_ssh)
+    on_each(&new, Machine::wait_for_ssh)
 }
 
 /// Removes all processes, mounts and links, and the directory with its disks, images and keys.
@@ -266,7 +267,7 @@ pub fn delete(options: &Options) -> Result<bool, Error> {
     // The settings file may be missing, so clean up all seven possible machines.
     let all = Settings { machines: 7, ..settings(&lab_dir)? };
     let machines = machines(&lab_dir, &all)?;
-    in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::kill)?;
+    on_each(&machines.iter().collect::<Vec<_>>(), Machine::kill)?;
     network::down(&lab_dir)?;
     if let Some(mount) = mounts::under(lab_dir.dir()).first() {
         return Err(Error::Mounted(mount.point.clone()));
@@ -340,17 +341,12 @@ fn write_known_hosts(lab_dir: &LabDir, machines: &[Machine]) -> Result<(), Error
 }
 
 /// Runs `work` on all machines in parallel. Waits for all of them, then returns the first error.
-fn in_parallel(
+fn on_each(
     machines: &[&Machine],
     work: impl Fn(&Machine) -> Result<(), Error> + Sync,
 ) -> Result<(), Error> {
-    thread::scope(|scope| {
-        let threads: Vec<_> =
-            machines.iter().map(|machine| scope.spawn(|| work(machine))).collect();
-        let results =
-            threads.into_iter().map(|t| t.join().unwrap_or_else(|p| std::panic::resume_unwind(p)));
-        results.collect::<Vec<_>>().into_iter().collect()
-    })
+    let results = parallel::in_parallel(machines, |machine| work(machine));
+    results.into_iter().try_for_each(|result| result.unwrap_or_else(|panic| resume_unwind(panic)))
 }
 
 #[cfg(test)]

@@ -36,10 +36,7 @@ use crate::{
         survey::endpoint::{Endpoint, Port},
     },
     pki::{Bundle, Verdict},
-    runtime::engine::{
-        connector::ssh::SshConnector,
-        status::{LogIn, StatusReader, log_in},
-    },
+    runtime::engine::{connector::ssh::SshConnector, status::StatusReader},
     ui::{plain::lines::Paint, screen::widgets::text::bytes_of},
 };
 
@@ -179,9 +176,13 @@ fn query_status(
     let (ssh, vault) = (plain_connector(global, loaded, false), open_vault(loaded)?);
     let can_log_in = switched_off(loaded).is_empty();
     let reader_with = |ssh: SshConnector| {
-        let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
         let (cluster, vault) = (Arc::clone(&loaded.cluster), Arc::clone(&vault));
-        Arc::new(StatusReader::new(cluster, vault, network(loaded), can_log_in.then_some(log_in)))
+        Arc::new(StatusReader::new(
+            cluster,
+            vault,
+            network(loaded),
+            can_log_in.then(|| Arc::new(ssh) as _),
+        ))
     };
     // A cause is not worth a prompt, or the wait for a machine that is off.
     let (diagnoser, reader) = (reader_with(ssh.non_interactive()), reader_with(ssh));

@@ -17,8 +17,7 @@ use crate::{
     pki::expired_certificate,
     runtime::{
         backup,
-        engine::{Connector, RunCommand, connector::ssh::SshConnector},
-        ssh::{Call, Cancel, Host, ScriptOutput},
+        engine::{Node, RunCommand, connector::ssh::SshConnector},
     },
     ui::screen::live::exercise::{Attempt, ExerciseJob, ExerciseReport},
 };
@@ -30,12 +29,6 @@ pub(super) struct PracticeMachines {
     run: Sender<RunCommand>,
     /// Keeps the cleanup of one exercise from undoing the setup of the next.
     turn: Mutex<()>,
-}
-
-fn run_script(host: &mut dyn Host, script: &Script) -> Result<ScriptOutput, String> {
-    let call = Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
-    let mut outputs = host.run(&[call], &mut |_, _, _| {}).map_err(|error| error.to_string())?;
-    outputs.pop().ok_or_else(|| "the script did not run".to_owned())
 }
 
 impl PracticeMachines {
@@ -59,16 +52,9 @@ impl PracticeMachines {
         }
     }
 
-    fn connect(&self, member: &Member) -> Result<Box<dyn Host>, String> {
-        let connection = self.connector.connect(member, &Cancel::default());
-        Ok(connection.map_err(|failure| failure.reason)?.host)
-    }
-
     fn change(&self, member: &Member, script: &Script) -> Result<(), String> {
-        match run_script(&mut *self.connect(member)?, script)? {
-            output if output.status == 0 => Ok(()),
-            output => Err(output.stderr.lines().last().unwrap_or("the script failed").to_owned()),
-        }
+        let output = Node::connect(&*self.connector, member).and_then(|mut node| node.run(script));
+        output.map(drop).map_err(|error| error.failure.to_string())
     }
 
     fn members<'a>(&'a self, attempt: &'a Attempt) -> impl Iterator<Item = &'a Member> {
@@ -130,9 +116,9 @@ impl PracticeMachines {
     fn check(&self, attempt: &Attempt, node: &MemberName) -> Option<usize> {
         let (cluster, exercise) = (&self.loaded.cluster, attempt.exercise);
         let member = cluster.member(node)?;
-        let mut host = self.connect(member).ok()?;
+        let mut node = Node::connect(&*self.connector, member).ok()?;
         for (index, script) in exercise.checks(cluster, member, attempt.record.steps_passed) {
-            if run_script(&mut *host, &script).ok()?.status != 0 {
+            if node.output(&script).ok()?.status != 0 {
                 return Some(index);
             }
         }

@@ -20,8 +20,8 @@ use crate::{
     runtime::{
         engine::{
             self, RunCommand, Vault,
-            connector::ssh::SshConnector,
-            status::{LogIn, StatusReader, log_in},
+            connector::ssh::{SilentConnector, SshConnector},
+            status::StatusReader,
         },
         history::{connections, run_log_reader::RunLogReader},
         ssh::Cancel,
@@ -56,9 +56,8 @@ impl RunServices {
         let shell_opener =
             ShellOpener { cluster: Arc::clone(&cluster), connector: Arc::clone(&connector) };
         // A status poll never prompts.
-        let ssh = Arc::clone(&connector);
-        let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh.non_interactive(), member));
-        let status = Arc::new(StatusReader::new(cluster, vault, network, Some(log_in)));
+        let ssh = Arc::new(SilentConnector(Arc::clone(&connector)));
+        let status = Arc::new(StatusReader::new(cluster, vault, network, Some(ssh)));
         Self {
             loaded: loaded.clone(),
             connector,

@@ -39,7 +39,7 @@ use crate::{
     runtime::{
         engine::{
             connector::ssh::SshConnector,
-            status::{LogIn, StatusReader, client_test::ClientTest, log_in},
+            status::{StatusReader, client_test::ClientTest},
         },
         history::{connections, last::last_run},
         ssh::https::TlsClient,
@@ -270,12 +270,11 @@ fn prove(
     }
     let tls = TlsClient::new(ca, &pair.cert_pem, &pair.key_pem)
         .wrap_err("failed to load the certificate")?;
-    let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
     let reader = StatusReader::new(
         Arc::clone(&loaded.cluster),
         open_vault(loaded)?,
         network(loaded),
-        Some(log_in),
+        Some(Arc::new(ssh)),
     );
     reader.test_client(&ClientTest { tls, api: client.api(), server_name }).map_err(|failures| {
         let rows: String =

@@ -15,10 +15,7 @@ use crate::{
     cli::error::{refusal_error, usage_error},
     event::words::{count, number},
     runtime::{
-        engine::{
-            connector::ssh::SshConnector,
-            status::{LogIn, StatusReader, log_in},
-        },
+        engine::{connector::ssh::SshConnector, status::StatusReader},
         history::known,
         import::{self, Discovery, Entry, ImportError},
     },
@@ -118,9 +115,12 @@ impl PendingImport {
 fn status_problem(loaded: &LoadedCluster, ssh: &SshConnector) -> Result<Option<String>> {
     let ssh = ssh.with_login(loaded.cluster.login.clone()).non_interactive();
     let network = ssh.network().clone();
-    let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
-    let reader =
-        StatusReader::new(Arc::clone(&loaded.cluster), open_vault(loaded)?, network, Some(log_in));
+    let reader = StatusReader::new(
+        Arc::clone(&loaded.cluster),
+        open_vault(loaded)?,
+        network,
+        Some(Arc::new(ssh)),
+    );
     let members = reader.poll().members;
     let errors: Option<Vec<_>> =
         members.iter().map(|member| member.response.as_ref().err()).collect();

@@ -7,7 +7,11 @@ use std::{
 
 use crate::{
     cluster::{EtcdVersion, MemberName},
-    runtime::ssh::etcd_login::LoginError,
+    logic::survey::response::is_denial,
+    runtime::{
+        engine::node::{Failure, NodeError},
+        ssh::etcd_login::LoginError,
+    },
 };
 
 #[derive(Debug, thiserror::Error)]
@@ -19,8 +23,8 @@ pub enum BackupError {
     Invalid { path: PathBuf, problem: String },
     #[error("{} has {} MB free, but the snapshot needs {} MB; free some space, or use --into", dir.display(), free / 1_000_000, needed.div_ceil(1_000_000))]
     NoSpace { dir: PathBuf, free: u64, needed: u64 },
-    #[error("on {node}: {reason}")]
-    Node { node: MemberName, reason: String },
+    #[error(transparent)]
+    Node(NodeError),
     #[error(
         "etcd's authentication denies the snapshot on {0}; set ETCDCTL_USER and ETCDCTL_PASSWORD \
          to a user with the role root, or grant that role to the common name of the node's certificate"
@@ -40,6 +44,15 @@ impl BackupError {
     }
 
     pub(super) fn node(node: &MemberName, reason: &dyn ToString) -> Self {
-        Self::Node { node: node.clone(), reason: reason.to_string() }
+        Self::Node(NodeError::other(node, reason))
+    }
+}
+
+impl From<NodeError> for BackupError {
+    fn from(error: NodeError) -> Self {
+        match &error.failure {
+            Failure::Script(line) if is_denial(line) => Self::Denied(error.node),
+            _ => Self::Node(error),
+        }
     }
 }

@@ -36,9 +36,9 @@ pub fn status(nodes: &Nodes, dir: &Path) -> BackupStatus {
 
 fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupStatus {
     let now = jiff::Timestamp::now().as_second();
-    let results = nodes.each(|mut node| {
-        let files = node.run(&save::list(&nodes.cluster, &nodes.etcd, node.member, scope))?;
-        Ok((&node.member.name, files, node.run(&schedule::read_state())?))
+    let results = nodes.each(|member, mut node| {
+        let files = node.run(&save::list(&nodes.cluster, &nodes.etcd, member, scope))?;
+        Ok((&member.name, files, node.run(&schedule::read_state())?))
     });
     for result in results {
         match result {
@@ -55,7 +55,9 @@ fn with_nodes(mut status: BackupStatus, nodes: &Nodes, scope: Scope) -> BackupSt
                 status.warnings.extend(warning.or_else(|| backups.first()?.damage_warning()));
                 status.backups.extend(backups);
             }
-            Err(BackupError::Node { node, reason }) => status.unreachable.push((node, reason)),
+            Err(BackupError::Node(error)) => {
+                status.unreachable.push((error.node, error.failure.to_string()));
+            }
             Err(error) => tracing::warn!(%error, "failed to list backups"),
         }
     }

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::{Progress, error::BackupError, nodes::Nodes};
+use super::{Progress, error::BackupError, nodes::Nodes, nodes::SurveyedLogin};
 use crate::{
     cluster::{EtcdVersion, MemberName},
     event::words::count,
@@ -10,7 +10,6 @@ use crate::{
         steps::backup::{restore, snapshot::Snapshot, v2::V2Api},
         survey::Facts,
     },
-    runtime::ssh::{Cancel, Upload},
 };
 
 /// What the scratch etcd served.
@@ -51,20 +50,14 @@ pub fn rehearse(
         |facts: &Facts| facts.running.as_ref().map_or(facts.installed, |etcd| etcd.version);
     let leads =
         |facts: &Facts| facts.running.as_ref().is_some_and(|etcd| etcd.leader == Some(etcd.id));
-    let suitable = nodes.survey()?.into_iter().filter(|(_, facts)| version(facts) >= Some(needed));
-    let (mut node, facts) =
-        suitable.min_by_key(|(_, facts)| leads(facts)).ok_or(BackupError::NoEtcd(needed))?;
+    let suitable =
+        nodes.survey_all()?.into_iter().filter(|login| version(&login.facts) >= Some(needed));
+    let SurveyedLogin { member, mut node, facts } =
+        suitable.min_by_key(|login| leads(&login.facts)).ok_or(BackupError::NoEtcd(needed))?;
     let nonce = jiff::Timestamp::now().subsec_nanosecond().unsigned_abs();
     let [prepare, script] = restore::rehearsal(&nodes.cluster, &facts, snapshot, nonce);
     node.run(&prepare)?;
-    if let Some(upload) = &script.upload {
-        let bytes = upload.file.bytes as u64;
-        let upload =
-            Upload { from: &upload.file.path, bytes, to: &upload.to, stop: &Cancel::default() };
-        node.host
-            .upload(&upload, &mut |sent| progress(sent, bytes))
-            .map_err(|error| node.error(&error))?;
-    }
+    node.upload_for(&script, progress)?;
     let output = node.run(&script)?;
     let number = |label| output.lines().find_map(|line| line.strip_prefix(label)?.parse().ok());
     let (keys, expected) = (number("keys "), snapshot.content.revision);
@@ -72,8 +65,11 @@ pub fn rehearse(
         // Expired leases can raise the revision.
         Some(revision) if revision >= expected => {
             let lacks_v2_keys = V2Api::of(&facts, &nodes.etcd).is_on();
-            Ok(Rehearsal { node: node.member.name.clone(), revision, keys, lacks_v2_keys })
+            Ok(Rehearsal { node: member.name.clone(), revision, keys, lacks_v2_keys })
         }
-        _ => Err(node.error(&format!("the scratch etcd does not serve revision {expected}"))),
+        _ => Err(BackupError::node(
+            &member.name,
+            &format!("the scratch etcd does not serve revision {expected}"),
+        )),
     }
 }

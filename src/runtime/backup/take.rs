@@ -12,7 +12,7 @@ use super::{
     Progress,
     error::BackupError,
     metadata::{FORMAT, Metadata},
-    nodes::{Node, Nodes},
+    nodes::{Nodes, SurveyedLogin},
     store::PartialFile,
 };
 use crate::{
@@ -30,7 +30,7 @@ use crate::{
         },
         survey::Facts,
     },
-    runtime::{engine::exec::root_call, ssh::etcd_login::Denial},
+    runtime::{engine::Node, ssh::etcd_login::Denial},
 };
 
 /// How much a database can grow between the survey and the snapshot. More is a flood.
@@ -73,7 +73,7 @@ impl Backup {
 /// If no member delivers a valid snapshot, or it cannot be stored.
 pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup, BackupError> {
     let mut first_error = None;
-    for (mut node, facts) in sources(nodes)? {
+    for SurveyedLogin { member, mut node, facts } in sources(nodes)? {
         let running = facts.running.as_ref();
         let Some(expected) = running.map(|etcd| etcd.db_bytes).or(facts.db_bytes) else { continue };
         let taken_unix = jiff::Timestamp::now().as_second();
@@ -81,13 +81,13 @@ pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup,
         let mut result = download(&mut node, &script, dir, expected, progress);
         // The survey tries a new login, and asks again if etcd rejects the password.
         while matches!(result, Err(BackupError::Denied(_)))
-            && node.host.next_etcd_login(Denial::Blocking).is_ok()
+            && node.host().next_etcd_login(Denial::Blocking).is_ok()
         {
-            node.survey(nodes)?;
+            nodes.survey(member, &mut node)?;
             result = download(&mut node, &script, dir, expected, progress);
         }
         match result {
-            Ok(file) => return keep(file, nodes, node.member, taken_unix, Some(&facts)),
+            Ok(file) => return keep(file, nodes, member, taken_unix, Some(&facts)),
             // Another member may have the disk space or the rights.
             Err(error) => drop(first_error.get_or_insert(error)),
         }
@@ -106,30 +106,33 @@ pub fn fetch(
     dir: &Path,
     progress: Progress<'_>,
 ) -> Result<Backup, BackupError> {
-    let mut node = nodes.connect(member)?;
+    let mut node = Node::connect(&*nodes.connector, member)?;
     let entry = BackupEntry::parse(&member.name, &node.run(&save::describe_file(path))?);
-    let entry = entry.ok_or_else(|| node.error(&format!("{path} cannot be read")))?;
+    let entry =
+        entry.ok_or_else(|| BackupError::node(&member.name, &format!("{path} cannot be read")))?;
     let file = download(&mut node, &save::read_file(path), dir, entry.bytes, progress)?;
     keep(file, nodes, member, entry.taken_unix, None)
 }
 
 /// The members with the newest data, followers first.
-fn sources(nodes: &Nodes) -> Result<Vec<(Node<'_>, Facts)>, BackupError> {
-    let mut sources = nodes.survey()?;
+fn sources(nodes: &Nodes) -> Result<Vec<SurveyedLogin<'_>>, BackupError> {
+    let mut sources = nodes.survey_all()?;
     let id = cluster_id(nodes, &sources).ok_or(BackupError::NoData)?;
-    sources.retain(|(_, facts)| facts.owner().is_some_and(|(_, cluster)| cluster == id));
-    if sources.iter().any(|(_, facts)| has_quorum(facts)) {
-        sources.retain(|(_, facts)| has_quorum(facts));
-        sources.sort_by_key(|(_, facts)| {
-            facts.running.as_ref().map(|etcd| etcd.leader == Some(etcd.id))
+    sources.retain(|login| login.facts.owner().is_some_and(|(_, cluster)| cluster == id));
+    if sources.iter().any(|login| has_quorum(&login.facts)) {
+        sources.retain(|login| has_quorum(&login.facts));
+        sources.sort_by_key(|login| {
+            login.facts.running.as_ref().map(|etcd| etcd.leader == Some(etcd.id))
         });
         return Ok(sources);
     }
-    for (node, facts) in sources.iter_mut().filter(|(_, facts)| facts.running.is_none()) {
+    for SurveyedLogin { node, facts, .. } in
+        sources.iter_mut().filter(|login| login.facts.running.is_none())
+    {
         let output = node.run(&save::read_revision(&nodes.cluster, &nodes.etcd, facts));
         facts.inspection.revision = output.ok().and_then(|output| output.trim().parse().ok());
     }
-    sources.sort_by_key(|(_, facts)| Reverse(facts.revision()));
+    sources.sort_by_key(|login| Reverse(login.facts.revision()));
     Ok(sources)
 }
 
@@ -138,26 +141,26 @@ fn has_quorum(facts: &Facts) -> bool {
 }
 
 /// A backup harms nothing, so without a lock, the only cluster on the nodes is good enough.
-fn cluster_id(nodes: &Nodes, surveyed: &[(Node<'_>, Facts)]) -> Option<ClusterId> {
+fn cluster_id(nodes: &Nodes, surveyed: &[SurveyedLogin<'_>]) -> Option<ClusterId> {
     let surveys =
-        surveyed.iter().map(|(node, facts)| (node.member.name.clone(), facts.clone().into()));
+        surveyed.iter().map(|login| (login.member.name.clone(), login.facts.clone().into()));
     let existing = ExistingCluster::detect(&nodes.cluster, &surveys.collect(), nodes.locked);
     let ids: BTreeSet<_> =
-        surveyed.iter().filter_map(|(_, facts)| Some(facts.owner()?.1)).collect();
+        surveyed.iter().filter_map(|login| Some(login.facts.owner()?.1)).collect();
     let only = ids.first().filter(|_| ids.len() == 1 && nodes.locked.is_none());
     existing.map(|existing| existing.id).or(only.copied())
 }
 
 fn download(
-    node: &mut Node<'_>,
+    node: &mut Node,
     script: &Script,
     dir: &Path,
     expected: u64,
     progress: Progress<'_>,
 ) -> Result<PartialFile, BackupError> {
     let (mut file, mut written) = (PartialFile::create(dir, expected)?, Ok(()));
-    let name = &node.member.name;
-    let output = node.host.download(root_call(script), &mut |bytes| {
+    let name = &node.name().clone();
+    let output = node.download(script, &mut |bytes| {
         written = if file.bytes > expected.saturating_add(MAX_GROWTH_BYTES) {
             Err(BackupError::node(name, &"the snapshot is far larger than the database"))
         } else {
@@ -166,7 +169,9 @@ fn download(
         progress(file.bytes, expected.max(file.bytes));
         written.is_ok()
     });
-    written.and(node.check(output)).map(|_| file)
+    written?;
+    node.require_success(output?)?;
+    Ok(file)
 }
 
 fn keep(

@@ -15,7 +15,7 @@ pub(crate) fn root_call(script: &Script) -> Call<'_> {
 }
 
 /// Runs a script as root, and returns its standard output.
-pub(super) fn run_one(host: &mut dyn Host, script: &Script) -> Result<String, HostError> {
+pub(crate) fn run_one(host: &mut dyn Host, script: &Script) -> Result<String, HostError> {
     let outputs = host.run(&[root_call(script)], &mut |_, _, _| {})?;
     Ok(outputs.into_iter().map(|output| output.stdout).collect())
 }

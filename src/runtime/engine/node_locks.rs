@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{Connector, RunConfig, diagnose::failures, exec::root_call};
+use super::{Connector, Node, NodeError, RunConfig, diagnose::failures};
 use crate::{
     cluster::{Member, MemberName},
     logic::{
@@ -18,7 +18,7 @@ use crate::{
         script::Script,
         steps::node_lock::{Holder, LOCK_TIMEOUT, NodeLock, RETRY_INTERVAL, parse_holder},
     },
-    runtime::ssh::{Cancel, Host, HostError, ScriptOutput},
+    runtime::ssh::ScriptOutput,
 };
 
 /// Well below the time after which an idle connection loses its lock.
@@ -53,24 +53,23 @@ impl NodeLocks {
     ) -> Result<Self, Box<Diagnosis>> {
         let lock = identity(config);
         let (acquire, release) = (lock.acquire(), lock.release());
-        let mut hosts = Vec::new();
-        for member in &config.cluster.members {
-            hosts.push((member.name.clone(), take(member, connector, &acquire)?));
-        }
+        let members = config.cluster.members.iter();
+        let mut nodes: Vec<_> =
+            members.map(|member| take(member, connector, &acquire)).collect::<Result<_, _>>()?;
         let (owner, dropped) = mpsc::channel();
         let lost = Arc::new(OnceLock::new());
         let first_loss = Arc::clone(&lost);
         let renewer = thread::spawn(move || {
             while dropped.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
-                hosts.retain_mut(|(node, host)| {
-                    let Err(reason) = renew(host.as_mut(), &acquire) else { return true };
-                    first_loss.get_or_init(|| LostLock { node: node.clone(), reason });
+                nodes.retain_mut(|node| {
+                    let Err(reason) = renew(node, &acquire) else { return true };
+                    first_loss.get_or_init(|| LostLock { node: node.name().clone(), reason });
                     false
                 });
             }
-            for (_, host) in &mut hosts {
+            for node in &mut nodes {
                 // The lock also ends with the connection.
-                drop(run(host.as_mut(), &release));
+                drop(node.output(&release));
             }
         });
         Ok(Self { renewer: Some((owner, renewer)), lost })
@@ -102,12 +101,12 @@ pub(super) fn identity(config: &RunConfig) -> NodeLock {
 
 /// Calls `retry` until the node is locked, given the first attempt's output. `retry` waits, and then
 /// runs the lock's script again. Returns `Some` if locking failed.
-pub(super) fn wait_for_lock(
+pub(super) fn wait_for_lock<E>(
     node: &MemberName,
     mut output: ScriptOutput,
     timeout_for: impl Fn(&Holder) -> Duration,
-    mut retry: impl FnMut(&Holder) -> Result<ScriptOutput, HostError>,
-) -> Result<Option<Diagnosis>, HostError> {
+    mut retry: impl FnMut(&Holder) -> Result<ScriptOutput, E>,
+) -> Result<Option<Diagnosis>, E> {
     let started_at = Instant::now();
     while output.status != 0 {
         let Some(holder) = parse_holder(&output.stdout) else {
@@ -130,33 +129,25 @@ fn take(
     member: &Member,
     connector: &dyn Connector,
     acquire: &Script,
-) -> Result<Box<dyn Host>, Box<Diagnosis>> {
-    let failed = |reason: &str| Box::new(failures::lock_failed(&member.name, reason));
-    let connection = connector.connect(member, &Cancel::default());
-    let mut host = connection.map_err(|failure| failed(&failure.reason))?.host;
-    let conflict = run(host.as_mut(), acquire).and_then(|first| {
-        let retry = |_: &Holder| {
-            thread::sleep(RETRY_INTERVAL);
-            run(host.as_mut(), acquire)
-        };
-        wait_for_lock(&member.name, first, |_| LOCK_TIMEOUT, retry)
-    });
-    match conflict.map_err(|error| failed(&error.to_string()))? {
+) -> Result<Node, Box<Diagnosis>> {
+    let failed = |error: NodeError| failures::lock_failed(&error.node, &error.failure.to_string());
+    let mut node = Node::connect(connector, member).map_err(failed)?;
+    let first = node.output(acquire).map_err(failed)?;
+    let retry = |_: &Holder| {
+        thread::sleep(RETRY_INTERVAL);
+        node.output(acquire)
+    };
+    match wait_for_lock(&member.name, first, |_| LOCK_TIMEOUT, retry).map_err(failed)? {
         Some(conflict) => Err(Box::new(conflict)),
-        None => Ok(host),
+        None => Ok(node),
     }
 }
 
-fn renew(host: &mut dyn Host, acquire: &Script) -> Result<(), String> {
-    let output = run(host, acquire).map_err(|error| error.to_string())?;
+fn renew(node: &mut Node, acquire: &Script) -> Result<(), String> {
+    let output = node.output(acquire).map_err(|error| error.failure.to_string())?;
     match parse_holder(&output.stdout) {
         _ if output.status == 0 => Ok(()),
         Some(Holder { owner, .. }) => Err(format!("{} on {} has it", owner.user, owner.host)),
         None => Err(last_error(&output).to_owned()),
     }
-}
-
-fn run(host: &mut dyn Host, script: &Script) -> Result<ScriptOutput, HostError> {
-    let output = host.run(&[root_call(script)], &mut |_, _, _| {})?.pop();
-    output.ok_or_else(|| HostError::Lost { reason: "the script gave no result".to_owned() })
 }

@@ -4,7 +4,7 @@ pub(super) mod examine;
 #[warn(clippy::disallowed_methods)] // pure
 pub(super) mod tls;
 
-use std::{collections::BTreeMap, sync::Arc, thread};
+use std::{collections::BTreeMap, sync::Arc};
 
 use self::examine::Examination;
 use super::{
@@ -16,6 +16,7 @@ use super::{
     vault::Vault,
 };
 use crate::{
+    base::parallel::in_parallel,
     cluster::{Cluster, Etcd, Member, MemberName},
     event::{Intent, Step},
     logic::{
@@ -124,20 +125,6 @@ fn connect_and_survey(
     }
 }
 
-/// Runs `work` for each node on its own thread, and returns the results in the same order. A panic
-/// fails only its node, whose result is `None`.
-pub(crate) fn in_parallel<N: Send, T: Send>(
-    nodes: impl IntoIterator<Item = N>,
-    work: impl Fn(N) -> T + Sync,
-) -> Vec<Option<T>> {
-    let work = &work;
-    thread::scope(|scope| {
-        let threads: Vec<_> =
-            nodes.into_iter().map(|node| scope.spawn(move || work(node))).collect();
-        threads.into_iter().map(|thread| thread.join().ok()).collect()
-    })
-}
-
 /// Surveys all nodes in parallel.
 ///
 /// # Errors
@@ -170,11 +157,13 @@ pub fn survey_all(
     let (mut surveys, mut findings) = (BTreeMap::new(), Vec::new());
     for (member, answer) in cluster.members.iter().zip(in_parallel(&cluster.members, survey_node)) {
         match answer {
-            Some(Ok(surveyed)) => {
+            Ok(Ok(surveyed)) => {
                 surveys.insert(member.name.clone(), surveyed);
             }
-            Some(Err(finding)) => findings.push(*finding),
-            None => findings.push(survey_failed(&member.name, "internal error; please report it")),
+            Ok(Err(finding)) => findings.push(*finding),
+            Err(_) => {
+                findings.push(survey_failed(&member.name, "internal error; please report it"))
+            }
         }
     }
     if !findings.is_empty() {

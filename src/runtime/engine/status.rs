@@ -17,6 +17,7 @@ use std::{
 };
 
 use crate::{
+    base::parallel::in_parallel,
     cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
     event::observation::MemberSeen,
     logic::{
@@ -39,7 +40,7 @@ use crate::{
                 RequestError,
                 client::{identity_for, query_as_client},
             },
-            exec::run_one,
+            node::Node,
             vault::Vault,
         },
         ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, network::Network},
@@ -51,28 +52,16 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a poll waits for diagnoses. Slower ones appear in the next poll.
 const DIAGNOSIS_WAIT: Duration = Duration::from_millis(500);
 
-/// Logs in to a member's node.
-pub type LogIn = dyn Fn(&Member) -> Result<Box<dyn Host>, RequestError> + Send + Sync;
-
-/// Logs in to a member's node through a [`Connector`].
-///
-/// # Errors
-/// If the node is unreachable or rejects the login.
-pub fn log_in(connector: &dyn Connector, member: &Member) -> Result<Box<dyn Host>, RequestError> {
-    let connection = connector.connect(member, &Cancel::default());
-    connection.map(|open| open.host).map_err(|failure| RequestError::Unusable(failure.reason))
-}
-
 /// Polls the members directly, or through SSH if none is reachable from this computer.
 pub struct StatusReader {
     cluster: Arc<Cluster>,
     vault: Arc<Vault>,
     network: Network,
-    log_in: Option<Box<LogIn>>,
+    connector: Option<Arc<dyn Connector>>,
     /// The last poll needed SSH.
     tunneled: AtomicBool,
     /// SSH connections kept open between polls.
-    hosts: Mutex<BTreeMap<MemberName, Box<dyn Host>>>,
+    nodes: Mutex<BTreeMap<MemberName, Node>>,
     causes: Mutex<Causes>,
     /// For the members that answered the last poll.
     constants: Mutex<BTreeMap<Address, Constants>>,
@@ -95,17 +84,17 @@ struct Causes {
 }
 
 impl StatusReader {
-    /// Creates a reader. Without `log_in`, SSH is never used.
+    /// Creates a reader. Without a `connector`, SSH is never used.
     #[must_use]
     pub fn new(
         cluster: Arc<Cluster>,
         vault: Arc<Vault>,
         network: Network,
-        log_in: Option<Box<LogIn>>,
+        connector: Option<Arc<dyn Connector>>,
     ) -> Self {
-        let (tunneled, hosts) = (AtomicBool::new(false), Mutex::default());
+        let (tunneled, nodes) = (AtomicBool::new(false), Mutex::default());
         let (causes, constants) = (Mutex::default(), Mutex::default());
-        Self { cluster, vault, network, log_in, tunneled, hosts, causes, constants }
+        Self { cluster, vault, network, connector, tunneled, nodes, causes, constants }
     }
 
     /// Polls all members, and diagnoses those that are down.
@@ -141,7 +130,7 @@ impl StatusReader {
         let (done, answers) = channel();
         let mut pending = 0;
         for member in down {
-            if self.log_in.is_none() || !self.causes().pending.insert(member.name.clone()) {
+            if self.connector.is_none() || !self.causes().pending.insert(member.name.clone()) {
                 continue;
             }
             let (reader, done) = (Arc::clone(self), done.clone());
@@ -168,12 +157,10 @@ impl StatusReader {
 
     fn diagnose(&self, member: &Member) -> Option<DownCause> {
         let script = evidence::unit_script(&self.cluster);
-        let call =
-            Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
-        let mut host = self.take_host(member).ok()?;
-        let answers = host.run(&[call], &mut |_, _, _| {}).ok()?;
-        self.hosts().insert(member.name.clone(), host);
-        down_cause(&member.name, &Evidence::parse(&self.cluster, member, &answers.first()?.stdout))
+        let mut node = self.take_node(member).ok()?;
+        let output = node.output(&script).ok()?;
+        self.keep(node);
+        down_cause(&member.name, &Evidence::parse(&self.cluster, member, &output.stdout))
     }
 
     /// Whether the nodes of the members that `ask` selects have recorded a restore that is not
@@ -203,7 +190,7 @@ impl StatusReader {
 
     fn last_restore(&self, member: &Member) -> Option<RestoreRecord> {
         let script = Script::new(format!("cat {STATE_DIR}/restored 2>/dev/null\n"));
-        serde_json::from_str(&run_one(self.take_host(member).ok()?.as_mut(), &script).ok()?).ok()
+        serde_json::from_str(&self.take_node(member).ok()?.run(&script).ok()?).ok()
     }
 
     /// Reads the end of etcd's journal on a member's node; `None` if it still ends at `cursor`.
@@ -224,18 +211,11 @@ impl StatusReader {
     /// A lower-case clause, if the node cannot be reached or the script fails.
     pub fn read(&self, name: &MemberName, script: &Script) -> Result<String, String> {
         let member = self.cluster.member(name).ok_or("it is not in the cluster file")?;
-        let call =
-            Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
-        let mut host = self.take_host(member).map_err(|error| error.to_string())?;
-        let outputs = host.run(&[call], &mut |_, _, _| {}).map_err(|error| error.to_string())?;
-        self.hosts().insert(name.clone(), host);
-        match outputs.first() {
-            Some(output) if output.status == 0 => Ok(output.stdout.clone()),
-            output => {
-                let reason = output.and_then(|output| output.stderr.lines().last());
-                Err(reason.unwrap_or("its script failed").to_owned())
-            }
-        }
+        let mut node = self.take_node(member).map_err(|error| error.to_string())?;
+        let output = node.output(script).map_err(|error| error.failure.to_string())?;
+        let result = node.require_success(output).map_err(|error| error.failure.to_string());
+        self.keep(node);
+        result
     }
 
     /// Polls all members, without diagnosing those that are down.
@@ -249,7 +229,8 @@ impl StatusReader {
                 member.fails_with(NoAnswerKind::TimedOut)
                     || member.fails_with(NoAnswerKind::NotListening)
             };
-            if any_responded || self.log_in.is_none() || !status.members.iter().any(unreachable) {
+            if any_responded || self.connector.is_none() || !status.members.iter().any(unreachable)
+            {
                 return status;
             }
             let errors =
@@ -261,7 +242,7 @@ impl StatusReader {
             let direct_error = |error: RequestError| {
                 refused.get(&member.address).cloned().unwrap_or_else(|| error.into())
             };
-            Ok(self.query_over_ssh(self.take_host(member).map_err(direct_error)?, member)?)
+            Ok(self.query_over_ssh(self.take_node(member).map_err(direct_error)?, member)?)
         });
         self.tunneled
             .store(status.members.iter().any(|member| member.response.is_ok()), Ordering::Relaxed);
@@ -278,11 +259,11 @@ impl StatusReader {
         let endpoint = Endpoint::listed(member, Port::Client, self.vault.listed_members());
         // On this computer, a loopback address would lead to some other etcd.
         if endpoint.address.ip() != member.address.ip() {
-            return self.query_over_ssh(self.take_host(member)?, member);
+            return self.query_over_ssh(self.take_node(member)?, member);
         }
         match self.query_one(&mut DirectHost(&self.network), member) {
             Err(error @ RequestError::Node(HostError::NoRoot(_))) => {
-                self.query_over_ssh(self.take_host(member).map_err(|_| error)?, member)
+                self.query_over_ssh(self.take_node(member).map_err(|_| error)?, member)
             }
             answer => answer,
         }
@@ -309,15 +290,11 @@ impl StatusReader {
         status
     }
 
-    fn query_over_ssh(
-        &self,
-        mut host: Box<dyn Host>,
-        member: &Member,
-    ) -> Result<Answer, RequestError> {
-        let response = self.query_one(host.as_mut(), member);
+    fn query_over_ssh(&self, mut node: Node, member: &Member) -> Result<Answer, RequestError> {
+        let response = self.query_one(node.host(), member);
         // After any other error, the SSH connection may be broken.
         if matches!(response, Ok(_) | Err(RequestError::NotListening(_))) {
-            self.hosts().insert(member.name.clone(), host);
+            self.keep(node);
         }
         response
     }
@@ -333,17 +310,23 @@ impl StatusReader {
     }
 
     /// Takes the cached connection to a member's node, or opens a new one.
-    fn take_host(&self, member: &Member) -> Result<Box<dyn Host>, RequestError> {
-        let cached = self.hosts().remove(&member.name);
-        let log_in = || match &self.log_in {
-            Some(log_in) => log_in(member),
-            None => Err(RequestError::TimedOut),
+    fn take_node(&self, member: &Member) -> Result<Node, RequestError> {
+        let cached = self.nodes().remove(&member.name);
+        let log_in = || {
+            let connector = self.connector.as_deref().ok_or(RequestError::TimedOut)?;
+            Node::connect(connector, member)
+                .map_err(|error| RequestError::Unusable(error.failure.to_string()))
         };
         cached.map_or_else(log_in, Ok)
     }
 
-    fn hosts(&self) -> MutexGuard<'_, BTreeMap<MemberName, Box<dyn Host>>> {
-        self.hosts.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Keeps a working connection for the next poll.
+    fn keep(&self, node: Node) {
+        self.nodes().insert(node.name().clone(), node);
+    }
+
+    fn nodes(&self) -> MutexGuard<'_, BTreeMap<MemberName, Node>> {
+        self.nodes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn causes(&self) -> MutexGuard<'_, Causes> {
@@ -389,17 +372,13 @@ type Answer = (MemberSeen, Readings);
 type QueryFn<'a> = dyn Fn(&Member) -> Result<Answer, NoAnswer> + Sync + 'a;
 
 fn query_in_parallel(members: &[Member], query: &QueryFn<'_>) -> Vec<MemberStatus> {
-    thread::scope(|scope| {
-        let threads: Vec<_> =
-            members.iter().map(|member| (member, scope.spawn(move || query(member)))).collect();
-        let answers = threads.into_iter().map(|(member, thread)| {
-            let panicked = |_| Err(NoAnswer::new(NoAnswerKind::Other, "internal error; report it"));
-            let answer = thread.join().unwrap_or_else(panicked);
-            let readings = answer.as_ref().map(|(_, readings)| *readings).unwrap_or_default();
-            let response = answer.map(|(seen, _)| seen);
-            let (name, address) = (member.name.to_string(), member.address);
-            MemberStatus { name, address, response, quota_bytes: None, cause: None, readings }
-        });
-        answers.collect()
-    })
+    let statuses = members.iter().zip(in_parallel(members, query)).map(|(member, answer)| {
+        let panicked = |_| Err(NoAnswer::new(NoAnswerKind::Other, "internal error; report it"));
+        let answer = answer.unwrap_or_else(panicked);
+        let readings = answer.as_ref().map(|(_, readings)| *readings).unwrap_or_default();
+        let response = answer.map(|(seen, _)| seen);
+        let (name, address) = (member.name.to_string(), member.address);
+        MemberStatus { name, address, response, quota_bytes: None, cause: None, readings }
+    });
+    statuses.collect()
 }

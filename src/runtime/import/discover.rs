@@ -11,6 +11,7 @@ use super::{
     members,
 };
 use crate::{
+    base::parallel::in_parallel,
     cluster::{Address, ClusterName, Login, Member, file::flag_name, member::check_host},
     event::observation::KnownMember,
     logic::{
@@ -23,7 +24,7 @@ use crate::{
     },
     pki::pem,
     runtime::{
-        engine::{Connector, etcd::discover::query_on_node, exec::root_call, observe},
+        engine::{self, Connector, etcd::discover::query_on_node, exec::run_one, observe},
         ssh::{Cancel, Host, ssh_config::Settings},
     },
 };
@@ -116,7 +117,7 @@ pub fn discover(
     let logins = logins
         .into_iter()
         .map(|(listed, member)| (listed, member, own_survey.take_if(|_| listed.id == running.id)));
-    let nodes = observe::in_parallel(logins, |(listed, member, known)| {
+    let nodes = in_parallel(logins, |(listed, member, known)| {
         let survey = known.map_or_else(|| log_in_and_survey(connector, entry, &member), Ok);
         let survey = survey.and_then(|survey| match &survey.facts.process {
             None => Err("its etcd is not running".to_owned()),
@@ -125,8 +126,8 @@ pub fn discover(
         });
         Node { listed: listed.clone(), member, survey }
     });
-    let nodes: Option<Vec<_>> = nodes.into_iter().collect();
-    let mut nodes = nodes.ok_or_else(|| failed("internal error; report it".to_owned()))?;
+    let nodes: Result<Vec<_>, _> = nodes.into_iter().collect();
+    let mut nodes = nodes.map_err(|_| failed("internal error; report it".to_owned()))?;
     members::identify(&mut running, &mut nodes).ok_or_else(unlisted)?;
     describe(name, entry.login.clone(), running, nodes)
 }
@@ -137,8 +138,8 @@ fn log_in_and_survey(
     member: &Member,
 ) -> Result<NodeSurvey, String> {
     let member = Member { login: member.login.or(&entry.login), ..member.clone() };
-    let connection = connector.connect(&member, &Cancel::default());
-    survey_node(connection.map_err(|failure| failure.reason)?.host.as_mut())
+    let node = engine::Node::connect(connector, &member);
+    survey_node(node.map_err(|error| error.failure.to_string())?.host())
 }
 
 fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
@@ -198,6 +199,5 @@ fn address(
 }
 
 fn run(host: &mut dyn Host, script: &Script) -> Result<String, String> {
-    let outputs = host.run(&[root_call(script)], &mut |_, _, _| {});
-    Ok(outputs.map_err(|error| error.to_string())?.into_iter().map(|out| out.stdout).collect())
+    run_one(host, script).map_err(|error| error.to_string())
 }

@@ -14,9 +14,8 @@ use crate::{
     logic::survey,
     pki::{Set, gitignore, pem},
     runtime::{
-        engine::{Connector, exec::root_call},
+        engine::{Connector, Node, NodeError},
         history::cluster_lock::{self, ClusterLock, LockedMember},
-        ssh::Cancel,
     },
 };
 
@@ -77,18 +76,20 @@ fn copy_key(
     RemoteKey { member, path, source, files }: &RemoteKey,
     connector: &dyn Connector,
 ) -> Result<Secret, ImportError> {
-    let failed = |reason: String| ImportError::Host { host: member.name.to_string(), reason };
+    let failed = |error: NodeError| ImportError::Host {
+        host: error.node.to_string(),
+        reason: error.failure.to_string(),
+    };
     let login = Member { login: member.login.or(&found.cluster.login), ..member.clone() };
-    let connection = connector.connect(&login, &Cancel::default());
-    let mut host = connection.map_err(|failure| failed(failure.reason))?.host;
+    let mut node = Node::connect(connector, &login).map_err(failed)?;
     // Allocate once: growing the buffer would leave part of the key in freed memory.
     let mut bytes = Zeroizing::new(Vec::with_capacity(MAX_KEY_BYTES));
-    host.download(root_call(&survey::read_pem(source, "PRIVATE KEY")), &mut |part| {
+    node.download(&survey::read_pem(source, "PRIVATE KEY"), &mut |part| {
         let fits = bytes.len() + part.len() <= MAX_KEY_BYTES;
         bytes.extend(part.iter().filter(|_| fits));
         fits
     })
-    .map_err(|error| failed(error.to_string()))?;
+    .map_err(failed)?;
     let key = Secret::new(pem::normalize(&bytes));
     let chain = found.certificates.get(&files[0]).and_then(|pem| pem::certificates(pem).ok());
     let matches = pem::private_key(&key).is_ok_and(|key| {

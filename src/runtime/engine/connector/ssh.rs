@@ -169,6 +169,16 @@ impl Connector for SshConnector {
     }
 }
 
+/// Never prompts, but unlike [`SshConnector::non_interactive`], it also uses the passwords that its
+/// connector learns later.
+pub struct SilentConnector(pub Arc<SshConnector>);
+
+impl Connector for SilentConnector {
+    fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
+        self.0.non_interactive().connect(member, cancel)
+    }
+}
+
 /// Prompts for each password once, and tries it on one machine before sharing it. Five simultaneous
 /// failures would lock the account (`pam_faillock`).
 struct PasswordCache {

@@ -6,6 +6,7 @@ use serde::de::IgnoredAny;
 
 use super::{DirectHost, StatusReader};
 use crate::{
+    base::parallel::in_parallel,
     cluster::{EtcdVersion, Member, MemberName},
     logic::{
         connect::{
@@ -19,12 +20,9 @@ use crate::{
         },
     },
     runtime::{
-        engine::{
-            etcd::{
-                RequestError,
-                connection::{EtcdConnection, get, post},
-            },
-            observe::in_parallel,
+        engine::etcd::{
+            RequestError,
+            connection::{EtcdConnection, get, post},
         },
         ssh::{Host, https::TlsClient, network::Network},
     },
@@ -55,11 +53,11 @@ impl StatusReader {
         let is_unreachable = |result: &Result<_, _>| {
             matches!(result, Err(RequestError::TimedOut | RequestError::NotListening(_)))
         };
-        let is_tunneled = self.log_in.is_some() && results.iter().all(is_unreachable);
+        let is_tunneled = self.connector.is_some() && results.iter().all(is_unreachable);
         if is_tunneled {
             let tunneled = self.ask_each(&|member| {
-                let host = self.take_host(member).ok();
-                host.map(|mut host| self.ask(host.as_mut(), member, test)).transpose()
+                let node = self.take_node(member).ok();
+                node.map(|mut node| self.ask(node.host(), member, test)).transpose()
             });
             // Without a login, the direct error says more.
             for (direct, tunneled) in results.iter_mut().zip(tunneled) {
@@ -87,7 +85,7 @@ impl StatusReader {
         &self,
         ask: &(dyn Fn(&Member) -> Result<T, RequestError> + Sync),
     ) -> Vec<Result<T, RequestError>> {
-        let panicked = || Err(RequestError::Unusable("internal error; report it".to_owned()));
+        let panicked = |_| Err(RequestError::Unusable("internal error; report it".to_owned()));
         let results = in_parallel(&self.cluster.members, ask);
         results.into_iter().map(|result| result.unwrap_or_else(panicked)).collect()
     }
