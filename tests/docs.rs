@@ -331,6 +331,24 @@ fn code(file: &Path, folder: &Path) -> String {
     all.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n")
 }
 
+/// The path and the text of each Rust file in `folder`, without its tests.
+fn product_files(folder: &Path) -> Vec<(String, String)> {
+    let mut files = Vec::new();
+    for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
+        if path.file_stem().unwrap() == "tests" {
+            continue;
+        }
+        if path.is_dir() {
+            files.extend(product_files(&path));
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            let text = fs::read_to_string(&path).unwrap();
+            let name = path.strip_prefix(root()).unwrap().display().to_string();
+            files.push((name, text.split("mod tests {").next().unwrap().to_owned()));
+        }
+    }
+    files
+}
+
 /// Every path in `code` that follows `prefix`. A `use` tree gives one path for each of its leaves.
 fn paths_after(code: &str, prefix: &str) -> BTreeSet<String> {
     let mut paths = BTreeSet::new();
@@ -427,6 +445,34 @@ fn a_module_names_its_neighbors_from_the_crate_root() {
         let file = text(&format!("src/{}.rs", module.replace("::", "/")));
         assert!(!file.contains("\nuse super::"), "{module}");
     }
+}
+
+/// The compiler then finds every place that depends on a task's name.
+#[test]
+fn tasks_are_named_by_constants() {
+    let mut constructors = 0;
+    for (path, code) in product_files(&root().join("src")) {
+        let new_names =
+            code.split("Task::new(").skip(1).map(|rest| rest.split(',').nth(1).unwrap());
+        let new_names: Vec<_> = new_names.collect();
+        constructors += new_names.len();
+        assert!(!new_names.iter().any(|name| name.contains('"')), "{path}");
+        for literal in ["id.name == \"", "id.name != \"", "task.name == \""] {
+            assert!(!code.contains(literal), "{path}");
+        }
+        let mut patterns = code.split("(Step::").skip(1);
+        let is_literal =
+            |rest: &str| rest.trim_start_matches(char::is_alphabetic).starts_with(", \"");
+        assert!(!patterns.any(is_literal), "{path}");
+    }
+    assert!(constructors > 50, "only {constructors} tasks were found");
+}
+
+#[test]
+fn only_units_formats_a_time() {
+    let files = product_files(&root().join("src"));
+    let found = files.iter().filter(|(_, code)| code.contains("strftime"));
+    assert_eq!(Vec::from_iter(found.map(|(path, _)| path)), ["src/base/units.rs"]);
 }
 
 /// The parts of rustix that quorate uses, and that macOS has too. Add a name only after

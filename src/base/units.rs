@@ -1,4 +1,102 @@
-//! Formats spans of time and sizes for display. Pure.
+//! Formats times, durations and sizes. Pure.
+
+use jiff::{Timestamp, Zoned, tz::Offset};
+
+const MINUTE_SECS: u64 = 60;
+const HOUR_SECS: u64 = 60 * MINUTE_SECS;
+
+/// The ways to write a point in time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TimeStyle {
+    /// `16:40`
+    Minute,
+    /// `16:40:05`
+    Second,
+    /// `21 May`
+    Day,
+    /// `21 May 2026`
+    DayAndYear,
+    /// `21 May 16:40`
+    DayAndMinute,
+    /// `2026-05-21`
+    IsoDay,
+    /// `2026-05-21 16:40`
+    IsoMinute,
+    /// `2026-05-21T16:40:05Z`, as run logs store it. Only for UTC.
+    Rfc3339,
+    /// `20260521T164005Z`, in the name of a backup. Only for UTC.
+    BackupName,
+    /// `20260521-164005`, after the name of a file that was moved aside.
+    FileSuffix,
+}
+
+/// Formats a time in the time zone that is `offset` ahead of UTC.
+#[must_use]
+pub fn local_time(time: Timestamp, offset: Offset, style: TimeStyle) -> String {
+    let pattern = match style {
+        TimeStyle::Minute => "%H:%M",
+        TimeStyle::Second => "%H:%M:%S",
+        TimeStyle::Day => "%-d %b",
+        TimeStyle::DayAndYear => "%-d %b %Y",
+        TimeStyle::DayAndMinute => "%-d %b %H:%M",
+        TimeStyle::IsoDay => "%Y-%m-%d",
+        TimeStyle::IsoMinute => "%Y-%m-%d %H:%M",
+        TimeStyle::Rfc3339 => "%Y-%m-%dT%H:%M:%SZ",
+        TimeStyle::BackupName => "%Y%m%dT%H%M%SZ",
+        TimeStyle::FileSuffix => "%Y%m%d-%H%M%S",
+    };
+    offset.to_datetime(time).strftime(pattern).to_string()
+}
+
+#[must_use]
+pub fn utc_time(time: Timestamp, style: TimeStyle) -> String {
+    local_time(time, Offset::UTC, style)
+}
+
+/// Formats a time as `today 16:40`, `yesterday 16:40`, `21 May` or `21 May 2025`.
+#[must_use]
+pub fn relative_time(time: Timestamp, now: &Zoned) -> String {
+    let offset = now.time_zone().to_offset(time);
+    let (date, today) = (offset.to_datetime(time).date(), now.date());
+    let (prefix, style) = if date == today {
+        ("today ", TimeStyle::Minute)
+    } else if Some(date) == today.yesterday().ok() {
+        ("yesterday ", TimeStyle::Minute)
+    } else if date.year() == today.year() {
+        ("", TimeStyle::Day)
+    } else {
+        ("", TimeStyle::DayAndYear)
+    };
+    format!("{prefix}{}", local_time(time, offset, style))
+}
+
+/// Formats a recent moment as `just now`, `40 s ago`, `3 min ago` or `2 h ago`.
+#[must_use]
+pub fn ago(seconds: u64) -> String {
+    match ago_unit(seconds) {
+        (_, _) if seconds == 0 => "just now".to_owned(),
+        (length, name) => format!("{} {name} ago", seconds / length),
+    }
+}
+
+/// The unit that [`ago`] uses: its length in seconds, and its name.
+#[must_use]
+pub fn ago_unit(seconds: u64) -> (u64, &'static str) {
+    match seconds {
+        ..MINUTE_SECS => (1, "s"),
+        MINUTE_SECS..HOUR_SECS => (MINUTE_SECS, "min"),
+        _ => (HOUR_SECS, "h"),
+    }
+}
+
+/// Formats a remaining time as `about 40 s`, or from 90 seconds on, as `about 2 min`.
+#[must_use]
+pub fn estimate(seconds: u64) -> String {
+    match seconds {
+        ..90 => format!("about {seconds} s"),
+        _ => format!("about {} min", (seconds + 30) / 60),
+    }
+}
 
 /// Formats a time span in its largest useful unit: `40 s`, `90 min`, `30 h`, `3 days`.
 #[must_use]
@@ -34,6 +132,18 @@ pub fn seconds(ms: u64) -> String {
     if ms < 60_000 { format!("{}.{} s", ms / 1000, ms % 1000 / 100) } else { duration(ms) }
 }
 
+/// Formats a duration for a narrow column, as `12.3 s` or `4:05`.
+#[must_use]
+pub fn short_duration(ms: u64) -> String {
+    if ms < 60_000 { seconds(ms) } else { elapsed(ms) }
+}
+
+/// Like [`short_duration`], with milliseconds below a tenth of a second: `27 ms`.
+#[must_use]
+pub fn precise_duration(ms: u64) -> String {
+    if ms < 100 { format!("{ms} ms") } else { short_duration(ms) }
+}
+
 /// Formats a duration as `3 ms` or `0.4 ms`.
 #[must_use]
 pub fn millis(us: u64) -> String {
@@ -67,9 +177,25 @@ mod tests {
         let formatted = [17_900, 210_000, 3_723_000].map(duration);
         assert_eq!(formatted, ["17 s", "3 min 30 s", "1 h 2 min"]);
         assert_eq!(seconds(2_149), "2.1 s");
+        assert_eq!([27, 2_149, 130_000].map(precise_duration), ["27 ms", "2.1 s", "2:10"]);
+        assert_eq!([0, 59, 60, 7_300].map(ago), ["just now", "59 s ago", "1 min ago", "2 h ago"]);
         assert_eq!((millis(3_400).as_str(), millis(400).as_str()), ("3 ms", "0.4 ms"));
         assert_eq!(millis(u64::MAX), "18446744073709552 ms");
         assert_eq!(bytes(u64::MAX), "18446744073 GB");
         assert_eq!((bytes(20_480).as_str(), bytes(1_200_000_000).as_str()), ("20 kB", "1.2 GB"));
+    }
+
+    #[test]
+    fn dates_are_formatted_relative_to_today() {
+        let noon: Timestamp = "2026-11-22T12:00:00Z".parse().unwrap();
+        let now = noon.to_zoned(jiff::tz::TimeZone::UTC);
+        for (timestamp, message) in [
+            ("2026-11-22T09:05:00Z", "today 09:05"),
+            ("2026-11-21T16:40:00Z", "yesterday 16:40"),
+            ("2026-05-21T16:40:00Z", "21 May"),
+            ("2025-05-21T16:40:00Z", "21 May 2025"),
+        ] {
+            assert_eq!(relative_time(timestamp.parse().unwrap(), &now), message);
+        }
     }
 }

@@ -14,6 +14,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    base::units::{TimeStyle, utc_time},
     cluster::ClusterName,
     logic::{script::quote, spec::Application},
 };
@@ -94,8 +95,8 @@ impl Expiry {
 impl fmt::Display for Expiry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let end = jiff::Timestamp::from_second(self.end_unix);
-        let day =
-            end.map_or_else(|_| "an unknown day".to_owned(), |end| end.strftime("%F").to_string());
+        let day = end
+            .map_or_else(|_| "an unknown day".to_owned(), |end| utc_time(end, TimeStyle::IsoDay));
         match self.end_unix.saturating_sub(self.now_unix) {
             ..0 => write!(f, "expired on {day}"),
             left => write!(f, "expires in {}, on {day}", crate::base::units::age(left)),

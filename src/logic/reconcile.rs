@@ -29,7 +29,6 @@ pub use self::{
     approval::Approval,
     describe::{costs, deferred, describe, summary},
     divergence::outvoted,
-    file_version::TASK_NAME as FILE_VERSION_TASK,
     findings::{LocalNames, findings, reason},
     observe::addresses_to_query,
     preflight::{backup_login, findings as preflight, ignored_settings, unmanageable},

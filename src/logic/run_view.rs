@@ -29,6 +29,7 @@ use crate::{
     logic::{
         findings::{Diagnosis, Fix, Tag, has_tag},
         record::{Detail, Record, exercise::ExerciseEvent},
+        script::task_name,
         status::{Health, Status},
         steps::OperationKind,
     },
@@ -132,7 +133,7 @@ impl RunView {
         match event {
             // Older logs reveal the method only by its tasks.
             RunEvent::Planned { step: Step::Install, tasks, .. } => {
-                self.installs_release |= tasks.iter().any(|task| task.id.name == "unpack");
+                self.installs_release |= tasks.iter().any(|task| task.id.name == task_name::UNPACK);
             }
             RunEvent::Ready => {
                 let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());

@@ -9,6 +9,7 @@ mod builder;
 pub mod layout;
 pub mod move_aside;
 pub mod task;
+pub mod task_name;
 
 use std::{borrow::Cow, fmt::Display, path::PathBuf, time::Duration};
 

@@ -11,7 +11,8 @@ use quorate::{
     logic::{
         plan::{Access, CertificateState, Trust},
         reconcile::addresses_to_query,
-        steps::{NodeInputs, SurveyedNode, start::START_TASK},
+        script::task_name,
+        steps::{NodeInputs, SurveyedNode},
         survey::{
             Facts,
             facts::{Data, OtherDataDir, Replacement, RunningEtcd, Tls},
@@ -161,7 +162,11 @@ impl Operator {
             (Step::Configure, "backup-schedule", machine.keep == self.keep),
             (Step::Start, "enabled", machine.enabled),
             (Step::Start, "finish", machine.replaced.is_none()),
-            (Step::Start, START_TASK, machine.runs_as(self.settings_version, machine.address)),
+            (
+                Step::Start,
+                task_name::STARTED,
+                machine.runs_as(self.settings_version, machine.address),
+            ),
         ];
         let failed = probes.iter().filter(|(.., holds)| !holds);
         failed.map(|(step, name, _)| (TaskId::new(*step, name), Vec::new())).collect()

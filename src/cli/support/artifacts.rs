@@ -10,7 +10,10 @@ use super::{
     user_files::read_text,
 };
 use crate::{
-    base::{atomic_file, platform},
+    base::{
+        atomic_file, platform,
+        units::{TimeStyle, local_time},
+    },
     logic::record::Record,
     runtime::history::run_log_reader,
     ui::export::report,
@@ -34,7 +37,8 @@ pub(crate) fn unused_path(path_of: impl Fn(&str) -> PathBuf) -> Option<PathBuf> 
 /// Appends a timestamp to a file's name, and returns the new path.
 pub(crate) fn move_aside(path: &Path) -> io::Result<PathBuf> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let date = jiff::Zoned::now().strftime("%Y%m%d-%H%M%S");
+    let now = jiff::Zoned::now();
+    let date = local_time(now.timestamp(), now.offset(), TimeStyle::FileSuffix);
     unused_path(|suffix| path.with_file_name(format!("{name}.{date}{suffix}")))
         .ok_or_else(|| io::Error::other("too many files of that name and second"))
         .and_then(|new_path| fs::rename(path, &new_path).map(|()| new_path))

@@ -7,7 +7,7 @@ use std::{
     thread,
 };
 
-use jiff::{Timestamp, Zoned, tz::TimeZone};
+use jiff::{Timestamp, Zoned};
 
 use super::{
     find::{CLUSTER_FILE, LoadedCluster, find},
@@ -15,6 +15,7 @@ use super::{
     machines::{network, options_if_all_off},
 };
 use crate::{
+    base::units::relative_time,
     cli::args::Target,
     cluster::ClusterName,
     event::{Ended, Intent, RunState, Step},
@@ -137,7 +138,7 @@ fn recorded_status(
     let timestamp = started.map(|started| started.at.clone()).unwrap_or_default();
     let when = timestamp
         .parse::<Timestamp>()
-        .map(|timestamp| format_relative(timestamp, now))
+        .map(|timestamp| relative_time(timestamp, now))
         .unwrap_or_default();
     let unfinished = run.is_some_and(is_unfinished);
     let without_run = if is_imported(file) { "imported" } else { "not set up yet" };
@@ -236,40 +237,4 @@ pub(crate) fn certificate_warning(
         Verdict::Wrong => format!("certificates are not valid ({})", dates.brief),
     };
     Some((dates.verdict, message))
-}
-
-/// Formats a time as `today 16:40`, `yesterday 16:40`, `21 May` or `21 May 2025`.
-fn format_relative(timestamp: Timestamp, now: &Zoned) -> String {
-    let zone: TimeZone = now.time_zone().clone();
-    let timestamp = timestamp.to_zoned(zone);
-    let (date, today) = (timestamp.date(), now.date());
-    let pattern = if date == today {
-        "today %H:%M"
-    } else if Some(date) == today.yesterday().ok() {
-        "yesterday %H:%M"
-    } else if date.year() == today.year() {
-        "%-d %b"
-    } else {
-        "%-d %b %Y"
-    };
-    timestamp.strftime(pattern).to_string()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn dates_are_formatted_relative_to_today() {
-        let noon: Timestamp = "2026-11-22T12:00:00Z".parse().unwrap();
-        let now = noon.to_zoned(TimeZone::UTC);
-        for (timestamp, message) in [
-            ("2026-11-22T09:05:00Z", "today 09:05"),
-            ("2026-11-21T16:40:00Z", "yesterday 16:40"),
-            ("2026-05-21T16:40:00Z", "21 May"),
-            ("2025-05-21T16:40:00Z", "21 May 2025"),
-        ] {
-            assert_eq!(format_relative(timestamp.parse().unwrap(), &now), message);
-        }
-    }
 }

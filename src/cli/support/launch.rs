@@ -24,6 +24,7 @@ use super::{
     terminal_table::terminal_table,
 };
 use crate::{
+    base::units::{TimeStyle, utc_time},
     cli::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
@@ -100,7 +101,7 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
 
 /// Sets the run's start time, and derives a unique nonce from it.
 pub(crate) fn set_start_time(config: &mut RunConfig, now: jiff::Timestamp) {
-    config.started_at = now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+    config.started_at = utc_time(now, TimeStyle::Rfc3339);
     config.started_unix = now.as_second();
     config.nonce = format!("{:x}", now.as_nanosecond());
 }

@@ -23,10 +23,8 @@ use crate::{
         findings::{Diagnosis, found},
         plan::{ChangeKind, Plan},
         run_view::RunView,
-        steps::{
-            start::{READY_TASK, START_TASK},
-            verify::measurement::{FailedRequest, Measurements},
-        },
+        script::task_name,
+        steps::verify::measurement::{FailedRequest, Measurements},
         survey::Facts,
     },
 };
@@ -80,7 +78,7 @@ fn has_problem(findings: &[Diagnosis], node: &NodeState) -> bool {
 fn failed_to_start(node: &NodeState) -> bool {
     node.tasks.iter().any(|task| {
         task.plan.id.step == Step::Start
-            && [START_TASK, READY_TASK].contains(&task.plan.id.name.as_str())
+            && [task_name::STARTED, task_name::READY].contains(&task.plan.id.name.as_str())
             && matches!(task.outcome, Some((TaskOutcome::Failed { .. }, _)))
     })
 }

@@ -4,7 +4,7 @@ use crate::{
     cluster::{Address, Cluster, Member, PEER_PORT},
     event::{Step, observation::KnownMember},
     logic::{
-        script::{Script, Task},
+        script::{Script, Task, task_name},
         steps::configure::env_file,
         survey::{CONNECT, Facts},
     },
@@ -46,7 +46,7 @@ pub fn second_address(cluster: &Cluster, old: Address) -> Task {
         .include(include_str!("second_address.sh"));
     Task::new(
         Step::Configure,
-        "second-address",
+        task_name::SECOND_ADDRESS,
         &format!("Add its old address {old} for an hour"),
         Script::new(probe),
         change.build(),

@@ -8,19 +8,25 @@ use crate::{
     logic::{
         plan::Action,
         record::change::{Cost, Difference, Subject},
+        script::task_name,
         steps::{
-            ExistingCluster, NodeInputs, Role, SurveyedNode,
-            backup::schedule,
-            configure::{data_dir, env_file},
-            install::drop_in,
+            ExistingCluster, NodeInputs, Role, SurveyedNode, backup::schedule, configure::env_file,
         },
         survey::{Facts, facts::Replacement, records::InstalledSchedule, settings},
     },
 };
 
+/// The tasks for the files of a separate client CA.
+const CLIENT_FILES: [&str; 3] =
+    [task_name::CLIENT_CA, task_name::CLIENT_CERT, task_name::CLIENT_KEY];
 /// The tasks that a takeover leaves to the repair after it.
-const AFTER_TAKEOVER: [&str; 5] =
-    ["package-away", "pin", drop_in::TASK_NAME, "etcdctl", schedule::TASK_NAME];
+const AFTER_TAKEOVER: [&str; 5] = [
+    task_name::PACKAGE_AWAY,
+    task_name::PIN,
+    task_name::AFTER_BOOT,
+    task_name::ETCDCTL,
+    task_name::BACKUP_SCHEDULE,
+];
 
 /// The values in which the member list and the members differ from the file.
 pub(super) fn of_cluster(
@@ -197,16 +203,16 @@ fn backups(node: &MemberName, facts: &Facts, inputs: &NodeInputs) -> Vec<Differe
 /// The action that runs a task only if the node differs. `None`: the task is the change itself.
 pub(super) fn corrective_action(task: &TaskId) -> Option<Action> {
     Some(match (task.step, task.name.as_str()) {
-        (_, "roll-back" | super::file_version::TASK_NAME) => return None,
-        (Step::Certificates, "ca" | "client-ca") => Action::WriteCaFiles,
+        (_, task_name::ROLL_BACK | task_name::APPLIED) => return None,
+        (Step::Certificates, task_name::CA | task_name::CLIENT_CA) => Action::WriteCaFiles,
         (Step::Certificates, _) => Action::WriteCertificates,
         (Step::Install, _) => Action::Install,
-        (Step::Configure, "data-dir" | "key") => Action::SetPermissions,
-        (Step::Configure, "etcdctl") => Action::ConfigureEtcdctl,
-        (Step::Configure, "settings") => Action::WriteMemberSettings,
-        (Step::Configure, schedule::TASK_NAME) => Action::ScheduleBackups,
-        (Step::Configure, data_dir::LEFTOVERS_TASK) => Action::RemoveLeftovers,
-        (Step::Start, "enabled") => Action::Enable,
+        (Step::Configure, task_name::DATA_DIR | task_name::KEY) => Action::SetPermissions,
+        (Step::Configure, task_name::ETCDCTL) => Action::ConfigureEtcdctl,
+        (Step::Configure, task_name::SETTINGS) => Action::WriteMemberSettings,
+        (Step::Configure, task_name::BACKUP_SCHEDULE) => Action::ScheduleBackups,
+        (Step::Configure, task_name::LEFTOVERS) => Action::RemoveLeftovers,
+        (Step::Start, task_name::ENABLED) => Action::Enable,
         _ => return None,
     })
 }
@@ -228,7 +234,7 @@ pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
     let is_explained = |task: &TaskId| {
         let Some(action) = corrective_action(task) else { return true };
         facts.is_foreign() && !AFTER_TAKEOVER.contains(&task.name.as_str())
-            || !task.name.starts_with("client-")
+            || !CLIENT_FILES.contains(&task.name.as_str())
                 && values.iter().any(|value| action_for(&value.subject) == Some(action))
     };
     let unexplained = facts.drift.iter().flatten().filter(|(task, _)| !is_explained(task));

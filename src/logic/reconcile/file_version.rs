@@ -12,13 +12,12 @@ use crate::{
     event::Step,
     logic::{
         record::change::{Difference, Subject},
-        script::{Script, Task, layout::STATE_DIR},
+        script::{Script, Task, layout::STATE_DIR, task_name},
         steps::{NodeFiles, SurveyedNode},
         survey::records::{FileVersion, ReplacedValue},
     },
 };
 
-pub const TASK_NAME: &str = "applied";
 /// Keeps the record within one line of a survey. The oldest values are forgotten.
 const MAX_REPLACED_VALUES: usize = 250;
 
@@ -73,7 +72,7 @@ impl FileVersion {
         let change = variables.include(include_str!("file_version.sh"));
         Task::new(
             step,
-            TASK_NAME,
+            task_name::APPLIED,
             "Note which cluster file was applied",
             probe.build(),
             change.build(),

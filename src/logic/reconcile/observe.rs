@@ -17,13 +17,10 @@ use crate::{
             MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest, RestoreProgress,
             RestoreRequest, Rule, Rules, Scope, Settings, Space, Trust, Unit, placeholder_id,
         },
+        script::task_name,
         steps::{
             ExistingCluster, NodeInputs, Operation, OperationKind, Role, SurveyedNode,
-            backup::schedule,
-            configure::{data_dir::LEFTOVERS_TASK, env_file},
-            members::placeholder_url,
-            request::Defragment,
-            start::START_TASK,
+            configure::env_file, members::placeholder_url, request::Defragment,
         },
         survey::{
             Facts,
@@ -442,13 +439,15 @@ impl<'a> Observer<'a> {
         let data = self.data(member, facts);
         let old = address::old_address(member, facts).filter(|_| data.is_some());
         let taker = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
-        let is_proved = |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != START_TASK);
+        let is_proved =
+            |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != task_name::STARTED);
         let is_renewed = |id: &TaskId| {
             id.step == Step::Certificates
                 && (keeps_ca || certificate(facts) != CertificateState::Current)
         };
-        let is_housekeeping =
-            |id: &TaskId| [schedule::TASK_NAME, LEFTOVERS_TASK].contains(&id.name.as_str());
+        let is_housekeeping = |id: &TaskId| {
+            [task_name::BACKUP_SCHEDULE, task_name::LEFTOVERS].contains(&id.name.as_str())
+        };
         let drift = || facts.drift.iter().flat_map(BTreeMap::keys);
         // A node without data is not probed. Once it has joined, it gets the timer for its member.
         let has_timer = inputs.etcd.backup.is_some() || facts.backup_timer.is_some();
@@ -484,7 +483,7 @@ impl<'a> Observer<'a> {
             installed_version: facts.installed,
             candidate_version: facts.offered,
             needs_repair: drift()
-                .any(|id| id.name != START_TASK && !is_renewed(id) && !is_housekeeping(id)),
+                .any(|id| id.name != task_name::STARTED && !is_renewed(id) && !is_housekeeping(id)),
             needs_housekeeping: drift().any(is_housekeeping) || facts.drift.is_none() && has_timer,
             moves_data: facts.previous_data_dir.is_some(),
             awaits_mount: facts.unmounted.is_some(),

@@ -10,6 +10,7 @@ use crate::{
         script::{
             Script, ScriptBuilder, Task,
             layout::{self, STATE_DIR},
+            task_name,
         },
         steps::{Assignment, NodeContext, configure::env_file, install::tarball},
         survey::{inspect, settings},
@@ -86,5 +87,5 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Option<Ta
     }
     let (title, change) =
         ("Rehearse the start on scratch data", change.with_timeout(Duration::from_secs(90)));
-    Some(Task::new(Step::Configure, "rehearse", title, Script::new(probe), change))
+    Some(Task::new(Step::Configure, task_name::REHEARSE, title, Script::new(probe), change))
 }

@@ -11,6 +11,7 @@ use crate::{
         script::{
             Script, ScriptBuilder, Task,
             layout::{self, CA, CERT, CLIENT_CA, KEY, LOCAL_UNIT_PATH, STATE_DIR},
+            task_name,
         },
         steps::{
             Assignment, NodeContext,
@@ -140,7 +141,7 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
     let title = "Restart etcd, and roll back unless it serves";
     Task::new(
         Step::Start,
-        start::START_TASK,
+        task_name::STARTED,
         title,
         probe.build(),
         change.build().with_timeout(TIMEOUT),
@@ -170,12 +171,14 @@ fn end_of_switch(step: Step, name: &str, title: &str, commands: &str) -> Task {
 pub(super) fn roll_back(facts: &Facts) -> Option<Task> {
     let commands = format!(r#"grep -qx {KEY} "$state/old/paths" || put old || exit 1; finish"#);
     let title = "Roll back the interrupted restart";
-    let task = || end_of_switch(Step::Certificates, "roll-back", title, &commands).with_resurvey();
+    let task = || {
+        end_of_switch(Step::Certificates, task_name::ROLL_BACK, title, &commands).with_resurvey()
+    };
     (facts.interrupted && facts.has_failed()).then(task)
 }
 
 /// Finishes an interrupted switch whose member is serving again.
 pub(super) fn finish(facts: &Facts) -> Option<Task> {
     let title = "Finish the interrupted restart";
-    facts.interrupted.then(|| end_of_switch(Step::Start, "finish", title, "finish"))
+    facts.interrupted.then(|| end_of_switch(Step::Start, task_name::FINISH, title, "finish"))
 }

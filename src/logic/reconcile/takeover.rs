@@ -5,7 +5,7 @@ use crate::{
     event::Step,
     logic::{
         findings::{Diagnosis, Fix, found},
-        script::{Script, ScriptBuilder, Task, here_doc, layout::PROFILE},
+        script::{Script, ScriptBuilder, Task, here_doc, layout::PROFILE, task_name},
         steps::{
             NodeContext, NodeInputs,
             configure::{env_file, etcdctl_profile, kept},
@@ -58,7 +58,7 @@ pub(super) fn is_pending(node: &NodeContext<'_>) -> bool {
 /// Replaces a step's tasks on such a node. Their probes would list each of quorate's files as missing.
 pub(super) fn placeholder(step: Step) -> Task {
     let script = Script::new("echo 'not managed by quorate yet'; exit 1\n");
-    Task::new(step, "unmanaged", "Leave it to its owner", script.clone(), script)
+    Task::new(step, task_name::UNMANAGED, "Leave it to its owner", script.clone(), script)
 }
 
 pub(super) fn log_files(process: &Process) -> impl Iterator<Item = &str> {

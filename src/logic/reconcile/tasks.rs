@@ -9,6 +9,7 @@ use crate::{
         script::{
             Task,
             layout::{CA, CERT, CLIENT_CA, KEY},
+            task_name,
         },
         steps::{
             Assignment, NodeContext, NodeFiles, NodeInputs,
@@ -160,11 +161,11 @@ fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Op
         return None;
     }
     let path = match task.id.name.as_str() {
-        "ca" => CA,
-        "client-ca" => CLIENT_CA,
-        "certificate" => CERT,
-        "key" => KEY,
-        "directory" if assignment.actions.contains(&Action::WriteCaFiles) => {
+        task_name::CA => CA,
+        task_name::CLIENT_CA => CLIENT_CA,
+        task_name::CERTIFICATE => CERT,
+        task_name::KEY => KEY,
+        task_name::DIRECTORY if assignment.actions.contains(&Action::WriteCaFiles) => {
             return Some(Action::WriteCaFiles);
         }
         _ => return Some(Action::WriteCertificates),

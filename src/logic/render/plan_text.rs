@@ -22,10 +22,10 @@ use crate::{
         plan::{ChangeKind, Plan, Round},
         reconcile::{self, Assessment, tasks},
         record::change::{Cost, Difference, Subject},
-        script::{Script, Task},
+        script::{Script, Task, task_name},
         steps::{
             self, ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
-            configure::data_dir, install::apt_cache, preflight,
+            install::apt_cache, preflight,
         },
         survey::Facts,
     },
@@ -444,7 +444,7 @@ fn deletion(difference: &Difference) -> Option<&'static str> {
     match (&difference.subject, &difference.cost) {
         (_, Some(Cost::DeletesBackups(_))) => Some("the oldest backups, at the next scheduled one"),
         (Subject::Package, _) => Some("etcd's package"),
-        (Subject::Task { task }, _) if task.name == data_dir::LEFTOVERS_TASK => {
+        (Subject::Task { task }, _) if task.name == task_name::LEFTOVERS => {
             Some("what an interrupted run has left")
         }
         _ => None,

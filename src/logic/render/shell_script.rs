@@ -16,11 +16,8 @@ use crate::{
     event::Step,
     logic::{
         reconcile::tasks,
-        script::{Script, Task, Upload, fill, here_doc, quote},
-        steps::{
-            NodeContext, NodeFiles, SurveyedNode,
-            start::{JOINED_TASK, READY_TASK},
-        },
+        script::{Script, Task, Upload, fill, here_doc, quote, task_name},
+        steps::{NodeContext, NodeFiles, SurveyedNode},
     },
 };
 
@@ -75,7 +72,8 @@ pub fn as_sh(
 
 /// The last tasks of a start need a quorum.
 fn waits_for_quorum(task: &Task) -> bool {
-    task.id.step == Step::Start && [READY_TASK, JOINED_TASK].contains(&task.id.name.as_str())
+    task.id.step == Step::Start
+        && [task_name::READY, task_name::JOINED].contains(&task.id.name.as_str())
 }
 
 fn preamble(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {

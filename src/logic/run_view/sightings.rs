@@ -9,14 +9,13 @@ use crate::{
     cluster::{Address, MemberId, MemberName},
     event::{
         Intent, Observation, RunEvent, RunState, Step, StepOutcome, TaskOutcome,
-        changes::{REPLACE_DATA_TASK, START_TASK},
         drill::Drilled,
         observation::{KnownMember, MemberSeen, NodeSeen},
     },
     logic::{
         record::change::{Voter, VoterStatus},
+        script::task_name,
         status::{Health, NoAnswerKind, Status},
-        steps::reset::STOP_TASK,
     },
 };
 
@@ -63,14 +62,16 @@ impl Sightings {
         match event {
             RunEvent::Seen { what } => self.observe(ms, run, what),
             RunEvent::TaskStarted { node, task } => match (task.step, task.name.as_str()) {
-                (Step::Start, START_TASK) => self.set(ms, node.as_str(), MemberState::Starting),
-                (Step::Configure, REPLACE_DATA_TASK) => {
+                (Step::Start, task_name::STARTED) => {
+                    self.set(ms, node.as_str(), MemberState::Starting)
+                }
+                (Step::Configure, task_name::REPLACE_DATA) => {
                     self.set(ms, node.as_str(), MemberState::Down);
                 }
                 _ => {}
             },
             RunEvent::TaskEnded { node, task, outcome: TaskOutcome::Changed, .. }
-                if task.step == Step::Reset && task.name == STOP_TASK =>
+                if task.step == Step::Reset && task.name == task_name::STOPPED =>
             {
                 self.set(ms, node.as_str(), MemberState::NotStarted);
             }

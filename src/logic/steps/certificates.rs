@@ -13,7 +13,7 @@ use crate::{
         script::{
             LocalFile, Script, Task,
             layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
-            move_aside,
+            move_aside, task_name,
         },
         survey::Facts,
     },
@@ -25,41 +25,50 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let step = Step::Certificates;
     let directory = Task::new(
         step,
-        "directory",
+        task_name::DIRECTORY,
         "Create /etc/etcd",
         Script::new("[ -d /etc/etcd ] || { echo '/etc/etcd does not exist'; exit 1; }\n"),
         Script::new("install -d -o root -g root -m 0755 /etc/etcd\n"),
     )
     .with_command("mkdir -p /etc/etcd");
-    let mut tasks =
-        vec![directory, public_file(step, "ca", "Copy ca.pem", CA, &node.files.ca, node.facts)];
+    let mut tasks = vec![
+        directory,
+        public_file(step, task_name::CA, "Copy ca.pem", CA, &node.files.ca, node.facts),
+    ];
     if node.facts.etcd_runs() && node.facts.installed.is_some() && !node.facts.is_foreign() {
         tasks.push(replace_pair(node));
     } else {
         tasks.extend([
             public_file(
                 step,
-                "certificate",
+                task_name::CERTIFICATE,
                 "Copy kubernetes.pem",
                 CERT,
                 &node.files.cert,
                 node.facts,
             ),
-            private_file(step, "key", KEY, &node.files.key, node.facts),
+            private_file(step, task_name::KEY, KEY, &node.files.key, node.facts),
         ]);
     }
     if let Some(client) = &node.files.client {
         tasks.extend([
-            public_file(step, "client-ca", "Copy client-ca.pem", CLIENT_CA, &client.ca, node.facts),
             public_file(
                 step,
-                "client-cert",
+                task_name::CLIENT_CA,
+                "Copy client-ca.pem",
+                CLIENT_CA,
+                &client.ca,
+                node.facts,
+            ),
+            public_file(
+                step,
+                task_name::CLIENT_CERT,
                 "Copy client.pem",
                 CLIENT_CERT,
                 &client.cert,
                 node.facts,
             ),
-            private_file(step, "client-key", CLIENT_KEY, &client.key, node.facts),
+            private_file(step, task_name::CLIENT_KEY, CLIENT_KEY, &client.key, node.facts),
         ]);
     }
     tasks
@@ -81,7 +90,7 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
         .line(format!("mv -f {} {KEY}", temp_path(KEY)));
     Task::new(
         Step::Certificates,
-        "certificate",
+        task_name::CERTIFICATE,
         "Replace kubernetes.pem and its key",
         cert.probe().include(key.probe()).build(),
         change.build().with_inline_file(node.files.key.clone()),

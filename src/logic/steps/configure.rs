@@ -12,6 +12,7 @@ use crate::{
         script::{
             Script, Task,
             layout::{self, CA, CERT, CLIENT_KEY, KEY},
+            task_name,
         },
         survey::facts::Data,
     },
@@ -52,7 +53,7 @@ fn key_permissions(inputs: &NodeInputs) -> Task {
         .line("set -e")
         .line(format!("chown root:etcd {}", keys.join(" ")))
         .line(format!("chmod 0640 {}", keys.join(" ")));
-    Task::new(STEP, "key", "Let etcd read its key", probe.build(), change.build())
+    Task::new(STEP, task_name::KEY, "Let etcd read its key", probe.build(), change.build())
         .with_command("chgrp etcd /etc/etcd/*key.pem; chmod 0640 /etc/etcd/*key.pem")
         .with_undo(format!("[ ! -e {KEY} ] || {{ chown root:root {KEY} && chmod 0600 {KEY}; }}\n"))
 }
@@ -69,6 +70,6 @@ pub(crate) fn settings(node: &NodeContext<'_>) -> Task {
     let undo = Script::builder()
         .line(format!("[ -e {path} ] || exit 0"))
         .include(env_file::remove_managed(node.facts, node.inputs));
-    Task::new(STEP, "settings", "Write /etc/default/etcd", probe.build(), change.build())
+    Task::new(STEP, task_name::SETTINGS, "Write /etc/default/etcd", probe.build(), change.build())
         .with_undo(undo)
 }

@@ -4,7 +4,7 @@ use super::backup::shell;
 use crate::{
     event::Step,
     logic::{
-        script::{Script, Task},
+        script::{Script, Task, task_name},
         steps::{NodeContext, start::restart_guard},
     },
 };
@@ -30,7 +30,13 @@ pub fn task(node: &NodeContext<'_>, run_unix: i64) -> Task {
         .include(include_str!("defragment.sh"))
         .line(format!("echo {run_unix} >{STAMP_FILE}"));
     let change = change.build().with_timeout(shell::timeout(node.facts.db_bytes));
-    Task::new(Step::Configure, "defragment", "Defragment the database", Script::new(probe), change)
+    Task::new(
+        Step::Configure,
+        task_name::DEFRAGMENT,
+        "Defragment the database",
+        Script::new(probe),
+        change,
+    )
 }
 
 /// Discards the history before the node's current revision, on all members.
@@ -48,5 +54,5 @@ pub fn compact(node: &NodeContext<'_>) -> Option<Task> {
     ));
     let change = change.build().with_timeout(shell::timeout(node.facts.db_bytes));
     let title = format!("Compact the history up to revision {revision}");
-    Some(Task::new(Step::Members, "compact", &title, probe.build(), change))
+    Some(Task::new(Step::Members, task_name::COMPACT, &title, probe.build(), change))
 }

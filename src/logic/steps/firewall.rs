@@ -14,7 +14,7 @@ use crate::{
     event::{Step, observation::KnownMember},
     logic::{
         findings::{Diagnosis, found},
-        script::{Script, Task},
+        script::{Script, Task, task_name},
         survey::{
             Facts,
             facts::PortState,
@@ -23,7 +23,6 @@ use crate::{
     },
 };
 
-pub const TASK_NAME: &str = "firewall";
 /// ufw takes a call for each rule, and each call starts Python.
 const TIMEOUT: Duration = Duration::from_mins(5);
 
@@ -232,5 +231,5 @@ fn set_rules(
             .build()
     };
     let (probe, change) = (include_str!("firewall/probe.sh"), include_str!("firewall/change.sh"));
-    Task::new(step, TASK_NAME, title, script(probe), script(change).with_timeout(TIMEOUT))
+    Task::new(step, task_name::FIREWALL, title, script(probe), script(change).with_timeout(TIMEOUT))
 }

@@ -13,7 +13,7 @@ use self::peer_copy::PeerCopy;
 use super::{NodeContext, preflight::obstacles};
 use crate::{
     event::Step,
-    logic::script::{Script, Task, layout},
+    logic::script::{Script, Task, layout, task_name},
 };
 
 /// Returns the tasks that install etcd from an upstream release, a peer's packages, or apt.
@@ -63,7 +63,7 @@ fn move_user_unit_aside() -> Task {
         Script::builder().var("unit", path).include(include_str!("install/move_unit_aside.sh"));
     Task::new(
         Step::Install,
-        "unit-aside",
+        task_name::UNIT_ASIDE,
         "Move the other etcd.service aside",
         Script::new(probe),
         change.build().with_timeout(Duration::from_mins(2)),

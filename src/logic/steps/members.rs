@@ -11,7 +11,7 @@ use crate::{
     cluster::{Address, Cluster, ClusterId, EtcdVersion, Member, MemberId, PEER_PORT},
     event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task},
+        script::{Script, ScriptBuilder, Task, task_name},
         survey::{Facts, settings::READ_SETTINGS, wal},
     },
 };
@@ -61,7 +61,7 @@ pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, name: &str) -> Task 
         Script::builder().var("member_id", id).var("decimal_id", id.0).var("own_id", own);
     let (title, change) =
         (format!("Remove {name} from the cluster"), include_str!("members/remove.sh"));
-    host.task(&format!("remove-{id}"), &title, variables, &probe, change)
+    host.task(&task_name::with_target(task_name::REMOVE, id), &title, variables, &probe, change)
         .with_command(format!("etcdctl member remove {id}"))
 }
 
@@ -77,7 +77,13 @@ pub fn disable(former: Member, id: MemberId, cluster: ClusterId) -> Task {
         .include(include_str!("members/disable.sh"));
     let title = format!("Disable etcd and its backup timer on {}", former.name);
     let (probe, change) = (Script::builder().line(probe), change.build().with_timeout(TIMEOUT));
-    let task = Task::new(Step::Members, &format!("disable-{id}"), &title, probe.build(), change);
+    let task = Task::new(
+        Step::Members,
+        &task_name::with_target(task_name::DISABLE, id),
+        &title,
+        probe.build(),
+        change,
+    );
     Task { former_member: Some(former.into()), ..task }
 }
 
@@ -96,7 +102,7 @@ pub fn add(host: &Host<'_>, new: &Member) -> Task {
     let change =
         format!("request 'unhealthy cluster' member add {name} {flag}--peer-urls=\"$peer_url\"\n");
     host.task(
-        &format!("add-{name}"),
+        &task_name::with_target(task_name::ADD, name),
         &title,
         variables,
         include_str!("members/probe_added.sh"),
@@ -112,7 +118,7 @@ pub fn promote(host: &Host<'_>, id: MemberId, name: &str) -> Task {
         "echo \"$members\" | grep -q '^{id}, .*, false$' || {{ echo '{name} has no vote yet'; exit 1; }}\n"
     );
     host.task(
-        &format!("promote-{name}"),
+        &task_name::with_target(task_name::PROMOTE, name),
         &format!("Promote {name} to a voting member"),
         Script::builder().var("member_id", id),
         &probe,
@@ -132,7 +138,7 @@ pub fn update_peer_url(host: &Host<'_>, id: MemberId, name: &str, url: &str) -> 
         .var("peer_address", address.unwrap_or_default())
         .var("peer_port", PEER_PORT);
     host.task(
-        &format!("address-{id}"),
+        &task_name::with_target(task_name::ADDRESS, id),
         &format!("Tell the cluster where {name} is: {url}"),
         variables,
         include_str!("members/probe_peer_url.sh"),
@@ -151,7 +157,7 @@ pub fn placeholder_url(id: MemberId) -> String {
 pub fn disarm(host: &Host<'_>) -> Task {
     let probe = "! ctl \"$own\" alarm list | grep -q NOSPACE || { echo 'the alarm NOSPACE is set'; exit 1; }\n";
     let change = include_str!("members/disarm.sh");
-    host.task("disarm", "Clear the alarm NOSPACE", Script::builder(), probe, change)
+    host.task(task_name::DISARM, "Clear the alarm NOSPACE", Script::builder(), probe, change)
 }
 
 #[cfg(test)]

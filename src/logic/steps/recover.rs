@@ -11,7 +11,7 @@ use super::{
 use crate::{
     event::Step,
     logic::{
-        script::{Script, Task, layout::client_pair},
+        script::{Script, Task, layout::client_pair, task_name},
         survey::{inspect, response::DENIALS},
     },
 };
@@ -54,7 +54,7 @@ pub(crate) fn force_new_cluster(node: &NodeContext<'_>, assignment: &Assignment)
     let timeout = restart_guard::TIMEOUT + 4 * inspect::read_timeout(node.facts);
     Task::new(
         Step::Start,
-        "alone",
+        task_name::ALONE,
         "Save a backup, and drop the other members",
         probe.build(),
         change.line("systemctl start etcd").build().with_timeout(timeout),

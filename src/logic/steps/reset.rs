@@ -16,14 +16,13 @@ use crate::{
         script::{
             Script, Task,
             layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, STATE_DIR},
-            move_aside,
+            move_aside, task_name,
         },
         steps::{Operation, switch::file_functions},
     },
 };
 
 const STEP: Step = Step::Reset;
-pub const STOP_TASK: &str = "stopped";
 
 /// Defines the shell function `remove_dir`. `dir` under `[backup]` can name any directory.
 pub(super) const REMOVE_DIR: &str = include_str!("reset/remove_dir.sh");
@@ -36,10 +35,13 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks =
         vec![stop_etcd(), unmask, disable_etcd(), etcdctl_profile::reset(), remove_settings(node)];
     tasks.extend([data_dir::reset(node.cluster), drop_in::reset(node.cluster, node.member)]);
-    let files = [("key", KEY), ("certificate", CERT), ("ca", CA)];
+    let files = [(task_name::KEY, KEY), (task_name::CERTIFICATE, CERT), (task_name::CA, CA)];
     tasks.extend(files.map(|(name, path)| move_file_aside(name, path)));
-    let clients =
-        [("client-key", CLIENT_KEY), ("client-cert", CLIENT_CERT), ("client-ca", CLIENT_CA)];
+    let clients = [
+        (task_name::CLIENT_KEY, CLIENT_KEY),
+        (task_name::CLIENT_CERT, CLIENT_CERT),
+        (task_name::CLIENT_CA, CLIENT_CA),
+    ];
     let clients = clients.into_iter().filter(|(_, path)| node.facts.has_file(path));
     tasks.extend(clients.map(|(name, path)| move_file_aside(name, path)));
     tasks.extend(tarball::reset(node));
@@ -56,7 +58,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 
 fn stop_etcd() -> Task {
     let probe = include_str!("reset/probe_stopped.sh");
-    Task::new(STEP, STOP_TASK, "Stop etcd", Script::new(probe), {
+    Task::new(STEP, task_name::STOPPED, "Stop etcd", Script::new(probe), {
         Script::new("systemctl stop etcd\n").with_timeout(Duration::from_secs(100))
     })
 }
@@ -66,7 +68,7 @@ fn disable_etcd() -> Task {
                  { echo 'etcd starts at boot'; exit 1; }\n";
     Task::new(
         STEP,
-        "disabled",
+        task_name::DISABLED,
         "Stop etcd from starting at boot",
         Script::new(probe),
         Script::new("systemctl disable etcd\n"),
@@ -76,7 +78,7 @@ fn disable_etcd() -> Task {
 fn remove_settings(node: &NodeContext<'_>) -> Task {
     let change = Script::new(env_file::remove_managed(node.facts, node.inputs));
     let probe = Script::new(env_file::probe_unconfigured(node.facts, node.inputs));
-    Task::new(STEP, "settings", "Move the settings aside", probe, change)
+    Task::new(STEP, task_name::SETTINGS, "Move the settings aside", probe, change)
 }
 
 fn move_file_aside(name: &str, path: &str) -> Task {
@@ -93,7 +95,7 @@ fn remove_packages() -> Task {
     let probe = Script::builder()
         .args(apt::PACKAGES.split(' '))
         .include(include_str!("reset/probe_no_packages.sh"));
-    Task::new(STEP, "packages", "Remove the packages", probe.build(), {
+    Task::new(STEP, task_name::PACKAGES, "Remove the packages", probe.build(), {
         Script::new(apt::remove_script()).with_timeout(Duration::from_mins(5))
     })
 }
@@ -101,5 +103,11 @@ fn remove_packages() -> Task {
 fn remove_state_dir() -> Task {
     let probe = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");
     let change = file_functions().include(REMOVE_DIR).line(r#"finish && remove_dir "$state""#);
-    Task::new(Step::Reset, "state", "Remove quorate's notes", Script::new(probe), change.build())
+    Task::new(
+        Step::Reset,
+        task_name::STATE,
+        "Remove quorate's notes",
+        Script::new(probe),
+        change.build(),
+    )
 }

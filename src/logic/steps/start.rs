@@ -25,6 +25,7 @@ use crate::{
         script::{
             Script, ScriptBuilder, Task,
             layout::{CA, CLIENT_CA},
+            task_name,
         },
         survey::Facts,
     },
@@ -35,15 +36,8 @@ pub(crate) const READ_UNIT: &str = include_str!("start/read_unit.sh");
 /// Slightly longer than the 90 s that systemd gives etcd to start (`DefaultTimeoutStartSec=`).
 const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
-/// The name of the task whose probe detects whether etcd needs a start or a restart.
-pub const START_TASK: &str = crate::event::changes::START_TASK;
-/// The name of the task that waits for a quorum.
-pub const READY_TASK: &str = "ready";
-/// The name of the task that rewrites the bootstrap settings of a member that has joined.
-pub const JOINED_TASK: &str = "joined";
-
 /// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
-/// machine, the probe of [`START_TASK`] can run in between.
+/// machine, the probe of [`task_name::STARTED`] can run in between.
 #[must_use]
 pub fn await_environment() -> Script {
     Script::builder().include(READ_UNIT).include(include_str!("start/await_environment.sh")).build()
@@ -75,7 +69,7 @@ pub(crate) fn reload_units(facts: &Facts) -> Task {
         .include(include_str!("start/probe_loaded.sh"));
     Task::new(
         Step::Start,
-        "loaded",
+        task_name::LOADED,
         "Reload systemd's unit files",
         probe.build(),
         Script::new("systemctl daemon-reload\n"),
@@ -89,7 +83,7 @@ pub(crate) fn reload_units(facts: &Facts) -> Task {
 pub(crate) fn enable_etcd(facts: &Facts) -> Task {
     Task::new(
         Step::Start,
-        "enabled",
+        task_name::ENABLED,
         "Start etcd at boot",
         Script::new(include_str!("start/probe_enabled.sh")),
         // The package manages the SysV init links. Updating them costs 0.3 s and two systemd
@@ -149,7 +143,7 @@ pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
         .include(include_str!("start/start.sh"));
     Task::new(
         Step::Start,
-        START_TASK,
+        task_name::STARTED,
         "Start etcd, without waiting",
         probe_started(node).build(),
         change.build().with_timeout(restart_guard::TIMEOUT),
@@ -169,7 +163,7 @@ fn await_quorum(node: &NodeContext<'_>) -> Task {
     };
     Task::new(
         Step::Start,
-        READY_TASK,
+        task_name::READY,
         "Wait for a quorum",
         Script::new(include_str!("start/probe_active.sh")),
         Script::new(start).with_timeout(READY_TIMEOUT),
@@ -182,7 +176,7 @@ fn await_quorum(node: &NodeContext<'_>) -> Task {
 pub(crate) fn mark_joined(step: Step, member: &Member) -> Task {
     let (probe, change) = (env_file::probe_joined(member), env_file::mark_joined(member));
     let title = "Keep etcd from starting without its data";
-    Task::new(step, JOINED_TASK, title, Script::new(probe), Script::new(change))
+    Task::new(step, task_name::JOINED, title, Script::new(probe), Script::new(change))
 }
 
 #[cfg(test)]

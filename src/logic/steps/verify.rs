@@ -17,7 +17,7 @@ use openssl::base64::encode_block;
 use crate::{
     cluster::EtcdVersion,
     event::Step,
-    logic::script::{Script, Task, layout::PROFILE},
+    logic::script::{Script, Task, layout::PROFILE, task_name},
 };
 
 pub use self::{
@@ -42,7 +42,7 @@ pub fn manual_task() -> Task {
     let change =
         Script::builder().line(format!(". {PROFILE}")).line(format!("etcdctl put {KEY} by-hand"));
     let title = "Write a value through this member";
-    Task::new(Step::Verify, "written", title, probe.build(), change.build())
+    Task::new(Step::Verify, task_name::WRITTEN, title, probe.build(), change.build())
         .with_command(format!("etcdctl put {KEY} by-hand"))
 }
 

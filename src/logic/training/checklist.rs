@@ -1,6 +1,9 @@
 //! The checklist for steps done by hand: each task's goal, how it is checked, and a hint.
 
-use crate::event::{Step, TaskId, changes::REPLACE_DATA_TASK};
+use crate::{
+    event::{Step, TaskId},
+    logic::script::task_name,
+};
 
 /// A task on the checklist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,155 +21,155 @@ pub struct ChecklistItem {
 #[expect(clippy::too_many_lines, reason = "one row per task")]
 pub fn checklist_item(id: &TaskId) -> Option<ChecklistItem> {
     // The name of a request ends with the member that it is about.
-    let request = id.name.split_once('-').filter(|_| id.step == Step::Members);
-    let (goal, check, hint) = match (id.step, request.map_or(id.name.as_str(), |(verb, _)| verb)) {
-        (Step::Certificates, "directory") => {
+    let name = if id.step == Step::Members { task_name::verb(&id.name) } else { &id.name };
+    let (goal, check, hint) = match (id.step, name) {
+        (Step::Certificates, task_name::DIRECTORY) => {
             ("/etc/etcd exists", "test -d /etc/etcd", "mkdir creates a directory.")
         }
-        (Step::Certificates, "ca") => (
+        (Step::Certificates, task_name::CA) => (
             "ca.pem copied",
             "sha256sum, stat: as planned",
             "Copy it to /etc/etcd. Anyone can read it.",
         ),
-        (Step::Certificates, "certificate") => (
+        (Step::Certificates, task_name::CERTIFICATE) => (
             "kubernetes.pem copied",
             "sha256sum, stat: as planned",
             "Copy it to /etc/etcd. Anyone can read it.",
         ),
-        (Step::Certificates, "key") => (
+        (Step::Certificates, task_name::KEY) => (
             "key copied, private",
             "sha256sum, stat: not readable by others",
             "Copy it to /etc/etcd, and let only root read it.",
         ),
-        (Step::Install, "disk-space") => (
+        (Step::Install, task_name::DISK_SPACE) => (
             "disk space for etcd",
             "df: at least 300 MB free",
             "apt keeps every package that it has downloaded.",
         ),
-        (Step::Install, "hold-back") => (
+        (Step::Install, task_name::HOLD_BACK) => (
             "etcd kept from starting",
             "systemctl show: no process",
             "Nothing can start a masked unit, not even a package.",
         ),
-        (Step::Install, "mend") => (
+        (Step::Install, task_name::MEND) => (
             "dpkg has finished",
             "/var/lib/dpkg/status",
             "dpkg can finish an interrupted installation.",
         ),
-        (Step::Install, "lists") => (
+        (Step::Install, task_name::LISTS) => (
             "apt has package lists",
             "/var/lib/apt/lists",
             "apt has to download its package lists first.",
         ),
-        (Step::Install, "packages") => (
+        (Step::Install, task_name::PACKAGES) => (
             "etcd is installed",
             "dpkg-query: installed",
             "The package has a different name now: apt-cache search etcd.",
         ),
-        (Step::Install, "release") => (
+        (Step::Install, task_name::RELEASE) => (
             "etcd allowed to start",
             "systemctl is-enabled: not masked",
             "A masked unit has to be unmasked before it can start.",
         ),
-        (Step::Configure, "etcdctl") => (
+        (Step::Configure, task_name::ETCDCTL) => (
             "etcdctl is set up",
             "/etc/profile.d/etcdctl.sh: as planned",
             "A file in /etc/profile.d sets variables for every login.",
         ),
-        (Step::Configure, "data-dir") => {
+        (Step::Configure, task_name::DATA_DIR) => {
             ("data directory", "stat: etcd 700", "It belongs to etcd, and only etcd has access.")
         }
-        (Step::Configure, "data-aside") => (
+        (Step::Configure, task_name::DATA_ASIDE) => (
             "no other member's data",
             "od: the log's first bytes",
             "Stop etcd, and rename the old data.",
         ),
-        (Step::Configure, "key") => (
+        (Step::Configure, task_name::KEY) => (
             "etcd can read its key",
             "runuser -u etcd -- test -r: yes",
             "Give the key to the group etcd, and let the group read it.",
         ),
-        (Step::Configure, "blanks") => (
+        (Step::Configure, task_name::BLANKS) => (
             "blanks filled in",
             "name, address and state: as planned",
             "Edit etcd.default with nano. The state is new, or existing for a join. Deleting the file brings its blanks back.",
         ),
-        (Step::Configure, "settings") => (
+        (Step::Configure, task_name::SETTINGS) => (
             "settings as planned",
             "diff with /etc/default/etcd",
             "etcd reads /etc/default/etcd. v shows which lines are missing or wrong.",
         ),
-        (Step::Configure, "snapshot") => (
+        (Step::Configure, task_name::SNAPSHOT) => (
             "snapshot on this node",
             "/root/snapshot.db, copied by quorate",
             "quorate copies it from this computer.",
         ),
-        (Step::Configure, "restore") => (
+        (Step::Configure, task_name::RESTORE) => (
             "snapshot restored",
             "od: the new IDs are in the log",
             "Every member restores the same file, with the same new token.",
         ),
-        (Step::Configure, "restore-owner") => (
+        (Step::Configure, task_name::RESTORE_OWNER) => (
             "etcd owns the new data",
             "find: no file of root's",
             "You restored it as root, but etcd runs as the user etcd.",
         ),
-        (Step::Configure, "stopped") => (
+        (Step::Configure, task_name::STOPPED) => (
             "etcd is stopped",
             "systemctl is-active: no",
             "etcd must not have its data open while you exchange it.",
         ),
-        (Step::Configure, "old-data") => (
+        (Step::Configure, task_name::OLD_DATA) => (
             "old data moved aside",
             "not in the data directory",
             "Rename the folder member. Never delete data during a restore.",
         ),
-        (Step::Configure, REPLACE_DATA_TASK) => (
+        (Step::Configure, task_name::REPLACE_DATA) => (
             "restored data in place",
             "od: the new IDs are in the log",
             "etcd looks for the folder member in its data directory.",
         ),
-        (Step::Start, "loaded") => (
+        (Step::Start, task_name::LOADED) => (
             "settings loaded",
             "systemctl show: NeedDaemonReload=no",
             "systemd rereads its unit files only when told to.",
         ),
-        (Step::Start, "enabled") => (
+        (Step::Start, task_name::ENABLED) => (
             "starts at boot",
             "systemctl is-enabled: enabled",
             "enable is for the next boot, start is for now.",
         ),
-        (Step::Start, "started") => (
+        (Step::Start, task_name::STARTED) => (
             "running",
             "/proc/PID/environ: as planned",
             "Start it, or restart it if it is running with old settings.",
         ),
-        (Step::Start, "ready") => (
+        (Step::Start, task_name::READY) => (
             "has a leader",
             "etcdctl endpoint status",
             "It is waiting for the others. Press F2, then Enter, to start them.",
         ),
-        (Step::Start, "joined") => (
+        (Step::Start, task_name::JOINED) => (
             "marked as joined",
             "quorate rewrote ETCD_INITIAL_CLUSTER",
             "quorate does this once the member has a leader.",
         ),
-        (Step::Members, "remove") => (
+        (Step::Members, task_name::REMOVE) => (
             "old entry removed",
             "etcdctl member list: its ID is gone",
             "`etcdctl member list` shows the ID that `member remove` needs.",
         ),
-        (Step::Members, "add") => (
+        (Step::Members, task_name::ADD) => (
             "in the member list",
             "etcdctl member list: its peer URL",
             "`etcdctl member add` needs a name and a peer URL. If it is too early, retry.",
         ),
-        (Step::Members, "promote") => (
+        (Step::Members, task_name::PROMOTE) => (
             "has a vote",
             "etcdctl member list: not a learner",
             "`etcdctl member promote` needs the new ID, and a learner that has caught up.",
         ),
-        (Step::Verify, "written") => (
+        (Step::Verify, task_name::WRITTEN) => (
             "your test value",
             "etcdctl get quorate/proof",
             "put writes a value. The key is quorate/proof; choose any value.",

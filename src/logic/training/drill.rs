@@ -10,7 +10,7 @@ use crate::{
     cluster::{EtcdVersion, quorum},
     event::Step,
     logic::{
-        script::{Script, Task},
+        script::{Script, Task, task_name},
         steps::verify::ApiRequest,
         survey::response::RangeResponse,
     },
@@ -32,7 +32,7 @@ pub fn stop() -> Task {
         .var("restart_after", RESTART_AFTER_SECS)
         .include(include_str!("drill/stop.sh"));
     let title = "Stop etcd; a timer restarts it";
-    Task::new(Step::Drill, "stop", title, Script::new(probe), change.build())
+    Task::new(Step::Drill, task_name::STOP, title, Script::new(probe), change.build())
 }
 
 /// Starts etcd and cancels the restart timer.
@@ -41,7 +41,13 @@ pub fn start() -> Task {
     let probe = include_str!("drill/probe_started.sh");
     let change = include_str!("drill/start.sh");
     let change = Script::new(change).with_timeout(Duration::from_secs(100));
-    Task::new(Step::Drill, "start", "Start etcd, and remove the timer", Script::new(probe), change)
+    Task::new(
+        Step::Drill,
+        task_name::START,
+        "Start etcd, and remove the timer",
+        Script::new(probe),
+        change,
+    )
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

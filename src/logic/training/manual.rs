@@ -6,7 +6,7 @@
 
 use crate::{
     cluster::Digest,
-    event::{Step, changes::REPLACE_DATA_TASK},
+    event::Step,
     logic::{
         plan::{Change, ChangeKind},
         reconcile,
@@ -14,14 +14,13 @@ use crate::{
             Script, Task,
             layout::{ENV_FILE, PROFILE},
             task::OUTDATED,
+            task_name,
         },
         steps::{
             NodeContext,
-            backup::{restore, schedule},
+            backup::restore,
             configure::{env_file, etcdctl_profile},
             files::cat,
-            install::drop_in,
-            start::{JOINED_TASK, READY_TASK},
             verify,
         },
         survey::settings::READ_SETTINGS,
@@ -48,7 +47,8 @@ pub fn tasks(step: Step, node: &NodeContext<'_>, is_assisted: bool) -> Vec<Task>
         return vec![verify::manual_task()];
     }
     let is_extra = |task: &Task| {
-        [drop_in::TASK_NAME, schedule::TASK_NAME, JOINED_TASK].contains(&task.id.name.as_str())
+        [task_name::AFTER_BOOT, task_name::BACKUP_SCHEDULE, task_name::JOINED]
+            .contains(&task.id.name.as_str())
     };
     let (extras, taught): (Vec<_>, Vec<_>) =
         reconcile::tasks(step, node).into_iter().partition(is_extra);
@@ -67,16 +67,16 @@ pub fn tasks(step: Step, node: &NodeContext<'_>, is_assisted: bool) -> Vec<Task>
 /// quorate's probe asks whether a task can be skipped. A tick claims more.
 fn with_exact_probe(task: Task) -> Task {
     let probe = match (task.id.step, task.id.name.as_str()) {
-        (Step::Install, "hold-back") => Script::builder()
+        (Step::Install, task_name::HOLD_BACK) => Script::builder()
             .line(r#"[ "$(systemctl show etcd -p MainPID)" = MainPID=0 ] || { echo 'etcd is running, alone and without TLS'; exit 1; }"#)
             .include(&task.probe.text),
         // The unit stays active when the quorum is lost.
-        (Step::Start, READY_TASK) => Script::builder()
+        (Step::Start, task_name::READY) => Script::builder()
             .include(&task.probe.text)
             .line(format!(". {PROFILE}"))
             .line(r#"etcdctl endpoint status -w fields 2>/dev/null | grep -q '^"Leader" : [1-9]' || { echo 'etcd has no leader'; exit 1; }"#),
         // The wrapper for scripts is not part of the lesson.
-        (Step::Configure, "etcdctl") => Script::builder()
+        (Step::Configure, task_name::ETCDCTL) => Script::builder()
             .subshell(&task.probe.text, format!("|| [ $? = {OUTDATED} ]")),
         _ => return task,
     };
@@ -90,17 +90,17 @@ fn split(task: Task, node: &NodeContext<'_>) -> Vec<Task> {
     let is_plain_script =
         task.command.is_none() && task.change.upload.is_none() && task.change.inline_file.is_none();
     match (task.id.step, task.id.name.as_str(), record.zip(snapshot)) {
-        (Step::Configure, "settings", _) => settings(task, node),
-        (Step::Configure, "etcdctl", _) => {
+        (Step::Configure, task_name::SETTINGS, _) => settings(task, node),
+        (Step::Configure, task_name::ETCDCTL, _) => {
             let starter = starter_file(&task, "etcdctl.sh", &etcdctl_profile::profile(node));
             let mut wrapper = etcdctl_profile::task(node);
             wrapper.id.name.push_str("-wrapper");
             vec![starter, task.with_command(format!("mv etcdctl.sh {PROFILE}")), wrapper]
         }
-        (Step::Configure, restore::STAGE_TASK, Some((record, snapshot))) => {
+        (Step::Configure, task_name::RESTORE, Some((record, snapshot))) => {
             restore::manual::stage(node, record, snapshot)
         }
-        (Step::Configure, REPLACE_DATA_TASK, Some((record, _))) => {
+        (Step::Configure, task_name::REPLACE_DATA, Some((record, _))) => {
             restore::manual::replace_data(node, record, task)
         }
         (Step::Install, name, _) if is_plain_script => {
@@ -157,7 +157,8 @@ fn settings(task: Task, node: &NodeContext<'_>) -> Vec<Task> {
         r#"sed -i "s/__NAME__/{name}/; s/__IP__/{address}/; s/__STATE__/{state}/" {SETTINGS_STARTER}"#
     );
     let change = Script::new(format!("{command}\n"));
-    let fill = Task::new(Step::Configure, "blanks", "Fill in the blanks", probe.build(), change);
+    let fill =
+        Task::new(Step::Configure, task_name::BLANKS, "Fill in the blanks", probe.build(), change);
     vec![
         starter_file(&task, SETTINGS_STARTER, &starter),
         fill.with_command(command),

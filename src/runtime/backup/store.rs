@@ -16,7 +16,10 @@ use super::{
     snapshot_file,
 };
 use crate::{
-    base::{atomic_file, platform},
+    base::{
+        atomic_file, platform,
+        units::{TimeStyle, utc_time},
+    },
     cluster::Digest,
     logic::steps::backup::snapshot::SnapshotContent,
     pki::gitignore,
@@ -89,7 +92,7 @@ impl PartialFile {
         let mut metadata = describe(digest, content)?;
         let time = jiff::Timestamp::from_second(metadata.taken_unix)
             .map_err(|e| io_error(io::Error::other(e)))?;
-        let stem = format!("{}_{}", metadata.cluster, time.strftime("%Y%m%dT%H%M%SZ"));
+        let stem = format!("{}_{}", metadata.cluster, utc_time(time, TimeStyle::BackupName));
         let (mut path, mut number) = (self.dir.join(format!("{stem}.db")), 1);
         while path.symlink_metadata().is_ok() {
             number += 1;

@@ -12,6 +12,7 @@ use std::{
 
 use super::{Connector, Node, NodeError, RunConfig, diagnose::failures};
 use crate::{
+    base::units::{TimeStyle, utc_time},
     cluster::{Member, MemberName},
     logic::{
         findings::Diagnosis,
@@ -113,8 +114,8 @@ pub(super) fn wait_for_lock<E>(
             return Ok(Some(failures::lock_failed(node, last_error(&output))));
         };
         if started_at.elapsed() >= timeout_for(&holder) {
-            let since = (jiff::Timestamp::now() - holder.held_for).strftime("%H:%M UTC");
-            return Ok(Some(failures::node_locked(node, &holder, &since.to_string())));
+            let since = utc_time(jiff::Timestamp::now() - holder.held_for, TimeStyle::Minute);
+            return Ok(Some(failures::node_locked(node, &holder, &format!("{since} UTC"))));
         }
         output = retry(&holder)?;
     }

@@ -44,7 +44,7 @@ use crate::{
         },
         findings::{self, Diagnosis},
         record::{Detail, Entry},
-        script::{Script, Task, task::probe_passed},
+        script::{Script, Task, task::probe_passed, task_name},
         steps::{
             self, NodeContext, install::tarball::RelayedArchive, start,
             verify::measurement::Measurement,
@@ -407,7 +407,7 @@ impl Worker {
             if let [change, probe] = answers.as_mut_slice()
                 && change.status == 0
                 && probe.status != 0
-                && task.id.name == start::START_TASK
+                && task.id.name == task_name::STARTED
             {
                 let scripts = [&start::await_environment(), &task.probe];
                 *probe = self.run(&scripts, &mut |_, _, _| {})?.pop().ok_or_else(not_connected)?;

@@ -8,6 +8,7 @@ use jiff::Timestamp;
 
 use super::run_log_reader::RunLogReader;
 use crate::{
+    base::units::{TimeStyle, utc_time},
     event::{Ended, Intent, Observation, RunEvent, RunStarted},
     logic::{record::Record, run_view::RunView},
 };
@@ -74,7 +75,7 @@ pub fn split(events: &[Record]) -> Vec<Run> {
         if let RunEvent::RunStarted(started) = &mut event {
             start_ms = if runs.is_empty() { 0 } else { *ms };
             if let Some(time) = add_ms(&started.at, start_ms) {
-                started.at = time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+                started.at = utc_time(time, TimeStyle::Rfc3339);
             }
             let started = started.clone();
             runs.push(Run { started, events: Vec::new(), state: RunView::default() });

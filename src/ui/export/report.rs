@@ -21,6 +21,7 @@ use super::{
     transcript::{render_findings, render_result},
 };
 use crate::{
+    base::units::{TimeStyle, utc_time},
     cluster::{Address, MemberId, MemberName},
     event::{Ended, RunStarted, Step, observation::KnownMember},
     logic::{
@@ -136,7 +137,7 @@ fn render_summary(
 }
 
 fn format_time(time: Option<Timestamp>) -> String {
-    time.map(|time| time.strftime("%Y-%m-%d %H:%M").to_string()).unwrap_or_default()
+    time.map(|time| utc_time(time, TimeStyle::IsoMinute)).unwrap_or_default()
 }
 
 /// Lists the IDs with their inputs, so that a reader can recompute them.

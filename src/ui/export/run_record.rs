@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    base::units::elapsed,
+    base::units::{elapsed, precise_duration},
     cluster::MemberName,
     event::{
         Finding, Observation, RunEvent, Step, TaskId, TaskOutcome, TaskPlan, observation::NodeSeen,
@@ -200,7 +200,7 @@ pub(crate) fn outcome_lines(task: &Task) -> Vec<String> {
         let start_times =
             format_range(nodes.iter().filter_map(|(_, record)| record.started_ms), elapsed);
         let took = nodes.iter().filter_map(|(_, record)| Some(record.outcome.as_ref()?.1));
-        let took = format_range(took.filter(|_| *label != "already in place"), format_duration);
+        let took = format_range(took.filter(|_| *label != "already in place"), precise_duration);
         let start_suffix =
             start_times.map(|start_times| format!(", at {start_times}")).unwrap_or_default();
         let took = took.map(|took| format!(", took {took}")).unwrap_or_default();
@@ -215,13 +215,4 @@ fn format_range(values: impl Iterator<Item = u64>, render: fn(u64) -> String) ->
     values.sort_unstable();
     let (first, last) = (render(*values.first()?), render(*values.last()?));
     Some(if first == last { first } else { format!("{first} to {last}") })
-}
-
-/// Formats milliseconds as `27 ms`, `2.1 s` or, from one minute up, `2:10`.
-pub(crate) fn format_duration(ms: u64) -> String {
-    match ms {
-        ..100 => format!("{ms} ms"),
-        100..60_000 => format!("{}.{} s", ms / 1000, ms / 100 % 10),
-        _ => elapsed(ms),
-    }
 }

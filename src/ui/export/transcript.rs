@@ -4,10 +4,10 @@ use std::fmt::Write;
 
 use super::{
     markdown::{escape_markdown, fenced, html, row, table_header},
-    run_record::{RunRecord, Task, TaskRecord, format_duration, outcome_lines},
+    run_record::{RunRecord, Task, TaskRecord, outcome_lines},
 };
 use crate::{
-    base::units::elapsed,
+    base::units::{elapsed, precise_duration},
     event::{Finding, Step, StepOutcome, TaskOutcome, observation::room, table::observed},
     logic::{record::Record, run_view::changes::ChangeStatus},
     runtime::history::{chapters::Chapter, runs},
@@ -88,7 +88,7 @@ fn render_changes(run: &RunRecord) -> String {
     for (number, change) in (1..).zip(run.state.changes.rows()) {
         let start = run.change_starts.get(&number);
         let result = match change.status {
-            ChangeStatus::Done { took_ms: Some(ms) } => format!("done in {}", format_duration(ms)),
+            ChangeStatus::Done { took_ms: Some(ms) } => format!("done in {}", precise_duration(ms)),
             ChangeStatus::Done { took_ms: None } => "done".to_owned(),
             ChangeStatus::NotNeeded => "not needed".to_owned(),
             ChangeStatus::Running { .. } | ChangeStatus::Pending => "not finished".to_owned(),
@@ -148,7 +148,7 @@ fn render_step(run: &RunRecord, step: Step) -> String {
             outcome => step_outcome_label(step, *outcome),
         });
         let by = if node.by_hand.contains(&step) { ", by hand" } else { "" };
-        let took = ended.map(|(.., ms)| format_duration(*ms)).unwrap_or_default();
+        let took = ended.map(|(.., ms)| precise_duration(*ms)).unwrap_or_default();
         out.push_str(&row([
             node.plan.name.as_str(),
             &elapsed(*node_started_ms),

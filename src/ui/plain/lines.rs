@@ -48,7 +48,7 @@ impl Paint {
 pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool) -> Vec<String> {
     let row = |node: &str, step: &str, text: &str| {
         let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
-        format!("{:>6}  {node:width$}  {step:12}  {text}", format_elapsed(event.ms))
+        format!("{:>6}  {node:width$}  {step:12}  {text}", units::short_duration(event.ms))
     };
     let output_row = |line: &str| row("", "", &format!("| {line}"));
     match &event.event {
@@ -164,7 +164,7 @@ fn format_stop(state: &RunView) -> String {
 pub fn format_change(changes: &Changes, ms: u64, paint: Paint) -> Option<String> {
     let (number, row) = changes.current()?;
     let title = paint.bold(&format!("Change {number} of {}: {}", changes.len(), row.change.title));
-    Some(format!("{:>6}  {title} ({})", format_elapsed(ms), changes.describe_count()))
+    Some(format!("{:>6}  {title} ({})", units::short_duration(ms), changes.describe_count()))
 }
 
 fn is_on_fresh_node(state: &RunView, finding: &Finding) -> bool {
@@ -254,9 +254,4 @@ fn format_finding_after(finding: &Finding, earlier: Option<&Finding>, paint: Pai
         lines.push(format!("    more      quorate explain {}", finding.id));
     }
     lines
-}
-
-/// Formats a time for the narrow first column, as `12.3 s` or `4:05`.
-fn format_elapsed(ms: u64) -> String {
-    if ms < 60_000 { units::seconds(ms) } else { units::elapsed(ms) }
 }

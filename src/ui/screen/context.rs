@@ -18,6 +18,7 @@ use super::{
     predictions, replay,
 };
 use crate::{
+    base::units::{TimeStyle, local_time},
     cluster::EtcdVersion,
     event::{Ended, Intent, Step, state::NodeState},
     logic::{
@@ -370,12 +371,18 @@ impl Context {
         matches!(self.run.ended, Some(Ended::Well | Ended::WithFindings))
     }
 
+    /// Formats a time in the user's time zone, or in UTC if that is unknown.
+    #[must_use]
+    pub fn local_time(&self, time: jiff::Timestamp, style: TimeStyle) -> String {
+        local_time(time, self.offset.unwrap_or(Offset::UTC), style)
+    }
+
     /// The local time `ms` milliseconds into the run, as `12:04:31`.
     #[must_use]
     pub fn clock(&self, ms: u64) -> Option<String> {
         let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
         let time = started_at.checked_add(Duration::from_millis(ms)).ok()?;
-        Some(self.offset.unwrap_or(Offset::UTC).to_datetime(time).strftime("%H:%M:%S").to_string())
+        Some(self.local_time(time, TimeStyle::Second))
     }
 
     /// The time of day when the run reached its verdict.
@@ -401,7 +408,6 @@ impl Context {
         let end = jiff::Timestamp::from_second(self.run.certificates_end?).ok()?;
         let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
         let days_left = end.duration_since(started_at).as_hours().div_euclid(24);
-        let day = self.offset.unwrap_or(Offset::UTC).to_datetime(end).strftime("%-d %b %Y");
-        Some((day.to_string(), days_left))
+        Some((self.local_time(end, TimeStyle::DayAndYear), days_left))
     }
 }

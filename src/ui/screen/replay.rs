@@ -10,6 +10,7 @@ use super::{
     input::{key_hints::KeyHint, keymap::Command},
 };
 use crate::{
+    base::units::TimeStyle,
     event::Looked,
     logic::{record::Record, run_view::RunView},
     runtime::history::{chapters::Chapter, timeline::Timeline},
@@ -119,9 +120,7 @@ impl State {
 #[must_use]
 pub fn open(mut model: Model, state: State, run: RunView, playing: bool) -> Model {
     let day = run.started.as_ref().and_then(|started| {
-        let time: jiff::Timestamp = started.at.parse().ok()?;
-        let time = model.offset.unwrap_or(jiff::tz::Offset::UTC).to_datetime(time);
-        Some(time.strftime("%-d %b %H:%M").to_string())
+        Some(model.local_time(started.at.parse().ok()?, TimeStyle::DayAndMinute))
     });
     model.mode = RunMode::Replay(day.unwrap_or_default());
     let playing_since = playing.then_some((model.now, state.position_ms));

@@ -5,7 +5,7 @@ use crate::{
     event::{Step, TaskId},
     logic::{
         plan::{Firewalls, Lock, MemberEntry, MemberReport, Node, Settings},
-        steps::start::START_TASK,
+        script::task_name,
         survey::records::RestoreRecord,
     },
 };
@@ -165,7 +165,7 @@ fn cases() -> Vec<Case> {
         case("Settings.initial", |w| w.node(1).settings_lines.clear(), InitialState::Unwritten),
         case("Settings.initial", |w| w.node(1).settings_lines.truncate(1), InitialState::New),
         case("Settings.initial", |w| w.node(1).settings_lines[0] += ",other=url", InitialState::Join),
-        case("Settings.up_to_date", |w| drifts(w, START_TASK), false),
+        case("Settings.up_to_date", |w| drifts(w, task_name::STARTED), false),
         case("Settings.up_to_date", |w| w.tls(1).has_same_cas = false, false),
         case("Data.cluster", other_cluster, ClusterId(9)),
         case("Data.member", other_member, MemberId(9)),

@@ -5,9 +5,9 @@ pub mod manual;
 use super::{shell, snapshot::Snapshot};
 use crate::{
     cluster::Cluster,
-    event::{Step, changes::REPLACE_DATA_TASK},
+    event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, layout::STATE_DIR},
+        script::{Script, ScriptBuilder, Task, layout::STATE_DIR, task_name},
         steps::{
             NodeContext,
             configure::data_dir,
@@ -19,9 +19,6 @@ use crate::{
 
 /// Precedes the reason in the output of a failed script.
 pub(crate) const FAILURE: &str = "not restored: ";
-
-/// The name of the task that restores the snapshot beside the data in use.
-pub const STAGE_TASK: &str = "restore";
 
 fn staged_dir(cluster: &Cluster) -> String {
     format!("{}/aside.restoring", cluster.data_dir.display())
@@ -63,7 +60,7 @@ pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot
         .with_upload(snapshot.file.clone(), upload)
         .with_timeout(shell::timeout(Some(snapshot.file.bytes as u64)));
     let title = "Restore the snapshot beside the current data";
-    Task::new(Step::Configure, STAGE_TASK, title, probe.build(), change)
+    Task::new(Step::Configure, task_name::RESTORE, title, probe.build(), change)
 }
 
 /// Stops etcd, moves its data aside, and puts the staged data in its place.
@@ -77,7 +74,7 @@ pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
         .include(data_dir::probe_no_foreign_data(node.cluster, record.cluster, None));
     let change = exchange(node, record).build().with_timeout(restart_guard::TIMEOUT);
     let title = "Stop etcd, and exchange its data for the restored data";
-    Task::new(Step::Configure, REPLACE_DATA_TASK, title, probe.build(), change)
+    Task::new(Step::Configure, task_name::REPLACE_DATA, title, probe.build(), change)
 }
 
 pub(in crate::logic::steps) fn exchange(
@@ -112,7 +109,13 @@ pub fn finish(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
         .include(disarm)
         .line("set -e")
         .line("record_restore");
-    Task::new(Step::Start, "restored", title, Script::new(record.probe_script()), change.build())
+    Task::new(
+        Step::Start,
+        task_name::RESTORED,
+        title,
+        Script::new(record.probe_script()),
+        change.build(),
+    )
 }
 
 /// Returns a script that checks for room, and one that restores the snapshot into a scratch etcd.

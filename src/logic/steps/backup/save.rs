@@ -5,7 +5,7 @@ use crate::{
     cluster::{Cluster, Etcd, Member, backup::DEFAULT_DIR},
     event::Step,
     logic::{
-        script::{Script, Task, layout::BACKUP_LEDGER, move_aside::TIMESTAMP, quote},
+        script::{Script, Task, layout::BACKUP_LEDGER, move_aside::TIMESTAMP, quote, task_name},
         steps::NodeContext,
         survey::Facts,
     },
@@ -39,7 +39,7 @@ pub fn before_upgrade(node: &NodeContext<'_>) -> Task {
         .line(r#"keep_backup save_snapshot "$file""#)
         .line(r#"touch "$file""#);
     let change = change.build().with_timeout(shell::timeout(node.facts.db_bytes));
-    Task::new(Step::Configure, "backup", "Save a snapshot", Script::new(probe), change)
+    Task::new(Step::Configure, task_name::BACKUP, "Save a snapshot", Script::new(probe), change)
 }
 
 /// Writes a snapshot to standard output.

@@ -8,7 +8,7 @@ use crate::{
         script::{
             Script, Task,
             layout::{BACKUP_LEDGER, BACKUP_SCRIPT as SCRIPT, STATE_DIR},
-            quote,
+            quote, task_name,
         },
         steps::{
             NodeContext,
@@ -17,7 +17,6 @@ use crate::{
     },
 };
 
-pub const TASK_NAME: &str = "backup-schedule";
 const SERVICE: &str = "/etc/systemd/system/quorate-backup.service";
 pub(crate) const TIMER: &str = "/etc/systemd/system/quorate-backup.timer";
 
@@ -78,8 +77,14 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
         .include(timer)
         .line("systemctl enable -q quorate-backup.timer")
         .line("systemctl restart quorate-backup.timer");
-    Task::new(Step::Configure, TASK_NAME, "Schedule backups", probe.build(), change.build())
-        .with_undo(remove(Step::Configure).change.text)
+    Task::new(
+        Step::Configure,
+        task_name::BACKUP_SCHEDULE,
+        "Schedule backups",
+        probe.build(),
+        change.build(),
+    )
+    .with_undo(remove(Step::Configure).change.text)
 }
 
 /// [`crate::logic::survey::records::InstalledSchedule`] parses the variables at the top.
@@ -119,5 +124,11 @@ pub fn remove(step: Step) -> Task {
     let change = Script::builder()
         .args([SCRIPT, SERVICE, TIMER, &status])
         .include(include_str!("remove_schedule.sh"));
-    Task::new(step, TASK_NAME, "Stop the scheduled backups", Script::new(probe), change.build())
+    Task::new(
+        step,
+        task_name::BACKUP_SCHEDULE,
+        "Stop the scheduled backups",
+        Script::new(probe),
+        change.build(),
+    )
 }

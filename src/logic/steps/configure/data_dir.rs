@@ -9,6 +9,7 @@ use crate::{
         script::{
             Script, ScriptBuilder, Task,
             layout::{DATA_DIR_ENTRIES, quoted_data_dir},
+            task_name,
         },
         survey::{Facts, wal},
     },
@@ -57,7 +58,7 @@ pub fn move_aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<Memb
         .line("move_data_aside");
     Task::new(
         Step::Configure,
-        "data-aside",
+        task_name::DATA_ASIDE,
         if removed.is_some() {
             "Move the removed member's data aside"
         } else {
@@ -87,7 +88,7 @@ pub fn create(cluster: &Cluster) -> Task {
         .line(format!("[ ! -e {dir}/member ] || chown -R etcd:etcd {dir}/member"));
     Task::new(
         Step::Configure,
-        "data-dir",
+        task_name::DATA_DIR,
         "Create the data directory, for etcd only",
         probe.build(),
         change.build(),
@@ -106,8 +107,6 @@ pub(crate) fn move_functions(from: Option<&Path>) -> ScriptBuilder {
         .include(include_str!("data_dir/move.sh"))
 }
 
-pub const LEFTOVERS_TASK: &str = "leftovers";
-
 /// Deletes the temporary copies that an interrupted restore or move has left, if there are any.
 #[must_use]
 pub fn remove_leftovers(facts: &Facts) -> Option<Task> {
@@ -120,7 +119,7 @@ pub fn remove_leftovers(facts: &Facts) -> Option<Task> {
     let change = change.build().with_timeout(Duration::from_mins(10));
     let title = "Delete what an interrupted run has left";
     (!facts.leftovers.is_empty())
-        .then(|| Task::new(Step::Configure, LEFTOVERS_TASK, title, probe.build(), change))
+        .then(|| Task::new(Step::Configure, task_name::LEFTOVERS, title, probe.build(), change))
 }
 
 /// Moves the data aside, for `reset`.
@@ -132,7 +131,7 @@ pub fn reset(cluster: &Cluster) -> Task {
     );
     Task::new(
         Step::Reset,
-        "data",
+        task_name::DATA,
         "Move the data aside",
         Script::new(probe),
         prelude(cluster).include(MOVE_DATA_ASIDE).line("set -e").line("move_data_aside").build(),

@@ -14,6 +14,7 @@ use crate::{
             layout::{CA, PROFILE_HEADER, client_pair},
             move_aside,
             task::OUTDATED,
+            task_name,
         },
         steps::{
             NodeContext,
@@ -98,7 +99,7 @@ pub fn task(node: &NodeContext<'_>) -> Task {
                 cat(&wrapper, temp)
             }));
     let title = "Set up etcdctl";
-    Task::new(Step::Configure, "etcdctl", title, probe.build(), change.build())
+    Task::new(Step::Configure, task_name::ETCDCTL, title, probe.build(), change.build())
         .with_undo(remove_script())
 }
 
@@ -118,5 +119,5 @@ pub fn reset() -> Task {
             "[ ! -e {WRAPPER} ] || ! wrapper_is_managed || {{ echo '{WRAPPER} is there'; exit 1; }}"
         ));
     let title = format!("Move {PROFILE} aside");
-    Task::new(Step::Reset, "etcdctl", &title, probe.build(), Script::new(remove_script()))
+    Task::new(Step::Reset, task_name::ETCDCTL, &title, probe.build(), Script::new(remove_script()))
 }

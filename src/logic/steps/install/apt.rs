@@ -8,7 +8,7 @@ use std::time::Duration;
 use crate::{
     event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task},
+        script::{Script, ScriptBuilder, Task, task_name},
         survey::Facts,
     },
 };
@@ -68,7 +68,7 @@ pub(super) fn repair_dpkg() -> Task {
         .line("retry env DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a");
     Task::new(
         Step::Install,
-        "mend",
+        task_name::MEND,
         "Finish the interrupted installation",
         Script::new(probe),
         change.build().with_timeout(INSTALL_TIMEOUT),
@@ -85,7 +85,7 @@ pub(crate) fn update_lists() -> Task {
         .line("retry apt-get update -q || apt-cache show etcd-server >/dev/null 2>&1 || exit 100");
     Task::new(
         Step::Install,
-        "lists",
+        task_name::LISTS,
         "Fetch apt's package lists",
         Script::new(probe),
         change.build().with_timeout(INSTALL_TIMEOUT),
@@ -103,7 +103,7 @@ pub(crate) fn mask_unit() -> Task {
         );
     Task::new(
         Step::Install,
-        "hold-back",
+        task_name::HOLD_BACK,
         "Keep the package from starting etcd",
         probe.build(),
         Script::new("systemctl mask etcd\n"),
@@ -122,7 +122,7 @@ pub(super) fn install_packages(facts: &Facts) -> Task {
         .include(include_str!("apt/install.sh"));
     Task::new(
         Step::Install,
-        "packages",
+        task_name::PACKAGES,
         &format!("Install {}", package_names(facts).join(", ")),
         Script::new(INSTALLED_PROBE),
         change.build().with_timeout(INSTALL_TIMEOUT),
@@ -147,7 +147,7 @@ pub(crate) fn unmask_unit(step: Step) -> Task {
                  { echo 'etcd is masked and cannot start'; exit 1; }\n";
     Task::new(
         step,
-        "release",
+        task_name::RELEASE,
         "Allow etcd to start again",
         Script::new(probe),
         Script::new("systemctl unmask etcd\n"),

@@ -6,7 +6,7 @@ use super::apt::{LOCK_MESSAGE, retry_function};
 use crate::{
     event::Step,
     logic::{
-        script::{Task, layout::MIN_FREE_KIB},
+        script::{Task, layout::MIN_FREE_KIB, task_name},
         steps::{NodeContext, configure::data_dir},
         survey::Facts,
     },
@@ -28,7 +28,7 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
     let change = retry_function(LOCK_MESSAGE).line("retry apt-get clean");
     let task = Task::new(
         Step::Install,
-        "disk-space",
+        task_name::DISK_SPACE,
         "Clean apt's package cache: the disk is full",
         probe.build(),
         // Allows for waiting on apt's lock.

@@ -9,7 +9,7 @@ use crate::{
     cluster::{Cluster, Digest, Member},
     event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, task::OUTDATED},
+        script::{Script, ScriptBuilder, Task, task::OUTDATED, task_name},
         steps::{
             NodeContext,
             files::{REMOVE_GENERATED, cat, probe_content, write_atomically},
@@ -20,8 +20,6 @@ use crate::{
 pub(crate) const DIR: &str = "/etc/systemd/system/etcd.service.d";
 /// Sorts early, so that the user's own drop-ins take precedence.
 pub const PATH: &str = "/etc/systemd/system/etcd.service.d/10-quorate.conf";
-/// The name of the task that writes the drop-in.
-pub const TASK_NAME: &str = "after-boot";
 
 /// `$$` is systemd's way to write a `$` for the shell (systemd.service(5), "Command lines").
 pub(crate) fn content(cluster: &Cluster, member: &Member) -> String {
@@ -58,7 +56,7 @@ pub fn task(node: &NodeContext<'_>) -> Task {
     let change = write_atomically(PATH, "root:root", "0644", node.facts, create);
     Task::new(
         Step::Install,
-        TASK_NAME,
+        task_name::AFTER_BOOT,
         "Let etcd come back after a power cut",
         Script::builder().subshell(check_content, format!("|| exit {OUTDATED}")).build(),
         change.build(),
@@ -85,7 +83,7 @@ pub fn reset(cluster: &Cluster, member: &Member) -> Task {
     let probe = format!("[ ! -e {PATH} ] || {{ echo '{PATH} is there'; exit 1; }}\n");
     Task::new(
         Step::Reset,
-        TASK_NAME,
+        task_name::AFTER_BOOT,
         "Remove quorate's addition to the unit",
         Script::new(probe),
         Script::new(remove_script(cluster, member)),

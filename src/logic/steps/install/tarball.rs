@@ -16,6 +16,7 @@ use crate::{
         script::{
             LocalFile, Script, ScriptBuilder, Task,
             layout::{RELEASES_DIR, program_path},
+            task_name,
         },
         steps::{NodeContext, NodeInputs, certificates::public_file},
         survey::{Facts, obstacles::LocalUnit},
@@ -195,7 +196,7 @@ fn purge_package(cluster: &Cluster, member: &Member) -> Task {
         drop_in::remove_function(cluster, member).include(include_str!("tarball/purge_package.sh"));
     Task::new(
         Step::Install,
-        "package-away",
+        task_name::PACKAGE_AWAY,
         "Remove the distribution's etcd package, and keep all data",
         Script::new(probe),
         change.build().with_timeout(INSTALL_TIMEOUT),
@@ -214,7 +215,7 @@ fn install_ca_bundle(version: EtcdVersion) -> Task {
         .include(include_str!("tarball/install_ca_bundle.sh"));
     Task::new(
         Step::Install,
-        "ca-certificates",
+        task_name::CA_CERTIFICATES,
         "Install ca-certificates, for the download",
         Script::new(probe),
         change.build().with_timeout(INSTALL_TIMEOUT),
@@ -226,7 +227,7 @@ pub(crate) fn create_user() -> Task {
                  { echo 'the user etcd does not exist'; exit 1; }\n";
     let change = include_str!("tarball/create_user.sh");
     let title = "Create the user etcd";
-    Task::new(Step::Install, "user", title, Script::new(probe), Script::new(change))
+    Task::new(Step::Install, task_name::USER, title, Script::new(probe), Script::new(change))
 }
 
 fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Task {
@@ -245,7 +246,7 @@ fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Ta
     };
     Task::new(
         Step::Install,
-        "unpack",
+        task_name::UNPACK,
         &format!("Install etcd {version}"),
         Script::new(probe),
         change.with_timeout(INSTALL_TIMEOUT),
@@ -266,7 +267,7 @@ fn link_current(version: EtcdVersion) -> Task {
     let probe = variables.clone().include(include_str!("tarball/probe_current.sh"));
     let change = variables.include(include_str!("tarball/link_current.sh"));
     let title = format!("Make etcd {version} the current one");
-    Task::new(Step::Install, "current", &title, probe.build(), change.build())
+    Task::new(Step::Install, task_name::CURRENT, &title, probe.build(), change.build())
         .with_undo(unlink_script())
         .with_resurvey()
 }
@@ -279,7 +280,7 @@ fn unlink_script() -> ScriptBuilder {
 
 fn pin(facts: &Facts) -> Task {
     let title = "Keep apt from installing another etcd";
-    public_file(Step::Install, "pin", title, PIN_FILE, PIN_CONTENT, facts)
+    public_file(Step::Install, task_name::PIN, title, PIN_FILE, PIN_CONTENT, facts)
         .with_undo(format!("rm -f {PIN_FILE}\n"))
 }
 
@@ -310,7 +311,7 @@ pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
         .include(crate::logic::steps::reset::REMOVE_DIR)
         .include(include_str!("tarball/remove_releases.sh"));
     let title = "Remove the upstream release";
-    let release = Task::new(Step::Reset, "upstream", title, probe.build(), change.build());
+    let release = Task::new(Step::Reset, task_name::UPSTREAM, title, probe.build(), change.build());
     vec![unit::reset(node.cluster), release]
 }
 

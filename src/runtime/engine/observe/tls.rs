@@ -8,7 +8,10 @@ use openssl::{
 };
 
 use crate::{
-    base::sanitize,
+    base::{
+        sanitize,
+        units::{TimeStyle, utc_time},
+    },
     cluster::Digest,
     logic::{
         plan::{CertificateState, Trust},
@@ -129,7 +132,7 @@ fn identify_cas(bundles: &[Vec<X509>; 2]) -> Option<String> {
 fn identify(certificate: &X509) -> Option<String> {
     let since_epoch = Asn1Time::from_unix(0).ok()?.diff(certificate.not_after()).ok()?;
     let end = jiff::Timestamp::from_second(i64::from(since_epoch.days) * 86_400).ok()?;
-    Some(format!("{} (expires {})", fingerprint(certificate)?, end.strftime("%Y-%m-%d")))
+    Some(format!("{} (expires {})", fingerprint(certificate)?, utc_time(end, TimeStyle::IsoDay)))
 }
 
 fn fingerprint(certificate: &X509) -> Option<String> {

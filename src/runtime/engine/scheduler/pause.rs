@@ -5,9 +5,8 @@ use crate::{
     cluster::MemberName,
     event::Step,
     logic::{
-        reconcile::FILE_VERSION_TASK,
         record::guidance::{Part, Pause, PausedChange},
-        script::Task,
+        script::{Task, task_name},
     },
 };
 
@@ -132,5 +131,5 @@ impl RunProgress {
 
 /// The remaining tasks, without quorate's bookkeeping.
 fn open_tasks(progress: &NodeProgress) -> impl Iterator<Item = &Task> {
-    progress.tasks.todo.iter().filter(|task| task.id.name != FILE_VERSION_TASK)
+    progress.tasks.todo.iter().filter(|task| task.id.name != task_name::APPLIED)
 }

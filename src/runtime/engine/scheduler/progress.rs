@@ -20,7 +20,7 @@ use crate::{
             Entry,
             guidance::{ManualMode, PausedChange},
         },
-        script::Task,
+        script::{Task, task_name},
         steps::{
             Assignment, ExistingCluster, NodeContext, Role, SurveyedNode,
             firewall::FirewallPlan,
@@ -567,11 +567,9 @@ impl NodeProgress {
         self.step == Step::Start
             && self.busy
             && self.tasks.probed
-            && self
-                .tasks
-                .todo
-                .front()
-                .is_some_and(|task| matches!(task.id.name.as_str(), "enabled" | "ready"))
+            && self.tasks.todo.front().is_some_and(|task| {
+                matches!(task.id.name.as_str(), task_name::ENABLED | task_name::READY)
+            })
     }
 
     /// Lets a failed node repeat its step.

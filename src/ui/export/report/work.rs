@@ -5,13 +5,14 @@ use std::{collections::BTreeSet, fmt::Write};
 use super::{
     super::{
         markdown::{escape_markdown, row, table_header},
-        run_record::{RunRecord, format_duration},
+        run_record::RunRecord,
         transcript::step_outcome_label,
     },
     effort::Effort,
     format_time,
 };
 use crate::{
+    base::units::precise_duration,
     cluster::MemberName,
     event::{
         Intent, Observation, RunEvent, Step, StepOutcome,
@@ -38,7 +39,7 @@ pub(super) fn summary(records: &[RunRecord], effort: &Effort) -> Option<String> 
     let ms = done.iter().try_fold(0, |total: u64, work| total.checked_add(*effort.get(work)?));
     match (done.len(), ms) {
         (0, _) => None,
-        (steps, Some(ms)) => Some(format!("{}, in {}", count(steps, "step"), format_duration(ms))),
+        (steps, Some(ms)) => Some(format!("{}, in {}", count(steps, "step"), precise_duration(ms))),
         (steps, None) => Some(count(steps, "step")),
     }
 }
@@ -97,9 +98,9 @@ fn step_cell(history: &[&NodeState], step: Step, effort_ms: Option<u64>) -> Stri
     };
     let outcome = step_outcome_label(step, *outcome);
     match (by_hand, effort_ms) {
-        (true, Some(ms)) => format!("**by hand, {outcome}, {}**", format_duration(ms)),
+        (true, Some(ms)) => format!("**by hand, {outcome}, {}**", precise_duration(ms)),
         (true, None) => format!("**by hand, {outcome}**"),
-        (false, _) => format!("by quorate, {outcome}, {}", format_duration(*took_ms)),
+        (false, _) => format!("by quorate, {outcome}, {}", precise_duration(*took_ms)),
     }
 }
 
@@ -114,7 +115,7 @@ pub(super) fn render_exercises(runs: &[Run]) -> String {
             || if exercise.id.is_tutorial { "not finished" } else { "not repaired" }.to_owned(),
             |(ending, time)| {
                 let ms = u64::try_from(time.duration_since(exercise.started_at).as_millis());
-                format!("{}, after {}", ending.label(), format_duration(ms.unwrap_or_default()))
+                format!("{}, after {}", ending.label(), precise_duration(ms.unwrap_or_default()))
             },
         );
         rows.push_str(&row([

@@ -1,10 +1,11 @@
 //! etcd's journal on the selected node, with the newest entry last.
 
-use jiff::{Timestamp, tz::Offset};
+use jiff::Timestamp;
 use ratatui::text::{Line, Span};
 
 use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
+    base::units::TimeStyle,
     logic::survey::journal::{JournalEntry, Level},
     ui::screen::{Context, Overlay, live::journal},
 };
@@ -67,8 +68,7 @@ fn lines(cx: &Context, entry: &JournalEntry, theme: &Theme, width: usize) -> Vec
         }
     }
     let time = Timestamp::from_second(entry.at_unix).ok();
-    let time = time.map(|time| cx.offset.unwrap_or(Offset::UTC).to_datetime(time));
-    let mut time = time.map(|time| time.strftime("%H:%M:%S").to_string());
+    let mut time = time.map(|time| cx.local_time(time, TimeStyle::Second));
     for line in &mut lines {
         line.spans.insert(
             0,

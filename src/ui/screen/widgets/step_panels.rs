@@ -23,7 +23,7 @@ use crate::{
         state::{Link, NodeState, WatchState},
         words::count,
     },
-    logic::record::guidance::ManualMode,
+    logic::{record::guidance::ManualMode, script::task_name},
     ui::screen::Context,
 };
 
@@ -199,9 +199,10 @@ fn step_detail(node: &NodeState, step: Step) -> String {
         }
         Step::Verify => node.member.as_ref().map(|member| units::millis(member.took_us)),
         _ if node.outcome(step) == Some(StepOutcome::Unchanged) => Some("unchanged".to_owned()),
-        Step::Certificates => {
-            counted(changed().filter(|task| task.plan.id.name != "directory").count(), "file")
-        }
+        Step::Certificates => counted(
+            changed().filter(|task| task.plan.id.name != task_name::DIRECTORY).count(),
+            "file",
+        ),
         Step::Start => took_ms(node, step).map(|ms| format!("up {}", units::seconds(ms))),
         _ => counted(changed().count(), "task"),
     };

@@ -1,6 +1,6 @@
 //! The tasks of a restore, split into single commands for a user who does it by hand.
 
-use super::{FAILURE, STAGE_TASK, staged_dir, staged_variables};
+use super::{FAILURE, staged_dir, staged_variables};
 use crate::{
     cluster::{EtcdVersion, Identity},
     event::Step,
@@ -8,7 +8,7 @@ use crate::{
         script::{
             Script, Task,
             layout::{self, quoted_data_dir},
-            quote,
+            quote, task_name,
         },
         steps::{
             NodeContext,
@@ -54,11 +54,11 @@ pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot
     let mark = staged.clone().line(r#"mkdir "$staged/$token""#).build();
     let title = "Restore the snapshot beside the current data";
     vec![
-        task("snapshot", "Copy the snapshot", is_uploaded, upload),
-        user_task(STAGE_TASK, title, is_restored, restore_command(node, record, snapshot)),
-        user_task("restore-owner", "Give the restored data to etcd", is_owned, chown),
+        task(task_name::SNAPSHOT, "Copy the snapshot", is_uploaded, upload),
+        user_task(task_name::RESTORE, title, is_restored, restore_command(node, record, snapshot)),
+        user_task(task_name::RESTORE_OWNER, "Give the restored data to etcd", is_owned, chown),
         task(
-            "restore-complete",
+            task_name::RESTORE_COMPLETE,
             "Mark the restored data as complete",
             staged.line(r#"[ -d "$staged/$token" ]"#),
             mark,
@@ -105,12 +105,12 @@ pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord, exchange: Ta
     let (stop, move_aside) =
         ("systemctl stop etcd".to_owned(), data_dir::move_aside_command(node.cluster));
     vec![
-        user_task("stopped", "Stop etcd", include_str!("probe_stopped.sh"), stop),
-        user_task("old-data", "Move the old data aside", is_aside, move_aside),
-        task("restore-record", "Record the restore", record.probe_script(), write_record),
+        user_task(task_name::STOPPED, "Stop etcd", include_str!("probe_stopped.sh"), stop),
+        user_task(task_name::OLD_DATA, "Move the old data aside", is_aside, move_aside),
+        task(task_name::RESTORE_RECORD, "Record the restore", record.probe_script(), write_record),
         exchange.with_command(format!("mv {staged}/member {data}/")),
         task(
-            "restore-cleanup",
+            task_name::RESTORE_CLEANUP,
             "Remove the empty folder",
             format!("[ ! -e {staged} ]\n"),
             remove_staged,

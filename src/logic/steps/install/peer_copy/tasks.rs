@@ -7,7 +7,7 @@ use crate::{
     cluster::MemberName,
     event::Step,
     logic::{
-        script::{LocalFile, Script, ScriptBuilder, Task, here_doc, move_aside, quote},
+        script::{LocalFile, Script, ScriptBuilder, Task, here_doc, move_aside, quote, task_name},
         steps::{
             files::{probe_content, write_atomically},
             install::apt::{self, INSTALLED_PROBE},
@@ -36,7 +36,7 @@ pub fn send_packages(debs: &[Deb], to: &MemberName) -> Task {
                  { echo 'a folder of it is left in /var/tmp'; exit 1; }\n";
     Task::new(
         Step::Install,
-        "lend",
+        task_name::LEND,
         &format!("Send the packages to {to}"),
         Script::new(probe),
         change.build().with_timeout(TRANSFER_TIMEOUT),
@@ -61,7 +61,7 @@ fn copy_package(from: &MemberName, deb: &Deb) -> Task {
     });
     Task::new(
         Step::Install,
-        &format!("take-{}", deb.package),
+        &task_name::with_target(task_name::TAKE, &deb.package),
         &format!("Copy {} from {from}", deb.package),
         probe.build(),
         change.build().with_inline_file(content.clone()).with_timeout(TRANSFER_TIMEOUT),
@@ -87,7 +87,7 @@ fn install_offline(from: &MemberName, debs: &[Deb]) -> Task {
         .include(include_str!("install_packages.sh"));
     Task::new(
         Step::Install,
-        "packages",
+        task_name::PACKAGES,
         &format!("Install {} from {from}", names.join(", ")),
         Script::new(INSTALLED_PROBE),
         change.build().with_timeout(TRANSFER_TIMEOUT),
@@ -113,6 +113,6 @@ pub fn copy_file(copy: &PeerCopy) -> Option<Task> {
         }));
     let title = format!("Copy {path} from {from}");
     let change = change.build().with_inline_file(content.clone());
-    let task = Task::new(Step::Install, "file", &title, probe.build(), change);
+    let task = Task::new(Step::Install, task_name::FILE, &title, probe.build(), change);
     Some(task.with_undo(move_aside::rename(path)))
 }

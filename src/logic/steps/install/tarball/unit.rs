@@ -5,7 +5,7 @@ use crate::{
     cluster::{Cluster, Digest, file::DATA_DIR},
     event::Step,
     logic::{
-        script::{Script, ScriptBuilder, Task, layout::LOCAL_UNIT_PATH, move_aside},
+        script::{Script, ScriptBuilder, Task, layout::LOCAL_UNIT_PATH, move_aside, task_name},
         steps::{
             NodeContext,
             files::{REMOVE_GENERATED, cat, probe_content, write_atomically},
@@ -83,7 +83,7 @@ pub(super) fn task(node: &NodeContext<'_>) -> Task {
         .line(r#"[ ! -e "$drop_in" ] || remove_drop_in"#)
         .line("systemctl daemon-reload");
     let title = "Create etcd's service";
-    Task::new(Step::Install, "unit", title, probe.build(), change.build())
+    Task::new(Step::Install, task_name::UNIT, title, probe.build(), change.build())
         .with_undo(remove_script(node.cluster))
 }
 
@@ -101,5 +101,11 @@ pub(super) fn reset(cluster: &Cluster) -> Task {
         "[ ! -e {LOCAL_UNIT_PATH} ] || ! grep -q '^{UNIT_HEADER}' {LOCAL_UNIT_PATH} || {{ echo '{LOCAL_UNIT_PATH} is there'; exit 1; }}\n"
     );
     let title = "Remove etcd's service";
-    Task::new(Step::Reset, "unit", title, Script::new(probe), Script::new(remove_script(cluster)))
+    Task::new(
+        Step::Reset,
+        task_name::UNIT,
+        title,
+        Script::new(probe),
+        Script::new(remove_script(cluster)),
+    )
 }

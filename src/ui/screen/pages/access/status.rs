@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::{
+    base::units,
     runtime::ssh::prompt::HostKeyStatus,
     ui::screen::{
         Context, Overlay,
@@ -18,29 +19,13 @@ pub(super) fn selected_row(cx: &Context) -> Option<Row<'_>> {
     rows(cx).into_iter().find(|row| row.name == *name)
 }
 
-const MINUTE: u64 = 60;
-const HOUR: u64 = 60 * MINUTE;
-
-fn format_age(age: Duration) -> String {
-    match age.as_secs() {
-        0 => "just now".to_owned(),
-        s @ 1..MINUTE => format!("{s} s ago"),
-        s @ MINUTE..HOUR => format!("{} min ago", s / MINUTE),
-        s => format!("{} h ago", s / HOUR),
-    }
-}
-
 /// The time until the key age in the status line changes; `None` if no age is shown.
 pub(super) fn redraw_after(cx: &Context) -> Option<Duration> {
     let covered = cx.notice.is_some()
         || !cx.dialogs.is_empty()
         || cx.overlay.is_some_and(|overlay| overlay != Overlay::Why);
     let age = key_age(&selected_row(cx).filter(|_| !covered)?, cx)?;
-    let unit = match age.as_secs() {
-        0..MINUTE => 1,
-        MINUTE..HOUR => MINUTE,
-        _ => HOUR,
-    };
+    let (unit, _) = units::ago_unit(age.as_secs());
     let into_unit = Duration::new(age.as_secs() % unit, age.subsec_nanos());
     Some(Duration::from_secs(unit).saturating_sub(into_unit))
 }
@@ -60,7 +45,7 @@ pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
             format!("The key of {name} is not what you pasted. Nothing is sent to it.")
         }
         Some((key, _)) if key.is_unconfirmed() => {
-            let ago = format_age(key_age(row, cx).unwrap_or_default());
+            let ago = units::ago(key_age(row, cx).unwrap_or_default().as_secs());
             format!("{name} showed this key {ago}. Nothing secret has been sent to it.")
         }
         Some((_, HostKeyStatus::Changed { .. })) => {

@@ -1,18 +1,19 @@
 //! Draws the progress bar, and the five members to switch on and off.
 
-use std::time::Duration;
-
 use ratatui::text::{Line, Span};
 
-use crate::ui::screen::{
-    Context,
-    pages::building::{Building, verdict},
-    widgets::{
-        layout::{split_left, split_right},
-        panel::{Emphasis, Panel},
-        row_writer::RowWriter,
-        sketch, text,
-        theme::Theme,
+use crate::{
+    base::units::estimate,
+    ui::screen::{
+        Context,
+        pages::building::{Building, verdict},
+        widgets::{
+            layout::{split_left, split_right},
+            panel::{Emphasis, Panel},
+            row_writer::RowWriter,
+            sketch, text,
+            theme::Theme,
+        },
     },
 };
 
@@ -28,8 +29,8 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
         return error.lines().for_each(|line| writer.wrapped("", "  ", line, theme.plain));
     }
     let title = format!("{} the machines", if page.exist { "Starting" } else { "Building" });
-    let panel =
-        Panel::new(title).summary(page.time_left(cx).map(format_estimate).unwrap_or_default());
+    let panel = Panel::new(title)
+        .summary(page.time_left(cx).map(|left| estimate(left.as_secs())).unwrap_or_default());
     let mut progress = panel.active(page.ended.is_none()).around(theme, &mut writer, 2);
     let role = if page.ended.is_some() { theme.good } else { theme.busy };
     let [done, rest] =
@@ -66,12 +67,4 @@ fn draw_game(page: &Building, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
     writer.take(gap);
     writer.wrapped("", "", verdict(&page.members_up), theme.strong);
-}
-
-/// From 90 seconds on, minutes are precise enough.
-fn format_estimate(remaining: Duration) -> String {
-    match remaining.as_secs() {
-        s @ ..90 => format!("about {s} s"),
-        s => format!("about {} min", (s + 30) / 60),
-    }
 }

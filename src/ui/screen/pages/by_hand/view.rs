@@ -14,7 +14,10 @@ use crate::{
         Hint, Step,
         state::{NodeState, TaskState},
     },
-    logic::training::{checklist::checklist_item, lesson::Block},
+    logic::{
+        script::task_name,
+        training::{checklist::checklist_item, lesson::Block},
+    },
     ui::screen::{
         Context,
         live::repair_shell,
@@ -164,10 +167,10 @@ fn checklist_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -
     let wait_time = page.start_wait_time(cx).filter(|_| task.plan.id.step == Step::Start);
     let (symbol, text) = match (wait_time, task.plan.id.name.as_str()) {
         _ if !page.is_current(cx) => ("·".into(), "not checked yet".to_owned()),
-        (Some(since), "started") if task.holds => {
+        (Some(since), task_name::STARTED) if task.holds => {
             (theme.running(), format!("activating {since}. Not stuck: waiting for the others"))
         }
-        (_, "ready")
+        (_, task_name::READY)
             if task.plan.id.step == Step::Start && !task.holds && cx.run.changes.is_empty() =>
         {
             let nodes = &cx.run.nodes;

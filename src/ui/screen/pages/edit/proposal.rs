@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use jiff::{SignedDuration, tz::Offset};
+use jiff::SignedDuration;
 
 use crate::{
+    base::units::TimeStyle,
     cluster::{
         EtcdVersion, MemberName, etcd,
         file::edit::{Edit, written_source},
@@ -168,7 +169,7 @@ fn add_members(answers: [&str; 3], file: &ClusterFile) -> Result<Proposal, Strin
 pub(super) fn outcome(proposal: &Proposal, cx: &Context) -> Option<String> {
     let [EditJob::Renew { days }] = proposal.jobs.as_slice() else { return None };
     let end = cx.timestamp().checked_add(SignedDuration::from_hours(i64::from(*days) * 24)).ok()?;
-    let day = cx.offset.unwrap_or(Offset::UTC).to_datetime(end).strftime("%-d %b %Y");
+    let day = cx.local_time(end, TimeStyle::DayAndYear);
     Some(format!("The new certificates expire {day}. No member restarts."))
 }
 

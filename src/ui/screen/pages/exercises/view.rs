@@ -4,6 +4,7 @@ use ratatui::text::{Line, Span};
 
 use super::{Entry, Exercises, entries, next};
 use crate::{
+    base::units::TimeStyle,
     logic::training::{exercise::Exercise, lesson::Block},
     runtime::history::exercises::ExerciseRecord,
     ui::screen::{
@@ -116,7 +117,7 @@ fn state(entry: Entry, cx: &Context, theme: &Theme) -> (Span<'static>, Span<'sta
 /// Such as `26 Dec · by hand · 2 hints`.
 fn describe_result(record: &ExerciseRecord, cx: &Context) -> String {
     let Some((ending, time)) = record.end else { return String::new() };
-    let day = cx.offset.unwrap_or(jiff::tz::Offset::UTC).to_datetime(time).strftime("%-d %b");
+    let day = cx.local_time(time, TimeStyle::Day);
     let by = if record.id.is_tutorial { String::new() } else { format!(" · {}", ending.label()) };
     format!("{day}{by} · {}", record.help_summary().as_deref().unwrap_or("no help"))
 }

@@ -1,0 +1,119 @@
+//! The names of all tasks. A task's ID is its step and its name, such as `configure.settings`.
+//!
+//! Run logs store these names, so their values never change.
+
+use std::fmt::Display;
+
+use crate::event::changes;
+
+// Certificates; a reset has the same names for the files.
+pub const DIRECTORY: &str = "directory";
+pub const CA: &str = "ca";
+pub const CERTIFICATE: &str = "certificate";
+pub const KEY: &str = "key";
+pub const CLIENT_CA: &str = "client-ca";
+pub const CLIENT_CERT: &str = "client-cert";
+pub const CLIENT_KEY: &str = "client-key";
+pub const ROLL_BACK: &str = "roll-back";
+
+// Install, from packages.
+pub const DISK_SPACE: &str = "disk-space";
+/// Finishes an interrupted installation.
+pub const MEND: &str = "mend";
+pub const LISTS: &str = "lists";
+pub const HOLD_BACK: &str = "hold-back";
+pub const PACKAGES: &str = "packages";
+pub const RELEASE: &str = "release";
+/// Offers the node's packages to the other nodes.
+pub const LEND: &str = "lend";
+pub const TAKE: &str = "take";
+pub const FILE: &str = "file";
+/// Writes the drop-in for etcd's unit.
+pub const AFTER_BOOT: &str = "after-boot";
+pub const UNIT_ASIDE: &str = "unit-aside";
+
+// Install, from an upstream release.
+pub const PACKAGE_AWAY: &str = "package-away";
+pub const PIN: &str = "pin";
+pub const CA_CERTIFICATES: &str = "ca-certificates";
+pub const USER: &str = "user";
+pub const UNPACK: &str = "unpack";
+pub const CURRENT: &str = "current";
+pub const UNIT: &str = "unit";
+pub const UPSTREAM: &str = "upstream";
+
+// Configure.
+pub const DATA_ASIDE: &str = "data-aside";
+pub const DATA_DIR: &str = "data-dir";
+pub const LEFTOVERS: &str = "leftovers";
+pub const SETTINGS: &str = "settings";
+pub const BLANKS: &str = "blanks";
+pub const ETCDCTL: &str = "etcdctl";
+pub const SECOND_ADDRESS: &str = "second-address";
+pub const REHEARSE: &str = "rehearse";
+pub const DEFRAGMENT: &str = "defragment";
+pub const BACKUP: &str = "backup";
+pub const BACKUP_SCHEDULE: &str = "backup-schedule";
+/// Continues as a cluster of one, after the quorum was lost.
+pub const ALONE: &str = "alone";
+
+// A restore.
+pub const SNAPSHOT: &str = "snapshot";
+/// Restores the snapshot beside the data in use.
+pub const RESTORE: &str = "restore";
+pub const RESTORE_OWNER: &str = "restore-owner";
+pub const RESTORE_COMPLETE: &str = "restore-complete";
+pub const OLD_DATA: &str = "old-data";
+pub const RESTORE_RECORD: &str = "restore-record";
+/// Stops etcd, and puts the restored data in place.
+pub const REPLACE_DATA: &str = changes::REPLACE_DATA_TASK;
+pub const RESTORE_CLEANUP: &str = "restore-cleanup";
+pub const RESTORED: &str = "restored";
+
+// Start and verify.
+pub const LOADED: &str = "loaded";
+pub const ENABLED: &str = "enabled";
+/// The probe of this task detects whether etcd needs a start or a restart.
+pub const STARTED: &str = changes::START_TASK;
+/// Waits for a quorum.
+pub const READY: &str = "ready";
+/// Rewrites the bootstrap settings of a member that has joined.
+pub const JOINED: &str = "joined";
+pub const FINISH: &str = "finish";
+pub const WRITTEN: &str = "written";
+
+// Members.
+pub const ADD: &str = "add";
+pub const PROMOTE: &str = "promote";
+pub const REMOVE: &str = "remove";
+pub const ADDRESS: &str = "address";
+pub const DISABLE: &str = "disable";
+pub const COMPACT: &str = "compact";
+pub const DISARM: &str = "disarm";
+
+// Reset. A restore by hand also has `STOPPED`.
+pub const STOPPED: &str = "stopped";
+pub const DISABLED: &str = "disabled";
+pub const DATA: &str = "data";
+pub const STATE: &str = "state";
+
+// A drill.
+pub const STOP: &str = "stop";
+pub const START: &str = "start";
+
+// Any step.
+pub const FIREWALL: &str = "firewall";
+/// Records which cluster file has last changed the node.
+pub const APPLIED: &str = "applied";
+pub const UNMANAGED: &str = "unmanaged";
+
+/// The name of a task that exists once for each member or package, such as `add-icc-etcd-6`.
+pub fn with_target(verb: &str, target: impl Display) -> String {
+    format!("{verb}-{target}")
+}
+
+/// The verb of a name from [`with_target`], or all of a name that has no target.
+#[must_use]
+pub fn verb(name: &str) -> &str {
+    name.split_once('-').map_or(name, |(verb, _)| verb)
+}
