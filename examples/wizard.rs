@@ -11,7 +11,11 @@ use quorate::{
     runtime::{
         engine::{ConnectFailure, Connection, Connector},
         practice,
-        ssh::{Cancel, connect::AuthMethod, scripted::ScriptedHost},
+        ssh::{
+            Cancel,
+            connect::{AuthMethod, RootAccess},
+            scripted::ScriptedHost,
+        },
     },
     ui::{
         screen::{
@@ -39,8 +43,8 @@ impl Connector for FakeConnector {
             return Err(Box::new(ConnectFailure { reason, retryable: true, finding }));
         }
         let host = Box::new(ScriptedHost::default().expect("survey", 0, SURVEY));
-        let (user, root) = ("ops".to_owned(), "sudo".to_owned());
-        Ok(Connection { host, user, auth_method: AuthMethod::NotRequired, root_method: root })
+        let (user, root) = ("ops".to_owned(), RootAccess::Sudo);
+        Ok(Connection { host, user, auth_method: AuthMethod::NotRequired, root })
     }
 }
 

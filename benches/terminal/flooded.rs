@@ -19,7 +19,8 @@ use quorate::{
     runtime::{
         engine::{self, ConnectFailure, Connection, Connector, RunConfig, vault::Vault},
         ssh::{
-            ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, connect::AuthMethod,
+            ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream,
+            connect::{AuthMethod, RootAccess},
         },
     },
     ui::{
@@ -99,12 +100,12 @@ impl Connector for FakeConnector {
         _: &Cancel,
     ) -> std::result::Result<Connection, Box<ConnectFailure>> {
         let floods = (member.name.as_str() == "n1").then(|| self.count_file.clone());
-        let (user, root) = ("root".into(), "root".into());
+        let (user, root) = ("root".into(), RootAccess::Login);
         Ok(Connection {
             host: Box::new(FakeHost { count_file: floods }),
             user,
             auth_method: AuthMethod::NotRequired,
-            root_method: root,
+            root,
         })
     }
 }

@@ -65,6 +65,13 @@ pub enum Detail {
     /// With [`RunEvent::Watched`], if the mistakes in a manual step have changed.
     Mistakes {
         diagnoses: Vec<Diagnosis>,
+        /// Each finding's [`Diagnosis::local_headline`]. Empty in logs up to version 0.3.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        local_headlines: Vec<String>,
+    },
+    /// With [`RunEvent::Overheard`].
+    ShellMistake {
+        local_headline: String,
     },
     /// With [`RunEvent::Planned`], for a step that the user does by hand.
     Checklist {
@@ -132,6 +139,13 @@ impl Entry {
     #[must_use]
     pub fn new(event: RunEvent, detail: Detail) -> Self {
         Self { event, detail: Some(Box::new(detail)) }
+    }
+
+    /// A known mistake that the output of the user's shell has shown.
+    #[must_use]
+    pub fn overheard(mistake: &Diagnosis) -> Self {
+        let detail = Detail::ShellMistake { local_headline: mistake.local_headline() };
+        Self::new(RunEvent::Overheard { finding: mistake.finding() }, detail)
     }
 }
 

@@ -75,6 +75,8 @@ pub struct RunView {
     /// The source of each finding in `state`.
     diagnoses: Vec<(Finding, Diagnosis)>,
     mistakes: BTreeMap<MemberName, Vec<Diagnosis>>,
+    /// The short form of each mistake's headline, by the full one.
+    local_headlines: BTreeMap<String, String>,
     /// Only for a run that was logged without details.
     legacy: Option<legacy::Decoder>,
 }
@@ -174,8 +176,16 @@ impl RunView {
                 self.diagnoses.retain(|(known, _)| known != finding);
                 self.diagnoses.push((finding.clone(), diagnosis.clone()));
             }
-            (Detail::Mistakes { diagnoses }, RunEvent::Watched { node, .. }) => {
+            (
+                Detail::Mistakes { diagnoses, local_headlines },
+                RunEvent::Watched { node, wrong, .. },
+            ) => {
                 self.mistakes.insert(node.clone(), diagnoses.clone());
+                let headlines = wrong.iter().flatten().map(|finding| finding.says.clone());
+                self.local_headlines.extend(headlines.zip(local_headlines.iter().cloned()));
+            }
+            (Detail::ShellMistake { local_headline }, RunEvent::Overheard { finding }) => {
+                self.local_headlines.insert(finding.says.clone(), local_headline.clone());
             }
             (
                 Detail::Leadership { id, leader },
@@ -186,6 +196,7 @@ impl RunView {
             (
                 Detail::Diagnosis(_)
                 | Detail::Mistakes { .. }
+                | Detail::ShellMistake { .. }
                 | Detail::Leadership { .. }
                 | Detail::Upload { .. },
                 _,
@@ -273,6 +284,13 @@ impl RunView {
     pub fn mistakes(&self, node: &MemberName) -> &[Diagnosis] {
         let is_watched = self.node(node).is_some_and(|node| node.watch.is_some());
         self.mistakes.get(node).filter(|_| is_watched).map_or(&[], Vec::as_slice)
+    }
+
+    /// A mistake's headline, for a page that already names its node.
+    #[must_use]
+    pub fn local_headline(&self, mistake: &Finding) -> String {
+        let logged = self.local_headlines.get(&mistake.says);
+        logged.cloned().unwrap_or_else(|| legacy::local_headline(mistake))
     }
 
     /// Whether `task` is among the latest tasks of `step` on `node`, and not from an earlier round.

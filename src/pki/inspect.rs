@@ -128,16 +128,29 @@ struct CheckResult {
     brief: String,
     says: String,
     remedy: Option<String>,
+    /// The name of the member or the certificate that `says` begins with.
+    subject: Option<String>,
 }
 
 impl CheckResult {
     fn ok(says: impl Into<String>) -> Self {
-        Self { verdict: Verdict::Ok, brief: String::new(), says: says.into(), remedy: None }
+        Self {
+            verdict: Verdict::Ok,
+            brief: String::new(),
+            says: says.into(),
+            remedy: None,
+            subject: None,
+        }
     }
 
     fn problem(verdict: Verdict, says: impl Into<String>, remedy: impl Into<String>) -> Self {
         let remedy = Some(remedy.into());
-        Self { verdict, brief: String::new(), says: says.into(), remedy }
+        Self { verdict, brief: String::new(), says: says.into(), remedy, subject: None }
+    }
+
+    /// Puts `subject` in front of a result that so far has only its predicate.
+    fn about(self, subject: String) -> Self {
+        Self { says: format!("{subject} {}", self.says), subject: Some(subject), ..self }
     }
 
     fn brief(self, brief: impl Into<String>) -> Self {
@@ -173,14 +186,29 @@ impl Bundle {
     /// Runs every check, even after one fails. `now_unix` is the node's time in Unix seconds.
     #[must_use]
     pub fn inspect(&self, need: &Need, now_unix: i64) -> Vec<Requirement> {
+        requirements(self.run_checks(need, now_unix))
+    }
+
+    /// Like [`Self::inspect`], but each result begins with the member's name.
+    pub(crate) fn inspect_by_name(&self, need: &Need, now_unix: i64) -> Vec<Requirement> {
+        let mut rows = self.run_checks(need, now_unix);
+        let is_member = |subject: &String| subject.starts_with(need.name.as_str());
+        for (_, row) in
+            rows.iter_mut().filter(|(_, row)| !row.subject.as_ref().is_some_and(is_member))
+        {
+            row.says = format!("{}: {}", need.name, row.says);
+        }
+        requirements(rows)
+    }
+
+    fn run_checks(&self, need: &Need, now_unix: i64) -> Vec<(Check, CheckResult)> {
         if let Some((position, sorted)) = self.with_leaf_first() {
-            let misplaced = requirements(vec![(Check::Key, leaf::misplaced(position))]);
-            let mut rows = sorted.inspect(need, now_unix);
-            rows.retain(|row| row.check != Check::Key);
-            rows.splice(1..1, misplaced);
+            let mut rows = sorted.run_checks(need, now_unix);
+            rows.retain(|(check, _)| *check != Check::Key);
+            rows.insert(1, (Check::Key, leaf::misplaced(position)));
             return rows;
         }
-        let rows = vec![
+        vec![
             (Check::Chain, self.check_chain()),
             (Check::Key, self.check_key()),
             (Check::Dates, self.check_dates(now_unix, need.soon_days)),
@@ -189,8 +217,7 @@ impl Bundle {
             (Check::Server, self.check_usage("Server", "accepts connections from")),
             (Check::Client, self.check_usage("Client", "connects to")),
             (Check::Strength, self.check_strength()),
-        ];
-        requirements(rows)
+        ]
     }
 
     /// Runs the checks for a client certificate, which needs neither names nor server usage.
@@ -208,7 +235,7 @@ impl Bundle {
 
 fn requirements(rows: Vec<(Check, CheckResult)>) -> Vec<Requirement> {
     rows.into_iter()
-        .map(|(check, CheckResult { verdict, brief, says, remedy })| Requirement {
+        .map(|(check, CheckResult { verdict, brief, says, remedy, .. })| Requirement {
             check,
             verdict,
             brief,

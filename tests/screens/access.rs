@@ -5,6 +5,7 @@ use std::{net::IpAddr, time::Duration};
 use crossterm::event::KeyCode;
 use quorate::{
     runtime::ssh::{
+        connect::RootAccess,
         host_keys::EntryLocation,
         prompt::{HostKeyStatus, PresentedHostKey, Prompt},
         ssh_config::UserSource,
@@ -159,7 +160,7 @@ fn secrets_are_asked_for_on_the_page_and_never_shown() {
     let mut model = password();
     key(&mut model, KeyCode::Enter);
     for last in [33, 35, 36] {
-        tried(&mut model, last, logged_in("sudo with a password", 11, None));
+        tried(&mut model, last, logged_in(RootAccess::SudoPassword, 11, None));
     }
     snapshot("access-done", model);
 }
@@ -223,7 +224,7 @@ fn a_refused_name_is_answered_with_another_one() {
     let mut model = typed();
     key(&mut model, KeyCode::Enter);
     for last in 32..=34 {
-        tried(&mut model, last, logged_in("sudo", 11, None));
+        tried(&mut model, last, logged_in(RootAccess::Sudo, 11, None));
     }
     snapshot("access-as-typed", model);
     // If not all errors fit, the selected machine's error is shown.

@@ -4,7 +4,10 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
     event::{Finding, RunEvent, Severity, Step, TaskId, TaskPlan},
-    logic::record::{Detail, Entry, Record, guidance::ManualMode},
+    logic::{
+        findings,
+        record::{Detail, Entry, Record, guidance::ManualMode},
+    },
     ui::screen::{Appearance, Effect, Model, Msg, PageId, RunCommand, pages::guided, update},
 };
 
@@ -89,8 +92,10 @@ fn a_step_in_the_persons_own_hands() {
                  installation candidate\r\nroot@icc-etcd-1:~# ";
     update(&mut model, Msg::Shell(shell.as_bytes().to_vec()));
     let heard = found("no-candidate", "apt on icc-etcd-1 offers no package etcd.", "");
-    let effects = update(&mut model, Msg::ShellFinding(heard.clone()));
-    assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordShellFinding(_))]));
+    let error = "E: Package 'etcd' has no installation candidate";
+    let mistake = findings::scan_terminal(&node, &[error]).remove(0);
+    let effects = update(&mut model, Msg::ShellFinding(Box::new(mistake)));
+    assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Record(_))]));
     tell(&mut model, RunEvent::Overheard { finding: heard });
     let typed = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
     assert!(matches!(typed.as_slice(), [Effect::ShellInput(bytes)] if bytes == b"q"));

@@ -7,7 +7,7 @@ use quorate::{
     logic::survey::Facts,
     runtime::{
         practice::{self, Check, Verdict},
-        ssh::connect::AuthMethod,
+        ssh::connect::{AuthMethod, RootAccess},
     },
     ui::screen::{
         Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, Model, Msg, OpenedFrom,
@@ -90,10 +90,10 @@ fn facts(ahead_ms: i64) -> Box<Facts> {
 }
 
 /// A successful login with a key from the agent.
-pub(super) fn logged_in(root: &str, took_ms: u64, facts: Option<Box<Facts>>) -> LoginResult {
+pub(super) fn logged_in(root: RootAccess, took_ms: u64, facts: Option<Box<Facts>>) -> LoginResult {
     let file = Some("/home/ops/.ssh/id_ed25519".into());
     let with = AuthMethod::Agent { file, comment: "ops@desk".to_owned() };
-    let (user, root) = ("ops".to_owned(), root.to_owned());
+    let user = "ops".to_owned();
     LoginResult::LoggedIn { user, auth_method: with, root, took_ms: Some(took_ms), facts }
 }
 
@@ -105,7 +105,7 @@ pub(super) fn nodes() -> Model {
     let effects = update(&mut model, Msg::Paste(PASTED.to_owned()));
     let tried = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
     assert_eq!(tried, 4, "every row but the one with the typo is tried");
-    let within = |took_ms, ahead_ms| logged_in("sudo", took_ms, Some(facts(ahead_ms)));
+    let within = |took_ms, ahead_ms| logged_in(RootAccess::Sudo, took_ms, Some(facts(ahead_ms)));
     let out = |at, reason: &str| LoginResult::Failed { stage: at, reason: reason.to_owned() };
     for (address, tried) in [
         ("198.18.30.32", within(11, 0)),
@@ -123,7 +123,7 @@ pub(super) fn etcd() -> Model {
     let mut model = nodes();
     key(&mut model, KeyCode::Enter);
     for address in ["198.18.30.33", "198.18.30.35"] {
-        let tried = logged_in("sudo", 12, Some(facts(0)));
+        let tried = logged_in(RootAccess::Sudo, 12, Some(facts(0)));
         update(
             &mut model,
             Msg::Done(JobResult::LoginFinished {
@@ -150,7 +150,7 @@ fn a_machine_without_apt_makes_the_wizard_choose_a_release() {
     (rocky.os, rocky.os_version) = ("rocky".to_owned(), "9.6".to_owned());
     (rocky.offered, rocky.obstacles.lacks_apt) = (None, true);
     let (address, login) =
-        ("198.18.30.33".parse().expect("one"), logged_in("sudo", 9, Some(rocky)));
+        ("198.18.30.33".parse().expect("one"), logged_in(RootAccess::Sudo, 9, Some(rocky)));
     update(&mut model, Msg::Done(JobResult::LoginFinished { address, login }));
     assert_eq!(release(&model), Some(recommended));
     snapshot("etcd-without-apt", model);
@@ -473,7 +473,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
         &mut lab,
         Msg::Done(JobResult::LoginFinished {
             address,
-            login: logged_in("sudo", 9, Some(facts(0))),
+            login: logged_in(RootAccess::Sudo, 9, Some(facts(0))),
         }),
     );
     (0..4).for_each(|_| key(&mut lab, KeyCode::Right));

@@ -202,7 +202,10 @@ mod tests {
                     .unwrap();
             assert!(plan.contains(&format!("Plan {plan_id} for {folder}: 5 members")), "{plan}");
             let now = plan.replace("icc-etcd-5: Debian 12", "icc-etcd-5: Debian 13");
-            assert!(differences(&plan, &now).concat().contains("Debian 13"), "{plan}");
+            assert!(
+                differences(&plan, &now, [plan_id; 2]).concat().contains("Debian 13"),
+                "{plan}"
+            );
         }
     }
 

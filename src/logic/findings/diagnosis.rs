@@ -200,6 +200,16 @@ impl Diagnosis {
         Finding { id, node, severity: self.severity, says, cause, evidence, remedy }
     }
 
+    /// The headline without " on NODE", for a page that is about that node.
+    #[must_use]
+    pub fn local_headline(&self) -> String {
+        let template = self.templates().map_or(self.id(), |own| own.says);
+        let mut headline =
+            pattern::fill(&template.replacen(" on {node}", "", 1), &self.placeholders());
+        headline.extend((self.wording != Wording::Correction).then_some('.'));
+        headline
+    }
+
     /// The problem as a clause without a period, for a row that already names the node.
     #[must_use]
     pub fn short(&self) -> String {

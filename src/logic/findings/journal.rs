@@ -7,7 +7,7 @@ use super::{
     catalog::{Explanation, entries},
     pattern,
 };
-use crate::{cluster::MemberName, event::Finding};
+use crate::cluster::MemberName;
 
 const MAX_EVIDENCE_LINES: usize = 3;
 const MAX_EVIDENCE_CHARS: usize = 300;
@@ -57,13 +57,13 @@ const SAFE_CAPTURES: [&str; 12] = [
 
 /// Like [`journal`], but for the user's terminal: drops the evidence and redacts the captures.
 #[must_use]
-pub fn scan_terminal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
+pub fn scan_terminal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     let redact = |found: &Diagnosis| {
         let entry = entries().iter().find(|entry| entry.id == found.id())?;
         let line = found.evidence.first()?;
         let mut captures = entry.patterns.iter().find_map(|p| pattern::find(p, line))?;
         captures.retain(|(_, value)| SAFE_CAPTURES.contains(&value.as_str()));
-        Some(Finding { evidence: Vec::new(), ..finding(node, entry, captures, "").finding() })
+        Some(Diagnosis { evidence: Vec::new(), ..finding(node, entry, captures, "") })
     };
     journal(node, lines).iter().filter_map(redact).collect()
 }

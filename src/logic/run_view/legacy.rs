@@ -82,6 +82,7 @@ impl Decoder {
             }
             RunEvent::Watched { wrong: Some(findings), .. } => Some(Detail::Mistakes {
                 diagnoses: findings.iter().map(|finding| diagnosis(run, finding)).collect(),
+                local_headlines: Vec::new(),
             }),
             _ => exercise_event(event).map(Detail::Exercise),
         }
@@ -161,6 +162,12 @@ pub(super) fn diagnosis(run: &RunState, finding: &Finding) -> Diagnosis {
         }
         _ => diagnosis,
     }
+}
+
+/// Logs up to version 0.3 have only the full headline of a mistake.
+pub(super) fn local_headline(mistake: &Finding) -> String {
+    let on_node = mistake.node.as_ref().map(|node| format!(" on {node}"));
+    mistake.says.replacen(&on_node.unwrap_or_default(), "", 1)
 }
 
 /// A polled member's problem was logged as a mistake in a drill step done by hand.

@@ -132,3 +132,18 @@ fn a_new_log_is_not_decoded_as_an_old_one() {
         .for_each(|record| old.apply(&record));
     assert!(old.is_restore());
 }
+
+#[test]
+fn a_mistake_is_logged_with_its_headline_for_the_nodes_own_page() {
+    let error = "E: Package 'etcd' has no installation candidate";
+    let mistake = crate::logic::findings::scan_terminal(&"n1".parse().unwrap(), &[error]).remove(0);
+    let mut record = Record::new(1, crate::logic::record::Entry::overheard(&mistake));
+    let RunEvent::Overheard { finding } = &mut record.event else { panic!("{record:?}") };
+    let older_log = RunView::default().local_headline(finding);
+    assert_eq!(older_log, "apt has no package etcd.");
+
+    finding.says = "On n1, the wording has changed.".to_owned();
+    let (finding, mut view) = (finding.clone(), RunView::default());
+    view.apply(&record);
+    assert_eq!(view.local_headline(&finding), older_log);
+}

@@ -152,13 +152,10 @@ impl Bundle {
         if let Some(cert) = chain.iter().find(|cert| *cert.not_before() > *now) {
             return CheckResult::problem(
                 Verdict::Wrong,
-                format!(
-                    "{} is valid only from {}; the node's clock says {now}",
-                    describe::subject(cert),
-                    cert.not_before()
-                ),
+                format!("is valid only from {}; the node's clock says {now}", cert.not_before()),
                 "the clock is probably slow; set it with `timedatectl set-ntp true`",
             )
+            .about(describe::subject(cert))
             .brief("not yet");
         }
         let first_to_expire =
@@ -168,13 +165,15 @@ impl Bundle {
         let left = days_until(now, end);
         let brief = format!("{left} d");
         if *end < *now {
-            let message = format!("{name} expired at {end}; the node's clock says {now}");
+            let message = format!("expired at {end}; the node's clock says {now}");
             let remedy = "issue it again; if the clock is fast, set it with `timedatectl set-ntp \
                           true`";
-            CheckResult::problem(Verdict::Wrong, message, remedy).brief("expired")
+            CheckResult::problem(Verdict::Wrong, message, remedy).about(name).brief("expired")
         } else if left < soon_days {
-            let message = format!("{name} expires in {left} days, at {end}");
-            CheckResult::problem(Verdict::Look, message, "issue it again before then").brief(brief)
+            let message = format!("expires in {left} days, at {end}");
+            CheckResult::problem(Verdict::Look, message, "issue it again before then")
+                .about(name)
+                .brief(brief)
         } else {
             CheckResult::ok(format!("valid for {left} days, until {end}")).brief(brief)
         }

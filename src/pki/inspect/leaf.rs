@@ -72,16 +72,16 @@ impl Bundle {
             );
             return CheckResult::problem(Verdict::Look, message, remedy);
         }
-        let message = if names.dns.contains(&address.to_string()) {
-            format!("{address} is listed as a DNS name; it must be an IP address entry")
-        } else {
-            format!(
-                "{name} is valid for {}, not for {address}; peers connect by address and would \
-                 reject it",
-                format_names(&names)
-            )
-        };
-        CheckResult::problem(Verdict::Wrong, message, remedy)
+        if names.dns.contains(&address.to_string()) {
+            let message =
+                format!("{address} is listed as a DNS name; it must be an IP address entry");
+            return CheckResult::problem(Verdict::Wrong, message, remedy);
+        }
+        let message = format!(
+            "is valid for {}, not for {address}; peers connect by address and would reject it",
+            format_names(&names)
+        );
+        CheckResult::problem(Verdict::Wrong, message, remedy).about(name.to_string())
     }
 
     pub(super) fn check_loopback(&self) -> CheckResult {
@@ -108,12 +108,10 @@ impl Bundle {
             None => CheckResult::ok(format!("works as {}", role.to_lowercase())),
             Some(cert) => CheckResult::problem(
                 Verdict::Wrong,
-                format!(
-                    "{} lacks {role} Authentication; a member {does} the others with it",
-                    describe::subject(cert)
-                ),
+                format!("lacks {role} Authentication; a member {does} the others with it"),
                 "extended key usage: both Server and Client Authentication",
-            ),
+            )
+            .about(describe::subject(cert)),
         }
     }
 
@@ -174,8 +172,8 @@ impl Bundle {
                 .contains(&signature)
             {
                 let name = signature.long_name().unwrap_or("a broken hash");
-                let of = describe::subject(cert);
-                return fail(format!("{of} is signed with {name}, which etcd rejects"), &brief);
+                let message = format!("is signed with {name}, which etcd rejects");
+                return fail(message, &brief).about(describe::subject(cert));
             }
         }
         CheckResult::ok(format!("{brief} is strong enough")).brief(brief)

@@ -141,17 +141,25 @@ impl Sorted {
     /// Inspects each member's certificate. `clock` returns the node's time in Unix seconds.
     #[must_use]
     pub fn judge(&self, serves: &Serves, clock: impl Fn(&MemberName) -> i64) -> Vec<Column> {
+        self.judge_with(serves, |bundle, need| bundle.inspect(need, clock(&need.name)))
+    }
+
+    /// Like [`Self::judge`], with the rows that `inspect` returns.
+    pub(crate) fn judge_with(
+        &self,
+        serves: &Serves,
+        inspect: impl Fn(&Bundle, &Need) -> Vec<Requirement>,
+    ) -> Vec<Column> {
         let columns = serves.members.iter().map(|(need, credentials)| {
             let member = need.name.clone();
             let Some(Credentials { leaf, intermediates, key }) = credentials else {
                 return Column { member, rows: Vec::new(), facts: Facts::default() };
             };
-            let now = clock(&member);
             let (roots, intermediates) = (serves.roots.clone(), intermediates.clone());
             let bundle = Bundle::of(roots, leaf.clone(), intermediates, key.clone());
             let files = self.files_of(leaf, key.as_ref());
             let facts = Facts { files, ..facts(leaf) };
-            Column { member, rows: bundle.inspect(need, now), facts }
+            Column { member, rows: inspect(&bundle, need), facts }
         });
         columns.collect()
     }

@@ -2,7 +2,7 @@
 
 use crate::{
     cluster::MemberName,
-    event::{Finding, Hint, Looked, Remedy, Step, TaskId},
+    event::{Hint, Looked, Remedy, Step, TaskId},
     logic::record::Entry,
 };
 
@@ -51,8 +51,6 @@ pub enum RunCommand {
         node: MemberName,
         step: Step,
     },
-    /// A known mistake showed up in the user's shell.
-    RecordShellFinding(Finding),
     /// Try a failed node again.
     Retry(MemberName),
     /// Accept a copy from a peer, and retry the failed node.

@@ -5,7 +5,10 @@ pub mod ssh;
 use crate::{
     cluster::Member,
     logic::findings::Diagnosis,
-    runtime::ssh::{Cancel, Host, connect::AuthMethod},
+    runtime::ssh::{
+        Cancel, Host,
+        connect::{AuthMethod, RootAccess},
+    },
 };
 
 /// A connection to a node.
@@ -13,8 +16,7 @@ pub struct Connection {
     pub host: Box<dyn Host>,
     pub user: String,
     pub auth_method: AuthMethod,
-    /// How root privileges are obtained, for display: for example, "sudo".
-    pub root_method: String,
+    pub root: RootAccess,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -279,7 +279,7 @@ pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Di
         let number = plan.number();
         let evidence = match &reviewed.text {
             _ if number == reviewed.number => return None,
-            Some(text) => differences(text, &plan.ticket()),
+            Some(text) => differences(text, &plan.ticket(), [&reviewed.number, &number]),
             None => {
                 let file = reviewed.file.display();
                 vec![format!("There is no {file}, so quorate cannot show what has changed.")]
@@ -316,7 +316,7 @@ pub fn after_run(
     is_stopped: bool,
 ) -> (Vec<Diagnosis>, Ended) {
     let verified = run.nodes.values().any(|progress| progress.verified);
-    let mut found = if verified { verify::findings(state) } else { Vec::new() };
+    let mut found = if verified { verify::findings(state, &run.measurements) } else { Vec::new() };
     found.extend(verify::measurement::findings(state, &run.measurements, config.started_unix));
     if config.intent == Intent::Up && run.preflight_passed() && !run.reconciles() {
         found.extend(reconcile::ignored_settings(

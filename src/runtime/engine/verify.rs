@@ -137,7 +137,8 @@ impl Verifier {
                     emit,
                 )?;
                 if !matches!(outcome, QueryOutcome::CertificateRejected) {
-                    let fetched = self.check_paths(&mut node, hash.as_ref(), cancel, emit)?;
+                    let fetched =
+                        self.check_paths(&mut node, hash.as_ref(), cancel, measurement, emit)?;
                     measurement.peer_hash = hash.as_ref().map(|h| h.member.clone()).zip(fetched);
                 }
                 if !matches!(outcome, QueryOutcome::NoResponse) {

@@ -231,11 +231,12 @@ impl Worker {
         let started_at = Instant::now();
         self.emit(RunEvent::Connecting { node: node.clone() });
         match self.connector.connect(&self.member, &self.cancel) {
-            Ok(Connection { host, user, root_method: root, .. }) => {
+            Ok(Connection { host, user, root, .. }) => {
                 self.host = Some(host);
                 self.lock.held = false;
                 self.ever_connected = true;
                 let (host, took_ms) = (self.member.host(), millis(started_at.elapsed()));
+                let root = root.to_string();
                 self.emit(RunEvent::Connected { node, user, root, host, took_ms });
                 self.job_started_at = Instant::now();
                 None
@@ -509,7 +510,10 @@ impl Worker {
         );
         let mistakes = self.last_probe.update_findings(step, mistakes);
         let wrong = mistakes.as_ref().map(|all| all.iter().map(Diagnosis::finding).collect());
-        let detail = mistakes.map(|diagnoses| Box::new(Detail::Mistakes { diagnoses }));
+        let detail = mistakes.map(|diagnoses| {
+            let local_headlines = diagnoses.iter().map(Diagnosis::local_headline).collect();
+            Box::new(Detail::Mistakes { diagnoses, local_headlines })
+        });
         self.emit(Entry { event: RunEvent::Watched { node, step, wrong }, detail });
         Ok(JobResult::ManualStepChecked(first_open))
     }

@@ -1,6 +1,6 @@
 //! The parameters, result and errors of an SSH connection attempt.
 
-use std::{net::SocketAddr, path::PathBuf, time::Duration};
+use std::{fmt, net::SocketAddr, path::PathBuf, time::Duration};
 
 use super::{
     HostError, host_keys::EntryLocation, network::Network, ssh_config::ConfigError, sudo::SudoError,
@@ -87,13 +87,23 @@ pub enum AuthMethod {
 }
 
 /// How scripts get root access on a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RootAccess {
     /// The login user is root.
     Login,
     /// Passwordless sudo.
     Sudo,
     SudoPassword,
+}
+
+impl fmt::Display for RootAccess {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Login => "root",
+            Self::Sudo => "sudo",
+            Self::SudoPassword => "sudo with a password",
+        })
+    }
 }
 
 /// A failed connection attempt. The message follows a prefix such as "failed to connect to n3: ".

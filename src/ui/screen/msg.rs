@@ -10,8 +10,8 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Finding, Step},
-    logic::record::Record,
+    event::Step,
+    logic::{findings::Diagnosis, record::Record},
     runtime::{
         history::{chapters::Chapter, timeline::Timeline},
         ssh::prompt::{PresentedHostKey, Prompt, Reply},
@@ -59,7 +59,7 @@ pub enum Msg {
     /// Output of the shell on a node.
     Shell(Vec<u8>),
     /// The shell's output shows a known mistake.
-    ShellFinding(Finding),
+    ShellFinding(Box<Diagnosis>),
     /// The shell has ended, with the reason as a clause.
     ShellEnded(String),
     /// The window's new size, in columns and rows.

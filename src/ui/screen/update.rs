@@ -115,7 +115,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             pages.by_hand.on_output(&bytes);
             return pages.by_hand.on_prompt(cx);
         }
-        Msg::ShellFinding(finding) => return pages::by_hand::on_shell_finding(cx, finding),
+        Msg::ShellFinding(finding) => return pages::by_hand::on_shell_finding(cx, &finding),
         Msg::ShellEnded(result) => pages.by_hand.ended = Some(result),
         Msg::Redraw => return vec![Effect::Redraw],
         Msg::Suspend => return vec![Effect::Suspend],

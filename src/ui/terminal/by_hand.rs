@@ -47,11 +47,12 @@ impl OpenShell {
             ShellEvent::Output(bytes) => {
                 let findings = diagnosis.feed(&bytes);
                 let fresh = findings.into_iter().filter(|f| {
-                    let last = last_seen.insert(f.id.clone(), Instant::now());
+                    let last = last_seen.insert(f.id().to_owned(), Instant::now());
                     last.is_none_or(|seen_at| seen_at.elapsed() > DEDUP_WINDOW)
                 });
                 // Show the output first, then the explanation.
-                let all = std::iter::once(Msg::Shell(bytes)).chain(fresh.map(Msg::ShellFinding));
+                let all = std::iter::once(Msg::Shell(bytes))
+                    .chain(fresh.map(|found| Msg::ShellFinding(Box::new(found))));
                 all.into_iter().all(|msg| sender.send(msg).is_ok())
             }
             ShellEvent::Ended(end) => sender.send(Msg::ShellEnded(describe_end(end))).is_ok(),

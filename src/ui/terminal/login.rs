@@ -67,7 +67,7 @@ fn log_in_and_survey(
                 &Arc::default(),
             );
             let facts = survey.ok().and_then(Result::ok).map(Box::new);
-            let Connection { user, auth_method, root_method: root, .. } = connection;
+            let Connection { user, auth_method, root, .. } = connection;
             LoginResult::LoggedIn { user, auth_method, root, took_ms, facts }
         }
         Err(failure) => {

@@ -91,11 +91,14 @@ impl Scene {
 
     fn break_path(&mut self, from: usize, to: usize) {
         let (from, to) = (&self.cluster.members[from], &self.cluster.members[to]);
+        let fault = verify::PathFault::Timeout(2380);
+        let own = self.measurements.entry(from.name.clone()).or_default();
+        own.path_faults.insert(to.name.clone(), fault.clone());
         let path = PathSeen {
             from: from.name.clone(),
             to: to.name.clone(),
             address: to.address,
-            fault: Some("no answer on port 2380".to_owned()),
+            fault: Some(fault.to_string()),
             took_us: 0,
         };
         self.state.apply(&Record::new(2, RunEvent::Seen { what: Observation::Path(path) }));
@@ -111,7 +114,7 @@ impl Scene {
             plan: Some(&self.plan),
             deferred: &self.deferred,
         };
-        case.explain(verify::findings(&self.state))
+        case.explain(verify::findings(&self.state, &self.measurements))
     }
 
     /// The only finding, as one text.

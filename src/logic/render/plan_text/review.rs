@@ -2,10 +2,11 @@
 
 use similar::{ChangeTag, TextDiff};
 
-/// The lines in which two plans differ, except those that only name the plan's number.
+/// The lines in which two plans differ, except those with one of the plans' `numbers`, which differ
+/// as a result.
 #[must_use]
-pub fn differences(reviewed: &str, current: &str) -> Vec<String> {
-    let has_plan_number = |line: &str| line.starts_with("Plan ") || line.contains("--plan ");
+pub fn differences(reviewed: &str, current: &str, numbers: [&str; 2]) -> Vec<String> {
+    let has_plan_number = |line: &str| line.split_whitespace().any(|word| numbers.contains(&word));
     let diff = TextDiff::from_lines(reviewed, current);
     let lines = diff
         .iter_all_changes()
@@ -32,11 +33,11 @@ mod tests {
     #[test]
     fn differences_are_shown_without_the_number() {
         let reviewed =
-            "Plan 1 for a\n    icc-etcd-1: Debian 12, etcd 3.4.23\n\nNothing is deleted.\n";
+            "Plan 48ed-05b0 for a\n    icc-etcd-1: Debian 12, etcd 3.4.23\n\nNothing is deleted.\n";
         let current =
-            "Plan 2 for a\n    icc-etcd-1: Debian 12, etcd 3.5.16\n\nNothing is deleted.\n";
+            "Plan cf68-c696 for a\n    icc-etcd-1: Debian 12, etcd 3.5.16\n\nNothing is deleted.\n";
         assert_eq!(
-            differences(reviewed, current),
+            differences(reviewed, current, ["48ed-05b0", "cf68-c696"]),
             [
                 "reviewed  icc-etcd-1: Debian 12, etcd 3.4.23",
                 "now       icc-etcd-1: Debian 12, etcd 3.5.16"

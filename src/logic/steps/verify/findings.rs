@@ -1,10 +1,8 @@
 //! Checks that the members' responses describe one healthy cluster that matches the plan.
-//!
-//! Only the run's events are used, so a replay reaches the same verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{AUTH_ENABLED, NO_GATEWAY, membership, paths};
+use super::{AUTH_ENABLED, NO_GATEWAY, measurement::Measurements, membership, paths};
 use crate::{
     cluster::{MemberId, MemberName},
     event::{Finding, RunState, Severity, observation::MemberSeen, state::NodeState},
@@ -21,11 +19,11 @@ const MIN_FSYNC_SAMPLES: u64 = 100;
 
 /// Returns the problems found by verification. It passed if none has [`Severity::Stop`].
 #[must_use]
-pub fn findings(state: &RunState) -> Vec<Diagnosis> {
+pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis> {
     let Some(started) = &state.started else { return Vec::new() };
     let members = || state.nodes.iter().filter(|node| !node.is_outside());
     let planned_ids: BTreeSet<_> = members().map(|node| node.plan.id).collect();
-    let broken_paths = paths::check_paths(state);
+    let broken_paths = paths::check_paths(state, measurements);
     // A member that is cut off has no quorum and no leader, but those are not further problems.
     let is_cut_off = |name: &MemberName| {
         paths::is_isolated(state, name)

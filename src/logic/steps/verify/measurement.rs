@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{data::Comparison, history::Revisions};
+use super::{PathFault, data::Comparison, history::Revisions};
 use crate::{
     base::units::age,
     cluster::{ClusterName, EtcdVersion, MemberName},
@@ -35,6 +35,8 @@ pub struct Measurement {
     pub recent_restarts: Option<u32>,
     /// The hash of another member, fetched while testing the path to it.
     pub peer_hash: Option<(MemberName, DataHash)>,
+    /// The members that this one cannot reach.
+    pub path_faults: BTreeMap<MemberName, PathFault>,
 }
 
 pub type Measurements = BTreeMap<MemberName, Measurement>;

@@ -2,13 +2,14 @@
 
 use std::{collections::BTreeSet, fmt};
 
+use super::measurement::Measurements;
 use crate::{
-    cluster::{CLIENT_PORT, MemberName, PEER_PORT},
+    cluster::{CLIENT_PORT, MemberName},
     event::{RunState, observation::PathSeen},
     logic::findings::{self, Diagnosis},
 };
 
-/// Why a member cannot reach another. The run log keeps it as text.
+/// Why a member cannot reach another. The run log has only its message.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PathFault {
     /// The connection was refused: nothing listens there, or a firewall rejects it.
@@ -24,21 +25,6 @@ pub enum PathFault {
 }
 
 impl PathFault {
-    /// The inverse of `Display`.
-    fn parse(text: &str) -> Self {
-        let kinds = [Self::Refused, Self::Timeout, Self::LargePackets];
-        let known = [PEER_PORT, CLIENT_PORT].into_iter().flat_map(|port| kinds.map(|k| k(port)));
-        let unopened = || {
-            let (port, error) = text.strip_prefix("port ")?.split_once(" cannot be opened: ")?;
-            Some(Self::Unopened(port.parse().ok()?, error.to_owned()))
-        };
-        known
-            .into_iter()
-            .find(|fault| fault.to_string() == text)
-            .or_else(unopened)
-            .unwrap_or_else(|| Self::Other(text.to_owned()))
-    }
-
     /// Builds the finding. `key` selects the headline, and the fault selects the cause and remedy.
     fn finding(
         &self,
@@ -75,13 +61,19 @@ impl fmt::Display for PathFault {
 }
 
 /// Reports the failed connections to members that are up.
-pub(super) fn check_paths(state: &RunState) -> Vec<Diagnosis> {
+pub(super) fn check_paths(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis> {
     let up = |name: &MemberName| state.node(name).is_some_and(|node| node.member.is_some());
     let paths: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
+    let fault = |path: &PathSeen| {
+        let measured = measurements.get(&path.from).and_then(|own| own.path_faults.get(&path.to));
+        // A node that lost its connection in the middle of its check has sent no measurement.
+        let message = path.fault.clone()?;
+        Some(measured.cloned().unwrap_or(PathFault::Other(message)))
+    };
     let mut ungrouped: Vec<_> = paths
         .iter()
         .filter(|path| up(&path.to))
-        .filter_map(|path| Some((*path, PathFault::parse(path.fault.as_ref()?))))
+        .filter_map(|path| Some((*path, fault(path)?)))
         .collect();
     let mut found = Vec::new();
     for node in &state.nodes {

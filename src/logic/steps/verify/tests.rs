@@ -159,7 +159,7 @@ fn state(change: impl Fn(usize, &mut MemberSeen)) -> RunState {
 
 #[test]
 fn consistent_members_have_no_findings() {
-    assert_eq!(findings(&state(|_, _| ())), []);
+    assert_eq!(findings_of(&state(|_, _| ())), []);
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn one_member_that_differs_is_found() {
                 change(seen);
             }
         });
-        let findings = findings(&state);
+        let findings = findings_of(&state);
         let found: Vec<_> = findings.iter().map(Diagnosis::id).collect();
         assert_eq!(&found, ids);
         assert!(findings.iter().all(|finding| finding.severity == Severity::Stop));
@@ -197,7 +197,7 @@ fn a_disk_is_slow_only_if_its_whole_bucket_is_above_the_limit() {
     {
         let mut state = state(|_, _| ());
         state.nodes[0].fsync = Some((p99_us, samples));
-        assert_eq!(findings(&state).len(), usize::from(is_slow), "{p99_us} {samples}");
+        assert_eq!(findings_of(&state).len(), usize::from(is_slow), "{p99_us} {samples}");
     }
 }
 
@@ -248,7 +248,7 @@ fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
             seen.errors.push("etcdserver: no leader".to_owned());
         }
     });
-    let found = findings(&alarmed);
+    let found = findings_of(&alarmed);
     let [finding] = found.as_slice() else { panic!("{found:?}") };
     assert_eq!(finding.node.as_ref(), Some(&alarmed.nodes[3].plan.name));
 }
@@ -257,11 +257,11 @@ fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
 fn authentication_is_only_a_warning_but_prevents_drills() {
     let with_users = state(|_, seen| seen.errors.push(AUTH_ENABLED.to_owned()));
     assert!(may_drill(&with_users).is_err());
-    let found = findings(&with_users);
+    let found = findings_of(&with_users);
     let found: Vec<_> = found.iter().map(|f| (f.id(), f.severity)).collect();
     assert_eq!(found, [("etcd-users", Severity::Look)]);
     let without_gateway = state(|_, seen| seen.errors.push(NO_GATEWAY.to_owned()));
-    assert_eq!(findings(&without_gateway), []);
+    assert_eq!(findings_of(&without_gateway), []);
     assert!(may_drill(&without_gateway).is_err() && may_drill(&state(|_, _| ())).is_ok());
 }
 
@@ -274,26 +274,41 @@ fn a_learner_needs_no_quorum_to_be_up() {
             seen.knows.iter_mut().filter(|known| known.id == id).for_each(|k| k.learner = true);
         }
     };
-    assert_eq!(findings(&state(learner)), []);
+    assert_eq!(findings_of(&state(learner)), []);
+}
+
+fn findings_of(state: &RunState) -> Vec<Diagnosis> {
+    findings(state, &measurement::Measurements::new())
 }
 
 /// Returns the headlines when `broken(from, to)` gives the fault of each connection.
 fn path_headlines(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<String> {
-    let mut state = state(|_, _| ());
+    let found = path_findings(state(|_, _| ()), broken);
+    found.into_iter().map(|finding| finding.finding().says).collect()
+}
+
+/// The events have no usable message, so only the measurements can tell the faults apart.
+fn path_findings(
+    mut state: RunState,
+    broken: impl Fn(usize, usize) -> Option<PathFault>,
+) -> Vec<Diagnosis> {
     let plans: Vec<_> = state.nodes.iter().map(|node| node.plan.clone()).collect();
+    let mut measurements = measurement::Measurements::new();
     for (a, from) in plans.iter().enumerate() {
         for (b, to) in plans.iter().enumerate().filter(|(b, _)| *b != a) {
             let what = Observation::Path(PathSeen {
                 from: from.name.clone(),
                 to: to.name.clone(),
                 address: to.address,
-                fault: broken(a, b).map(|fault| fault.to_string()),
+                fault: broken(a, b).map(|_| "reworded".to_owned()),
                 took_us: 0,
             });
             state.apply(2, &RunEvent::Seen { what });
+            let faults = &mut measurements.entry(from.name.clone()).or_default().path_faults;
+            faults.extend(broken(a, b).map(|fault| (to.name.clone(), fault)));
         }
     }
-    findings(&state).into_iter().map(|finding| finding.finding().says).collect()
+    findings(&state, &measurements)
 }
 
 #[test]
@@ -340,24 +355,17 @@ fn paths_with_a_common_fault_are_grouped() {
 /// With blackhole routes, the member's own connections fail at once, and the others' time out.
 #[test]
 fn a_member_that_is_cut_off_is_one_problem() {
-    let mut state = state(|index, seen| {
+    let state = state(|index, seen| {
         if index == 4 {
             (seen.reads, seen.leader) = (false, None);
         }
     });
-    let members: Vec<_> = state.nodes.iter().map(|node| node.plan.clone()).collect();
-    let alone = &members[4];
-    for from in &members {
-        for to in members.iter().filter(|to| *to != from) {
-            let fault = (from == alone).then_some("connection refused on port 2380");
-            let fault =
-                fault.or((to == alone).then_some("no answer on port 2380")).map(str::to_owned);
-            let (from, to, address) = (from.name.clone(), to.name.clone(), to.address);
-            let path = PathSeen { from, to, address, fault, took_us: 0 };
-            state.apply(2, &RunEvent::Seen { what: Observation::Path(path) });
-        }
-    }
-    let found = findings(&state);
+    let alone = state.nodes[4].plan.clone();
+    let found = path_findings(state, |from, to| match (from, to) {
+        (4, _) => Some(PathFault::Refused(2380)),
+        (_, 4) => Some(PathFault::Timeout(2380)),
+        _ => None,
+    });
     let [finding] = found.as_slice() else { panic!("{found:?}") };
     assert!(
         finding.finding().says.starts_with(&format!("{} and the other members", alone.name)),

@@ -14,7 +14,7 @@ use crate::{
         engine::diagnose::failures,
         ssh::{
             Cancel,
-            connect::{HostSpec, RootAccess},
+            connect::HostSpec,
             etcd_login::{EtcdLogin, LoginHost},
             keys::KeyCache,
             network::Network,
@@ -151,20 +151,16 @@ impl SshConnector {
 impl Connector for SshConnector {
     fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         let ssh = self.log_in(member, cancel)?;
-        let (user, with) =
+        let (user, auth_method) =
             (ssh.connection_info.user.clone(), ssh.connection_info.auth_method.clone());
-        let root = match ssh.connection_info.root {
-            RootAccess::Login => "root",
-            RootAccess::Sudo => "sudo",
-            RootAccess::SudoPassword => "sudo with a password",
-        };
+        let root = ssh.connection_info.root;
         let (prompter, cancel) = (Arc::clone(&self.prompter), cancel.clone());
         let ask = Box::new(move |prompt: &Prompt| prompter.prompt_user(prompt, &cancel));
         Ok(Connection {
             host: Box::new(LoginHost::new(ssh, Arc::clone(&self.etcd_login), ask)),
             user,
-            auth_method: with,
-            root_method: root.to_owned(),
+            auth_method,
+            root,
         })
     }
 }

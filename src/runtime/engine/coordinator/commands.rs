@@ -61,7 +61,6 @@ impl Coordinator {
             RunCommand::RecordHint { node, task, hint } => {
                 self.emit(RunEvent::Hinted { node, task, hint });
             }
-            RunCommand::RecordShellFinding(finding) => self.emit(RunEvent::Overheard { finding }),
             RunCommand::Retry(node) => self.retry(node, None),
             RunCommand::Remedy { node, remedy } => self.retry(node, Some(remedy)),
             RunCommand::Bookmark(text) => self.emit(RunEvent::Marked { text }),

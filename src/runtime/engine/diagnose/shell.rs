@@ -3,7 +3,11 @@
 //!
 //! The findings contain nothing that was typed, and the output is not stored.
 
-use crate::{base::sanitize, cluster::MemberName, event::Finding, logic::findings};
+use crate::{
+    base::sanitize,
+    cluster::MemberName,
+    logic::findings::{self, Diagnosis},
+};
 
 /// Longer lines are truncated.
 const MAX_LINE_BYTES: usize = 1024;
@@ -24,7 +28,7 @@ impl ShellDiagnosis {
     }
 
     /// Consumes a chunk of output, and returns the findings in the lines that it completes.
-    pub fn feed(&mut self, bytes: &[u8]) -> Vec<Finding> {
+    pub fn feed(&mut self, bytes: &[u8]) -> Vec<Diagnosis> {
         let mut pieces = bytes.split(|byte| b"\r\n".contains(byte)).peekable();
         let mut lines = Vec::new();
         while let Some(piece) = pieces.next() {
@@ -54,7 +58,7 @@ mod tests {
             let (first, second) = apt.split_at(cut);
             let mut shell = ShellDiagnosis::new("n1".parse().unwrap());
             let found = [shell.feed(first.as_bytes()), shell.feed(second.as_bytes())].concat();
-            let ids: Vec<_> = found.iter().map(|f| f.id.as_str()).collect();
+            let ids: Vec<_> = found.iter().map(Diagnosis::id).collect();
             assert_eq!(ids, ["no-candidate"], "{cut}");
         }
         for (output, id) in [
@@ -63,7 +67,7 @@ mod tests {
             ("open /etc/etcd/etcd.pem: no such file or directory\n", "file-missing"),
         ] {
             let found = ShellDiagnosis::new("n1".parse().unwrap()).feed(output.as_bytes());
-            assert_eq!(found.iter().map(|f| f.id.as_str()).collect::<Vec<_>>(), [id], "{output}");
+            assert_eq!(found.iter().map(Diagnosis::id).collect::<Vec<_>>(), [id], "{output}");
         }
     }
 

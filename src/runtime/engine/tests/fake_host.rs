@@ -19,7 +19,10 @@ use crate::{
     },
     runtime::{
         engine::*,
-        ssh::{ByteStream, Call, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
+        ssh::{
+            ByteStream, Call, Host, HostError, ScriptOutput, Stream,
+            connect::{AuthMethod, RootAccess},
+        },
     },
 };
 
@@ -119,13 +122,8 @@ impl Connector for FakeConnector {
         *self.1.logins.lock().unwrap().entry(member.name.clone()).or_default() += 1;
         let node = member.name.clone();
         let host = FakeHost { node, behavior: Arc::clone(&self.0), world: Arc::clone(&self.1) };
-        let (user, root) = ("root".to_owned(), "root".to_owned());
-        Ok(Connection {
-            host: Box::new(host),
-            user,
-            auth_method: AuthMethod::NotRequired,
-            root_method: root,
-        })
+        let (user, root) = ("root".to_owned(), RootAccess::Login);
+        Ok(Connection { host: Box::new(host), user, auth_method: AuthMethod::NotRequired, root })
     }
 }
 

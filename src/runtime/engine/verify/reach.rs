@@ -14,7 +14,7 @@ use crate::{
     cluster::Member,
     event::{Observation, RunEvent, observation::PathSeen},
     logic::{
-        steps::verify::PathFault,
+        steps::verify::{PathFault, measurement::Measurement},
         survey::{
             endpoint::Port,
             response::{DataHash, HashKvResponse},
@@ -54,6 +54,7 @@ impl Verifier {
         node: &mut NodeConnection<'_>,
         wanted: Option<&HashRequest>,
         cancel: &Cancel,
+        measurement: &mut Measurement,
         emit: &mut EventSink<'_>,
     ) -> Result<Option<DataHash>, HostError> {
         let started_at = Instant::now();
@@ -97,10 +98,11 @@ impl Verifier {
                 from: self.member.name.clone(),
                 to: other.name.clone(),
                 address: other.address,
-                fault: fault.map(|fault| fault.to_string()),
+                fault: fault.as_ref().map(ToString::to_string),
                 took_us: elapsed_micros(started_at),
             });
             emit(RunEvent::Seen { what: observation }.into());
+            measurement.path_faults.extend(fault.map(|fault| (other.name.clone(), fault)));
         }
         Ok(hash.or_else(|| {
             let (member, HashRequest { revision, timeout, .. }) = target?;

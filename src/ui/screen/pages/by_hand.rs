@@ -22,7 +22,8 @@ use crate::{
         words::number,
     },
     logic::{
-        record::{Detail, Entry, guidance::Part},
+        findings::Diagnosis,
+        record::{Detail, Entry, Record, guidance::Part},
         run_view::guidance::Checklist,
         training::{checklist::checklist_item, exercise::Repair},
     },
@@ -597,11 +598,11 @@ impl Page for ByHand {
 }
 
 /// Records a mistake found in the shell's output: through the engine, or locally after the run.
-pub(crate) fn on_shell_finding(cx: &mut Context, finding: Finding) -> Vec<Effect> {
+pub(crate) fn on_shell_finding(cx: &mut Context, mistake: &Diagnosis) -> Vec<Effect> {
+    let entry = Entry::overheard(mistake);
     if cx.running() {
-        return vec![Effect::Send(RunCommand::RecordShellFinding(finding))];
+        return vec![Effect::Send(RunCommand::Record(vec![entry]))];
     }
-    let ms = cx.run.ms;
-    cx.run.state.apply(ms, &RunEvent::Overheard { finding });
+    cx.run.apply(&Record::new(cx.run.ms, entry));
     Vec::new()
 }

@@ -5,7 +5,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 use super::*;
 use crate::{
     runtime::ssh::{
-        connect::AuthMethod,
+        connect::{AuthMethod, RootAccess},
         host_keys::EntryLocation,
         prompt::{HostKeyStatus, PresentedHostKey, Reply},
     },
@@ -108,7 +108,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
     let started = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
     assert_eq!(started, 3, "all at once");
     for n in 1..=3 {
-        let (user, root) = ("ops".to_owned(), "sudo".to_owned());
+        let (user, root) = ("ops".to_owned(), RootAccess::Sudo);
         let login = LoginResult::LoggedIn {
             user,
             auth_method: AuthMethod::Password,

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     cluster::{Address, Cluster, Login, Member, MemberName, TlsPaths, file::DATA_DIR},
     logic::survey::Facts,
-    runtime::ssh::connect::AuthMethod,
+    runtime::ssh::connect::{AuthMethod, RootAccess},
     ui::screen::{Context, Effect, Job, LoginRequest, input::form::Field},
 };
 
@@ -33,7 +33,7 @@ pub enum LoginResult {
         /// How the login was authenticated.
         auth_method: AuthMethod,
         /// How to become root, for example `sudo`.
-        root: String,
+        root: RootAccess,
         /// `None` if the time may include waiting for the user.
         took_ms: Option<u64>,
         /// The survey, if it worked.

@@ -218,9 +218,8 @@ fn footer_lines(
     let problems = page.problems(cx);
     if !problems.is_empty() {
         // Leave out this node's name: it is in the title line below.
-        let node_suffix = page.node.as_ref().map(|n| format!(" on {n}")).unwrap_or_default();
         let rendered = problems.iter().take(3).enumerate().flat_map(|(index, finding)| {
-            let message = finding.says.replacen(&node_suffix, "", 1);
+            let message = cx.run.local_headline(finding);
             // The remedy of the first problem is complete. `v` shows the others.
             let message = if index == 0 {
                 format!("{message} {}", finding.remedy)

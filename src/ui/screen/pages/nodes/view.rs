@@ -5,6 +5,7 @@ use ratatui::text::{Line, Span};
 use crate::{
     cluster::address::stray_loopback,
     event::words::{count, number},
+    runtime::ssh::connect::RootAccess,
     ui::screen::{
         Context,
         answers::nodes::{
@@ -145,7 +146,7 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
         ]
         .concat(),
         Some(LoginResult::LoggedIn { user, root, took_ms, facts, .. }) => {
-            let root_method = if root.starts_with("sudo") { "sudo" } else { root.as_str() };
+            let root_method = if *root == RootAccess::Login { "root" } else { "sudo" };
             [
                 cell(
                     theme.ok(),

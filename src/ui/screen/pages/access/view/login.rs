@@ -5,7 +5,11 @@ use std::collections::BTreeMap;
 use ratatui::text::{Line, Span};
 
 use crate::{
-    runtime::ssh::{connect::AuthMethod, prompt::Prompt, ssh_config::UserSource},
+    runtime::ssh::{
+        connect::{AuthMethod, RootAccess},
+        prompt::Prompt,
+        ssh_config::UserSource,
+    },
     ui::screen::{
         Context, PendingPrompt,
         answers::{
@@ -37,11 +41,11 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
         writer.line(labeled_line(theme, "With", &value, symbol, &format!("{text}{others}")));
     }
     if let Some((root, others)) = most_common(logged_in().map(|(_, root)| root)) {
-        let text = match root.as_str() {
-            "root" => "logged in as root",
-            "sudo" => "no password needed",
-            _ if others.is_empty() => "asked once, kept in memory only",
-            _ => "asked once, kept in memory",
+        let text = match root {
+            RootAccess::Login => "logged in as root",
+            RootAccess::Sudo => "no password needed",
+            RootAccess::SudoPassword if others.is_empty() => "asked once, kept in memory only",
+            RootAccess::SudoPassword => "asked once, kept in memory",
         };
         let value = format!("{root:width$} ", width = FIELD_WIDTH - 1);
         writer.line(theme.labeled(
