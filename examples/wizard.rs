@@ -19,8 +19,7 @@ use quorate::{
     },
     ui::{
         screen::{
-            Context, Job, JobProgress, JobResult, Model, PageId, input::form::Completion,
-            pages::welcome::MenuItem,
+            Context, Job, JobProgress, JobResult, MenuItem, Model, PageId, input::form::Completion,
         },
         terminal,
     },

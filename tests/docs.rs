@@ -540,6 +540,26 @@ fn no_page_knows_another() {
     }
 }
 
+/// Shared code reaches the current page through the trait `Page`, so a page can be read alone.
+#[test]
+fn only_the_screens_model_update_and_view_know_a_page() {
+    let pages = module_names(&root().join("src/ui/screen/pages"));
+    let (mut shared, mut page_uses) = (0, 0);
+    for (path, code) in product_files(&root().join("src/ui/screen")) {
+        let part = path.trim_start_matches("src/ui/screen/").split(['/', '.']).next().unwrap();
+        let mut used = names_after(&code, "pages::");
+        used.extend(names_after(&code, ".pages."));
+        used.retain(|name| pages.contains(name));
+        if matches!(part, "pages" | "model" | "update" | "view") {
+            page_uses += used.len();
+        } else {
+            assert!(used.is_empty(), "{path} is shared, but uses {used:?}");
+            shared += 1;
+        }
+    }
+    assert!(shared > 50 && page_uses > 10, "{shared} {page_uses}");
+}
+
 #[test]
 fn no_page_chooses_its_own_colors_or_borders() {
     let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src/ui/screen/pages")];

@@ -15,6 +15,7 @@ pub mod input;
 mod job;
 mod kubernetes;
 pub mod live;
+mod menu_item;
 pub mod model;
 mod msg;
 mod navigation;
@@ -24,7 +25,6 @@ pub mod pages;
 pub mod predictions;
 pub mod problems;
 pub mod replay;
-mod run_events;
 pub mod status_line;
 mod update;
 mod verification;
@@ -37,12 +37,13 @@ pub use self::{
     dialog::{Choice, Dialog, DialogKind, PendingPrompt},
     input::key_hints::{KeyHint, key_hints},
     job::{Artifact, Job, JobProgress, JobResult, LoginRequest},
+    menu_item::MenuItem,
     model::Model,
     msg::{Effect, Exit, Msg, ReplaySource},
     navigation::{Destination, breadcrumbs::StepStatus},
     pages::{PageId, Pages},
     status_line::status_line,
-    update::update,
+    update::{follow_replay, update},
     view::view,
 };
 pub use crate::runtime::engine::{DrillStep, RunCommand};

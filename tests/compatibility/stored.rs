@@ -17,9 +17,7 @@ use quorate::{
     },
     logic::record::Record,
     pki::{Pairs, issue_for},
-    ui::screen::{
-        Context, Model, Msg, PageId, answers::draft::Draft, pages::welcome::MenuItem, update, view,
-    },
+    ui::screen::{Context, MenuItem, Model, Msg, PageId, answers::draft::Draft, update, view},
 };
 use ratatui::{Terminal, backend::TestBackend};
 use serde_json::Value;

@@ -2,9 +2,8 @@
 
 use crossterm::event::KeyCode;
 use quorate::ui::screen::{
-    Effect, Exit, Job, JobResult, Model, Msg, PageId,
+    Effect, Exit, Job, JobResult, MenuItem, Model, Msg, PageId,
     importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
-    pages::welcome::MenuItem,
     update,
 };
 

@@ -110,23 +110,25 @@ fn text(frame: &Buffer) -> String {
     rows.map(|row| row.iter().map(Cell::symbol).chain(["\n"]).collect::<String>()).collect()
 }
 
+const OVERLAYS: [(Command, Overlay); 5] = [
+    (Command::Why, Overlay::Why),
+    (Command::Log, Overlay::Log),
+    (Command::Script, Overlay::Script),
+    (Command::Diffs, Overlay::Diffs),
+    (Command::Checks, Overlay::Checks),
+];
+
 /// Everything that the page's keys open, page by page.
 fn overlay_text(model: &mut Model, size: (u16, u16)) -> String {
     let mut all = String::new();
-    for (command, overlay) in [
-        (Command::Why, Overlay::Why),
-        (Command::Log, Overlay::Log),
-        (Command::Script, Overlay::Script),
-        (Command::Diffs, Overlay::Diffs),
-        (Command::Checks, Overlay::Checks),
-    ] {
+    for (command, overlay) in OVERLAYS {
         if model.accepts(command) {
             model.overlay = Some(overlay);
             for _ in 0..6 {
                 all += &text(&frame(model, size));
                 key(model, KeyCode::PageDown);
             }
-            (model.overlay, model.scroll_offset) = (None, 0);
+            (model.overlay, model.scroll) = Default::default();
         }
     }
     all
@@ -220,4 +222,38 @@ fn no_color_and_ascii_lose_no_information() {
             );
         }
     }
+}
+
+#[test]
+fn every_overlay_stops_at_its_last_page_and_scrolls_back_at_once() {
+    let mut scrolled = BTreeSet::new();
+    for mut model in all_pages().flat_map(page_states) {
+        for (command, overlay) in OVERLAYS
+            .into_iter()
+            .chain([(Command::Help, Overlay::Help), (Command::Table, Overlay::Table)])
+        {
+            (model.overlay, model.scroll) = Default::default();
+            if !model.accepts(command) || model.typing() || model.shell_has_focus() {
+                continue;
+            }
+            model.overlay = Some(overlay);
+            let (onward, back) = match overlay {
+                Overlay::Log => (KeyCode::PageUp, KeyCode::PageDown),
+                _ => (KeyCode::PageDown, KeyCode::PageUp),
+            };
+            let first = frame(&mut model, (60, 16));
+            (0..500).for_each(|_| key(&mut model, onward));
+            let last = frame(&mut model, (60, 16));
+            key(&mut model, back);
+            if last != first {
+                assert_ne!(frame(&mut model, (60, 16)), last, "{:?} {overlay:?}", model.page);
+                assert!(!text(&last).contains("PgDn: more"), "{}", text(&last));
+                scrolled.insert(format!("{overlay:?}"));
+            }
+        }
+    }
+    assert_eq!(
+        Vec::from_iter(scrolled),
+        ["Checks", "Diffs", "Help", "Log", "Script", "Table", "Why"]
+    );
 }

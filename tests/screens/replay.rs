@@ -7,7 +7,7 @@ use quorate::{
     logic::{record::Record, run_view::RunView},
     runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
     ui::screen::{
-        Effect, Model, Msg, Overlay, PageId,
+        Effect, Model, Msg, Overlay, PageId, follow_replay,
         replay::{self, SeekResult, State, StateUpdate},
         update,
     },
@@ -50,7 +50,7 @@ fn what_was_looked_at_by_hand_can_be_looked_at_again() {
     let node = "icc-etcd-1".parse().expect("a name");
     let looked = Looked { node, step: Step::Install, guided: true, by_hand: true };
     model.run.apply(&Record::new(2819, RunEvent::Looked(looked)));
-    replay::follow(&mut model);
+    follow_replay(&mut model);
     key(&mut model, v);
     assert_eq!(model.overlay, Some(Overlay::Checks));
     snapshot("replay-looked", model);

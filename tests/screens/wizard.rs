@@ -10,15 +10,15 @@ use quorate::{
         ssh::connect::{AuthMethod, RootAccess},
     },
     ui::screen::{
-        Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, Model, Msg, OpenedFrom,
-        PageId,
+        Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, MenuItem, Model, Msg,
+        OpenedFrom, PageId,
         answers::{
             certificates,
             draft::Draft,
             etcd::{Answers, BACKUPS, PURPOSE, SaveError, VERSION, purpose, version::PACKAGE},
             nodes::{LoginResult, LoginStage, SshRoute},
         },
-        pages::welcome::{ClusterSummary, MenuItem},
+        pages::welcome::ClusterSummary,
         update,
     },
 };

@@ -37,10 +37,7 @@ use crate::{
         engine::connector::ssh::SshConnector, history::draft, practice::Options, ssh::ssh_config,
     },
     ui::{
-        screen::{
-            self, Context, Model, OpenedFrom, PageId, answers::draft::Draft,
-            pages::welcome::MenuItem,
-        },
+        screen::{self, Context, MenuItem, Model, OpenedFrom, PageId, answers::draft::Draft},
         terminal::{self, PrompterSlot},
     },
 };

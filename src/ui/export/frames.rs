@@ -13,7 +13,7 @@ use crate::{
     event::RunEvent,
     logic::record::Record,
     runtime::history::run_log_reader::Chapter,
-    ui::screen::{Capabilities, Context, Model, Msg, RunMode, replay, update, view},
+    ui::screen::{Capabilities, Context, Model, Msg, RunMode, follow_replay, update, view},
 };
 
 /// Matches the frame rate of the live screen.
@@ -139,7 +139,7 @@ fn apply_event(model: &mut Model, record: &Record) {
 /// Advances the clock and the current page to `ms`, and draws the screen.
 fn render_at(model: &mut Model, ms: u64, options: &RenderOptions) -> Buffer {
     update(model, Msg::Tick(Duration::from_millis(ms)));
-    replay::follow(model);
+    follow_replay(model);
     draw(model, options)
 }
 

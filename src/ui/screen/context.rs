@@ -11,11 +11,10 @@ use std::{
 use jiff::tz::Offset;
 
 use super::{
-    Dialog, Effect, Exit, PageId, RunCommand,
+    Dialog, Effect, Exit, MenuItem, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    backups, live,
-    pages::welcome::MenuItem,
-    predictions, replay,
+    backups, live, predictions, replay,
+    widgets::scroll::Scroll,
 };
 use crate::{
     base::units::{TimeStyle, local_time},
@@ -176,8 +175,7 @@ pub struct Context {
     pub overlay: Option<Overlay>,
     /// The lesson shown in the overlay, if it is not the one for the page's step.
     pub lesson: Option<Step>,
-    /// How many lines the overlay is scrolled: from the end for the log, otherwise from the start.
-    pub scroll_offset: usize,
+    pub scroll: Scroll,
     /// Open dialogs; the first one is shown.
     pub dialogs: VecDeque<Dialog>,
     /// A message in the status line, until the next key.
@@ -213,6 +211,11 @@ pub struct Context {
 }
 
 impl Context {
+    /// Covers the page with `overlay`, which is not scrolled yet.
+    pub(crate) fn open_overlay(&mut self, overlay: Overlay) {
+        (self.overlay, self.scroll) = (Some(overlay), Scroll::default());
+    }
+
     /// Pauses after the current change, or every node after the step that the furthest one has reached.
     pub(crate) fn pause_after_step(&mut self) -> Vec<Effect> {
         let furthest = self.run.nodes.iter().filter_map(|n| n.step).max();
@@ -249,6 +252,12 @@ impl Context {
     /// Whether this run's plan was opened from the Cluster page.
     pub(crate) fn is_from_cluster_page(&self) -> bool {
         matches!(self.capabilities.back, Some(OpenedFrom::Cluster { .. }))
+    }
+
+    /// Whether this run changes machines, and the user has not started it yet.
+    pub(crate) fn needs_review(&self) -> bool {
+        let changes = |intent| matches!(intent, Intent::Up | Intent::Reset);
+        !self.run.went && self.run.started.as_ref().is_some_and(|started| changes(started.intent))
     }
 
     /// Whether these are practice machines, even in a replay.

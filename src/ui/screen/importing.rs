@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::{Context, Effect, Exit, PageId, pages::welcome::MenuItem};
+use super::{Context, Effect, Exit, MenuItem, PageId};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ImportJob {

@@ -101,6 +101,26 @@ impl Model {
         }
     }
 
+    /// Whether a step done by hand has probes, which [`Overlay::Checks`](super::Overlay) shows.
+    pub(crate) fn has_checks(&self) -> bool {
+        !self.pages.by_hand.tasks(self).is_empty()
+    }
+
+    /// The file that the user has saved the plan to.
+    pub(crate) fn saved_plan(&self) -> Option<&str> {
+        self.pages.review.saved.as_deref()
+    }
+
+    /// The selected problem of a run that has failed, as a sentence.
+    pub(crate) fn failure_message(&self) -> Option<String> {
+        self.pages.cluster.failure.problem(self).map(|problem| problem.message)
+    }
+
+    /// The status line below the result of connecting an application.
+    pub(crate) fn connection_status_line(&self) -> String {
+        self.pages.connect.result_line(self)
+    }
+
     #[must_use]
     pub fn shell_has_focus(&self) -> bool {
         self.page == PageId::ByHand

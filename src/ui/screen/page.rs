@@ -15,6 +15,7 @@ use super::{
         breadcrumbs::{self, StepStatus},
         wizard,
     },
+    predictions::Topic,
     widgets::{layout::Parts, row_writer::RowWriter, theme::Theme},
 };
 use crate::event::Step;
@@ -39,8 +40,7 @@ pub(crate) trait Page {
 
     fn sidebar_title(&self, cx: &Context) -> String;
 
-    /// Writes the sidebar, skipping the first `skip` lines.
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize);
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>);
 
     /// Called when the page becomes the current one.
     fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
@@ -60,6 +60,16 @@ pub(crate) trait Page {
 
     /// The step whose lesson `w` opens; `None` if the page has no lessons.
     fn lesson(&self, _: &Context) -> Option<Step> {
+        None
+    }
+
+    /// The step whose commands `x` shows; `None` for all commands that have run.
+    fn commands_step(&self, _: &Context) -> Option<Step> {
+        None
+    }
+
+    /// What a student can predict on this page.
+    fn prediction_topic(&self, _: &Context) -> Option<Topic> {
         None
     }
 

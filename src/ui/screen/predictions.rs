@@ -5,11 +5,7 @@
 
 mod observe;
 
-use super::{
-    Context, Effect, KeyHint, Model, PageId, RunCommand,
-    input::keymap::Command,
-    pages::drill::{self, DrillAction},
-};
+use super::{Context, Effect, KeyHint, Model, RunCommand, input::keymap::Command};
 use crate::{
     event::Step,
     logic::{
@@ -31,6 +27,28 @@ pub enum State {
     Observing,
     /// A record is on its way through the log.
     Recording,
+}
+
+/// What the current page offers to do next, which is what a question is about.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Topic {
+    Setup {
+        step: Step,
+        is_running: bool,
+    },
+    Drill {
+        /// How many members will be down after the next stop; `None` if no stop is on offer.
+        down_after_stop: Option<usize>,
+    },
+}
+
+impl Topic {
+    fn step(self) -> Step {
+        match self {
+            Self::Setup { step, .. } => step,
+            Self::Drill { .. } => Step::Drill,
+        }
+    }
 }
 
 /// Asks the question that is due, or observes the answer to the last one.
@@ -66,40 +84,27 @@ pub(crate) fn on_recorded(cx: &mut Context, event: &PredictionEvent) {
 
 /// The question about what the current page offers to do next.
 fn due_question(model: &Model) -> Option<AskedQuestion> {
-    let (step, run) = (page_step(model)?, &model.run);
-    let down = if step == Step::Drill {
-        drill::choices(model).into_iter().find_map(|choice| match choice {
-            DrillAction::Stop(_) => Some(1),
-            DrillAction::StopAnother(_, down) | DrillAction::LoseQuorum(_, down) => Some(down + 1),
-            _ => None,
-        })?
-    } else {
-        let is_setup = model.running() && !run.was_running && run.changes.is_empty();
-        let was_asked = |own: &Prediction| own.has_begun && own.question.step == step;
-        let has_begun = run.nodes.iter().any(|node| node.outcome(step).is_some())
-            || model.pages.guided.is_running(model)
-            || run.predictions.all().iter().any(was_asked);
-        (is_setup && !has_begun).then_some(0)?
+    let (topic, run) = (model.current_page().prediction_topic(model)?, &model.run);
+    let step = topic.step();
+    let down = match topic {
+        Topic::Drill { down_after_stop } => down_after_stop?,
+        Topic::Setup { is_running, .. } => {
+            let is_setup = model.running() && !run.was_running && run.changes.is_empty();
+            let was_asked = |own: &Prediction| own.has_begun && own.question.step == step;
+            let has_begun = run.nodes.iter().any(|node| node.outcome(step).is_some())
+                || is_running
+                || run.predictions.all().iter().any(was_asked);
+            (is_setup && !has_begun).then_some(0)?
+        }
     };
     let question = question(step, down)?;
     let (text, answers) = (question.text(down, run.nodes.len()), question.answers.clone());
     Some(AskedQuestion { step, down, text, answers })
 }
 
-/// The step whose predictions the current page shows.
-fn page_step(model: &Model) -> Option<Step> {
-    match model.page {
-        PageId::Guided => Some(model.pages.guided.step(model)),
-        PageId::Drill => Some(Step::Drill),
-        // The setup's last step ends on this page.
-        PageId::Cluster if model.succeeded() && !model.run.was_unhealthy => Some(Step::Verify),
-        _ => None,
-    }
-}
-
 /// The result of the last prediction that the cluster has answered, and the one after it.
 pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>) {
-    let step = page_step(model);
+    let step = model.current_page().prediction_topic(model).map(Topic::step);
     let newest_first = model.run.predictions.all().iter().rev();
     let mut own = newest_first.take_while(|own| Some(own.question.step) == step).peekable();
     let next = own.next_if(|own| !own.has_begun || own.is_pending());

@@ -5,19 +5,12 @@ pub mod nested;
 
 use std::time::Duration;
 
-use super::{
-    PageId,
-    input::{key_hints::KeyHint, keymap::Command},
-};
+use super::input::{key_hints::KeyHint, keymap::Command};
 use crate::{
     base::units::TimeStyle,
-    event::Looked,
     logic::{record::Record, run_view::RunView},
     runtime::history::{chapters::Chapter, timeline::Timeline},
-    ui::screen::{
-        Capabilities, Effect, Exit, Model, Page, RunMode, StepStatus, live, pages::by_hand::ByHand,
-        run_events::needs_review,
-    },
+    ui::screen::{Effect, Exit, Model, RunMode, StepStatus, follow_replay},
 };
 
 /// How far Left and Right seek.
@@ -126,65 +119,8 @@ pub fn open(mut model: Model, state: State, run: RunView, playing: bool) -> Mode
     let playing_since = playing.then_some((model.now, state.position_ms));
     model.replay = Some(State { playing_since, speed: state.speed.max(1), ..state });
     model.run = run;
-    follow(&mut model);
+    follow_replay(&mut model);
     model
-}
-
-/// Restores the page and node that were shown during the run, as far as the log records them.
-pub fn follow(model: &mut Model) {
-    // The pages look as they did in the run, but their commands are not offered.
-    let intent = model.run.started.as_ref().map(|started| started.intent);
-    model.capabilities = intent.map(Capabilities::for_intent).unwrap_or_default();
-    live::follow_recording(model);
-    let run = &model.run;
-    let has_moved_on = run.over || !run.exercise_events.is_empty();
-    let view = run.looked.clone();
-    model.page = match (run.ended, &view) {
-        // The result of a drill stays visible until the run is over, or an exercise begins.
-        _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !has_moved_on) => PageId::Drill,
-        (Some(_), _) => PageId::Cluster,
-        (None, Some(Looked { by_hand: true, .. })) => PageId::ByHand,
-        (None, Some(Looked { guided: true, .. })) => PageId::Guided,
-        (None, _) => PageId::Run,
-    };
-    model.pages.guided.step = view.as_ref().map(|view| view.step);
-    show_by_hand(model, view.as_ref());
-    if model.page == PageId::Run && model.run.ready && needs_review(model) {
-        model.page = PageId::Review;
-        model.overlay = None;
-        drop(model.pages.review.on_open(&mut model.cx));
-    }
-    model.pages.cluster.choice = 0;
-    model.pages.cluster.select_default(&mut model.cx);
-    if model.replay.as_ref().is_some_and(|replay| replay.manual_selection) {
-        return;
-    }
-    let index = view.and_then(|view| model.run.nodes.iter().position(|n| n.plan.name == view.node));
-    model.node = index.unwrap_or_default();
-    if model.page == PageId::Run {
-        model.select_busy_node();
-    }
-    if model.page == PageId::Cluster && !model.succeeded() {
-        model.pages.cluster.failure.select_node(&mut model.cx);
-    }
-    live::select_down_member(model);
-}
-
-/// Shows a step done by hand, and the hints that the user got for it.
-fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
-    model.pages.by_hand = ByHand::default();
-    let Some(Looked { node, step, by_hand: true, .. }) = view else { return };
-    model.pages.by_hand.node = Some(node.clone());
-    model.pages.by_hand.step = Some(*step);
-    model.pages.by_hand.is_replay = true;
-    let recorded = model.cx.run.shell_screen.as_ref();
-    if let Some((_, rows)) = recorded.filter(|(on, rows)| on == node && !rows.is_empty()) {
-        model.pages.by_hand.show_recorded(&model.cx, rows);
-    }
-    let open = model.pages.by_hand.open_task(model).map(|task| task.plan.id.clone());
-    let hints = model.run.node(node).map(|n| n.hints.as_slice()).unwrap_or_default();
-    model.pages.by_hand.hint =
-        hints.iter().rfind(|(task, _)| Some(task) == open.as_ref()).map(|h| h.1);
 }
 
 /// Advances playback to the current time.
@@ -246,7 +182,7 @@ pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect>
         let rewound = !replay.following && result.to_ms > replay.run_ms();
         replay.next_ms = if rewound { Some(0) } else { result.next_ms };
     }
-    follow(model);
+    follow_replay(model);
     request_events(model)
 }
 
@@ -294,7 +230,7 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
     }
     key_hints.push(KeyHint::arrows_up_down("node"));
     key_hints.push(KeyHint::new(&[Command::Log], "log"));
-    if !model.pages.by_hand.tasks(model).is_empty() {
+    if model.has_checks() {
         key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
     }
     key_hints.push(KeyHint::new(&[Command::Script], "commands"));
@@ -352,7 +288,7 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
         Command::Quit | Command::Interrupt if replay.nested => nested::leave(model),
         Command::Back => {
             replay.manual_selection = false;
-            follow(model);
+            follow_replay(model);
         }
         Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
         _ => {}

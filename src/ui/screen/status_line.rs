@@ -32,7 +32,7 @@ pub fn status_line(model: &Model) -> String {
         Some(Overlay::Diffs) => {
             return "Certificates and keys are shown only by name and checksum.".to_owned();
         }
-        Some(Overlay::Connection) => return model.pages.connect.result_line(model),
+        Some(Overlay::Connection) => return model.connection_status_line(),
         Some(Overlay::Why | Overlay::Table | Overlay::Script) | None => {}
     }
     if let Some(replay) = &model.replay {

@@ -1,20 +1,26 @@
 //! Handles messages and returns effects: the dispatch that all pages share.
 
+mod follow;
+mod open;
+mod run_events;
+
 use std::ops::ControlFlow;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use tui_input::InputRequest;
 
+pub use self::follow::follow_replay;
 use super::{
     Artifact, Destination, Dialog, Effect, Exit, Job, JobProgress, JobResult, Model, Msg, Overlay,
     PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
     backups, dialog,
     input::keymap::{Command, command_for},
-    live, navigation, pages, predictions, replay, run_events, status_line,
+    live, pages, predictions, replay, status_line,
+    widgets::scroll::Scroll,
 };
 use crate::{
-    event::{Looked, Step, state::NodeState},
+    event::{Looked, Step},
     logic::record::Detail,
 };
 
@@ -42,7 +48,7 @@ fn open_pages(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
     for effect in effects {
         match effect {
             Effect::Open(destination) => {
-                let effects = navigation::open(model, destination);
+                let effects = open::open(model, destination);
                 remaining.extend(open_pages(model, effects));
             }
             other => remaining.push(other),
@@ -362,40 +368,38 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
 
 fn toggle_overlay(model: &mut Model, overlay: Overlay) {
     model.overlay = if model.overlay == Some(overlay) { None } else { Some(overlay) };
-    (model.scroll_offset, model.lesson) = (0, None);
+    (model.scroll, model.lesson) = (Scroll::default(), None);
 }
 
 /// Returns `false` if the overlay leaves `command` to the page.
 fn handle_overlay(model: &mut Model, command: Command) -> bool {
-    // The log scrolls from the bottom, all other overlays from the top.
-    let from_end = model.overlay == Some(Overlay::Log);
-    let scrolled = model.scroll_offset;
-    let (more, less) = (|by: usize| scrolled.saturating_add(by), |by| scrolled.saturating_sub(by));
     match command {
         Command::Back | Command::Enter => model.overlay = None,
-        Command::Up => model.scroll_offset = if from_end { more(1) } else { less(1) },
-        Command::Down => model.scroll_offset = if from_end { less(1) } else { more(1) },
-        Command::PageUp => {
-            model.scroll_offset = if from_end { more(PAGE_LINES) } else { less(PAGE_LINES) }
-        }
-        Command::PageDown => {
-            model.scroll_offset = if from_end { less(PAGE_LINES) } else { more(PAGE_LINES) }
-        }
+        Command::Up | Command::Down | Command::PageUp | Command::PageDown => scroll(model, command),
         Command::Left | Command::Right if model.overlay == Some(Overlay::Why) => {
             let Some(current) = model.lesson() else { return false };
             let index =
                 Step::BOOTSTRAP.iter().position(|step| *step == current).unwrap_or_default();
             let to = if command == Command::Left { index.saturating_sub(1) } else { index + 1 };
             model.lesson = Step::BOOTSTRAP.get(to).copied().or(Some(current));
-            model.scroll_offset = 0;
+            model.scroll = Scroll::default();
         }
         Command::Left => model.select_previous_node(),
         Command::Right => model.select_next_node(),
         _ => return false,
     }
-    // A node's log is the longest overlay, so its length bounds the scroll offset.
-    model.scroll_offset = model.scroll_offset.min(NodeState::LOG_LINES);
     true
+}
+
+fn scroll(model: &mut Model, command: Command) {
+    let rows = if matches!(command, Command::Up | Command::Down) { 1 } else { PAGE_LINES };
+    let is_upward = matches!(command, Command::Up | Command::PageUp);
+    // The log opens at its end, and all other overlays at their start.
+    if is_upward == (model.overlay == Some(Overlay::Log)) {
+        model.scroll.advance(rows);
+    } else {
+        model.scroll.retreat(rows);
+    }
 }
 
 fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {

@@ -36,6 +36,7 @@ pub(crate) mod quorum;
 pub(crate) mod replay;
 pub mod row_writer;
 pub(crate) mod script;
+pub mod scroll;
 pub(crate) mod sidebar;
 pub(crate) mod sketch;
 pub(crate) mod step_panels;

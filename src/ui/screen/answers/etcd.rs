@@ -23,9 +23,8 @@ use crate::{
     },
     logic::{spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
-        Context, Dialog, Effect, Exit, Job,
+        Context, Dialog, Effect, Exit, Job, MenuItem,
         input::form::{Field, Form},
-        pages::welcome::MenuItem,
     },
 };
 

@@ -50,7 +50,7 @@ pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
         return Some(Duration::ZERO);
     }
     // New entries would move the lines that the user has scrolled to.
-    let is_scrolled = cx.overlay.is_some() && cx.scroll_offset > 0 && state.tail.is_some();
+    let is_scrolled = cx.overlay.is_some() && cx.scroll.is_scrolled() && state.tail.is_some();
     let interval = if matches!(state.tail, Some(Err(_))) { RETRY_INTERVAL } else { interval };
     (!state.is_pending && !is_scrolled).then(|| (state.read_at + interval).saturating_sub(cx.now))
 }

@@ -152,8 +152,8 @@ impl Page for Access {
         "Is it the right key?".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &view::key_help(), skip);
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &view::key_help());
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {

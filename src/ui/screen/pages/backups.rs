@@ -178,8 +178,8 @@ impl Page for Backups {
         lesson::backups().title.to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        widgets::lesson::sections(&lesson::backups(), theme, writer, true, skip);
+    fn draw_sidebar(&self, _: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        widgets::lesson::sections(&lesson::backups(), theme, writer, true);
     }
 
     fn wants_picture(&self) -> bool {

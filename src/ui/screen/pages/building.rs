@@ -138,8 +138,8 @@ impl Page for Building {
         "Why five?".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &sidebar::quorum_help(), skip);
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &sidebar::quorum_help());
     }
 
     fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {

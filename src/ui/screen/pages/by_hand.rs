@@ -568,25 +568,23 @@ impl Page for ByHand {
         view::draw(self, cx, theme, parts, buf);
     }
 
+    fn commands_step(&self, _: &Context) -> Option<Step> {
+        self.step
+    }
+
     fn sidebar_title(&self, cx: &Context) -> String {
         let shell = if repair_shell::tutorial(cx).is_some() { "This exercise" } else { "Shell" };
         self.step.map_or(shell, Step::title).to_owned()
     }
 
-    fn draw_sidebar(
-        &self,
-        cx: &Context,
-        theme: &Theme,
-        writer: &mut RowWriter<'_>,
-        mut skip: usize,
-    ) {
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         if let Some(exercise) = repair_shell::tutorial(cx) {
-            return tutorial::draw_sidebar(exercise, cx, theme, writer, skip);
+            return tutorial::draw_sidebar(exercise, cx, theme, writer);
         }
         if cx.lesson.is_none() {
-            view::draw_sidebar(self, cx, theme, writer, &mut skip);
+            view::draw_sidebar(self, cx, theme, writer);
         }
-        lesson::draw(cx, self.lesson(cx), theme, writer, false, skip);
+        lesson::draw(cx, self.lesson(cx), theme, writer, false);
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {

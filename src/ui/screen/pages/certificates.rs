@@ -145,8 +145,8 @@ impl Page for Certificates {
         view::title(cx)
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &view::sidebar_lines(cx), skip);
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &view::sidebar_lines(cx));
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {

@@ -107,7 +107,7 @@ impl Page for Changes {
         "The cluster file".to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let lines = [
             "The file says what the cluster should be: its members, their addresses, etcd's version and \
              settings. These changes edit it, and keep your comments."
@@ -118,6 +118,6 @@ impl Page for Changes {
             String::new(),
             "quorate changes one member at a time, and only while the others have a quorum.".to_owned(),
         ];
-        sidebar::paragraphs(writer, &lines, skip);
+        sidebar::paragraphs(writer, &lines);
     }
 }

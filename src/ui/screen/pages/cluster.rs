@@ -28,6 +28,7 @@ use crate::{
             outlook::{self, Outlook},
         },
         operations::COMPACT,
+        predictions::Topic,
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -204,7 +205,7 @@ impl Page for Cluster {
                     cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
                 }
                 Some(ClusterAction::Log) => {
-                    (cx.overlay, cx.scroll_offset) = (Some(Overlay::Log), 0);
+                    cx.open_overlay(Overlay::Log);
                 }
                 Some(ClusterAction::Drill) if !can_drill(cx) => {
                     return vec![Effect::Exit(Exit::CheckForDrill)];
@@ -250,15 +251,21 @@ impl Page for Cluster {
         view::draw(self, cx, theme, parts.body, buf);
     }
 
+    /// The setup's last step ends on this page.
+    fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
+        let topic = Topic::Setup { step: Step::Verify, is_running: false };
+        (cx.succeeded() && !cx.run.was_unhealthy).then_some(topic)
+    }
+
     fn sidebar_title(&self, cx: &Context) -> String {
         if shows_failure(cx) { "Text for a support ticket" } else { "What to do next" }.to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         if shows_failure(cx) {
-            sidebar::paragraphs(writer, &failure::view::ticket_text(&self.failure, cx), skip);
+            sidebar::paragraphs(writer, &failure::view::ticket_text(&self.failure, cx));
         } else {
-            view::draw_sidebar(cx, theme, writer, skip);
+            view::draw_sidebar(cx, theme, writer);
         }
     }
 

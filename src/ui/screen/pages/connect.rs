@@ -86,7 +86,8 @@ impl Connect {
             self.select(&client);
         }
         self.result = Some((client, result));
-        (cx.overlay, cx.scroll_offset, cx.notice) = (Some(Overlay::Connection), 0, None);
+        cx.open_overlay(Overlay::Connection);
+        cx.notice = None;
     }
 
     /// The status line below the result.
@@ -186,7 +187,7 @@ impl Page for Connect {
         "Client certificates".to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let client = self.selected();
         let mut lines =
             kubernetes::refusal(cx.version().filter(|_| client.kind == Application::Kubernetes));
@@ -200,6 +201,6 @@ impl Page for Connect {
             "The command can also choose the folder, the paths and the validity:".to_owned(),
             format!("  {}", client.command(&cx.cluster_arg())),
         ]);
-        sidebar::paragraphs(writer, &lines, skip);
+        sidebar::paragraphs(writer, &lines);
     }
 }

@@ -19,6 +19,7 @@ use crate::{
         Context, Destination, Dialog, DrillStep, Effect, Exit, Page, RunCommand, StepStatus,
         input::{key_hints::KeyHint, keymap::Command},
         live,
+        predictions::Topic,
         widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
     },
 };
@@ -227,18 +228,21 @@ impl Page for Drill {
         true
     }
 
+    fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
+        let down_after_stop = choices(cx).into_iter().find_map(|choice| match choice {
+            DrillAction::Stop(_) => Some(1),
+            DrillAction::StopAnother(_, down) | DrillAction::LoseQuorum(_, down) => Some(down + 1),
+            _ => None,
+        });
+        Some(Topic::Drill { down_after_stop })
+    }
+
     fn sidebar_title(&self, _: &Context) -> String {
         Step::Drill.title().to_owned()
     }
 
-    fn draw_sidebar(
-        &self,
-        _: &Context,
-        theme: &Theme,
-        writer: &mut RowWriter<'_>,
-        mut skip: usize,
-    ) {
-        prose::write(writer, theme, &lesson(Step::Drill).background, &mut skip);
+    fn draw_sidebar(&self, _: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        prose::write(writer, theme, &lesson(Step::Drill).background);
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {

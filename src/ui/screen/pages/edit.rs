@@ -175,7 +175,7 @@ impl Page for Edit {
         "Without the wizard".to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let cluster = cx.cluster_arg();
         let (renew, up) =
             (format!("  quorate certs renew {cluster}"), format!("  quorate up {cluster}"));
@@ -186,7 +186,7 @@ impl Page for Edit {
             EditKind::Upgrade | EditKind::Setting => vec![edit, up],
             EditKind::Renew => vec!["Run".to_owned(), renew, up],
         };
-        sidebar::paragraphs(writer, &lines, skip);
+        sidebar::paragraphs(writer, &lines);
     }
 
     fn wants_picture(&self) -> bool {

@@ -129,10 +129,10 @@ impl Page for Etcd {
         if view::is_release_field(cx) { "Which etcd?" } else { "Token" }.to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let lines =
             if view::is_release_field(cx) { view::release_help() } else { view::token_help(cx) };
-        sidebar::paragraphs(writer, &lines, skip);
+        sidebar::paragraphs(writer, &lines);
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {

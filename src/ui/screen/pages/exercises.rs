@@ -155,7 +155,7 @@ impl Page for Exercises {
         "How it works".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let lines = [
             "You work in a shell on one of the machines. quorate checks the machine, so your own \
              way counts too.",
@@ -165,6 +165,6 @@ impl Page for Exercises {
             "",
             "Your progress stays until you start over, or delete the machines.",
         ];
-        sidebar::paragraphs(writer, &lines.map(String::from), skip);
+        sidebar::paragraphs(writer, &lines.map(String::from));
     }
 }

@@ -14,6 +14,7 @@ use crate::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
         input::{key_hints::KeyHint, keymap::Command},
         navigation::breadcrumbs,
+        predictions::Topic,
         widgets::{
             layout::Parts, lesson, quorum, row_writer::RowWriter, step_panels::manual_watch,
             theme::Theme,
@@ -145,7 +146,7 @@ impl Guided {
     /// Opens the commands of the step shown, or of the first step with commands. The engine plans
     /// a step that has not begun once it is probed.
     pub(crate) fn show_commands(&self, cx: &mut Context) -> Vec<Effect> {
-        (cx.overlay, cx.scroll_offset) = (Some(Overlay::Script), 0);
+        cx.open_overlay(Overlay::Script);
         let Some(step) = self.commands_step(cx).filter(|_| !is_change(cx)) else {
             return Vec::new();
         };
@@ -155,14 +156,6 @@ impl Guided {
         let watch =
             |node: &NodeState| RunCommand::Probe { nodes: vec![node.plan.name.clone()], step };
         node.filter(|_| !self.is_running(cx)).map(watch).map(Effect::Send).into_iter().collect()
-    }
-
-    /// The step whose commands `x` shows; `None` for all that have run.
-    pub(crate) fn commands_step(&self, cx: &Context) -> Option<Step> {
-        if is_change(cx) {
-            return cx.run.guidance.part().map(|part| part.step);
-        }
-        Some(self.step(cx).max(Step::Certificates)).filter(|step| step.has_tasks())
     }
 
     /// Resets the menu at each pause, and opens the shell once the first part of a change is known.
@@ -331,12 +324,23 @@ impl Page for Guided {
         true
     }
 
+    fn commands_step(&self, cx: &Context) -> Option<Step> {
+        if is_change(cx) {
+            return cx.run.guidance.part().map(|part| part.step);
+        }
+        Some(self.step(cx).max(Step::Certificates)).filter(|step| step.has_tasks())
+    }
+
+    fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
+        Some(Topic::Setup { step: self.step(cx), is_running: self.is_running(cx) })
+    }
+
     fn sidebar_title(&self, _: &Context) -> String {
         "More about this step".to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        lesson::draw(cx, self.lesson(cx), theme, writer, false, skip);
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        lesson::draw(cx, self.lesson(cx), theme, writer, false);
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {

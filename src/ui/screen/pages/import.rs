@@ -295,7 +295,7 @@ impl Page for Import {
         "What quorate reads".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let lines = [
             "The running etcd's flags, variables or configuration file, its member list, and its \
              certificates. The cluster keeps its CA.",
@@ -303,7 +303,7 @@ impl Page for Import {
             "Without the wizard:",
             "  quorate import HOST --into DIR",
         ];
-        sidebar::paragraphs(writer, &lines.map(str::to_owned), skip);
+        sidebar::paragraphs(writer, &lines.map(str::to_owned));
     }
 
     fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {

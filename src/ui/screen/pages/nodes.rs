@@ -148,8 +148,8 @@ impl Page for Nodes {
         if cx.nodes.form.on_button() { "These rows" } else { "This row" }.to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &view::sidebar_lines(cx), skip);
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &view::sidebar_lines(cx));
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {

@@ -231,8 +231,8 @@ impl Page for Review {
         "About this plan".to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &view::sidebar_lines(self, cx), skip);
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &view::sidebar_lines(self, cx));
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {

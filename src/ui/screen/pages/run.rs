@@ -133,8 +133,8 @@ impl Page for Run {
         shown_step(cx).map_or("Done", Step::title).to_owned()
     }
 
-    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        lesson::draw(cx, self.lesson(cx), theme, writer, true, skip);
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        lesson::draw(cx, self.lesson(cx), theme, writer, true);
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {

@@ -58,10 +58,10 @@ impl Page for Unreadable {
         "Why now?".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let text =
             "quorate reads the cluster file and the certificates again for every plan and check.";
-        sidebar::paragraphs(writer, &[text.to_owned()], skip);
+        sidebar::paragraphs(writer, &[text.to_owned()]);
     }
 
     fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {

@@ -11,7 +11,8 @@ use crate::{
     pki::Verdict,
     runtime::practice::{self, Check},
     ui::screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page, PageId, StepStatus,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, MenuItem, Page, PageId,
+        StepStatus,
         answers::draft::Draft,
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
@@ -57,26 +58,6 @@ pub struct ClusterSummary {
     pub file: String,
     /// The setup is not finished; opening the cluster continues it.
     pub unfinished: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum MenuItem {
-    /// Build practice machines, and a cluster on them.
-    Practice,
-    /// Set up a cluster on the user's own machines, with the wizard.
-    OwnServers,
-    /// Import a cluster that is already running.
-    Import,
-    /// The imported cluster, by the path of its file.
-    Imported(std::path::PathBuf),
-    /// Watch the recorded run.
-    Watch,
-    /// Continue an unfinished wizard.
-    ResumeDraft,
-    /// Open a known cluster. The flag is set if its setup is unfinished.
-    KnownCluster(ClusterName, bool),
-    /// The cluster from the wizard, by the path of its file.
-    NewCluster(std::path::PathBuf),
 }
 
 impl Welcome {
@@ -266,8 +247,8 @@ impl Page for Welcome {
         "Why five?".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &sidebar::quorum_help(), skip);
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        sidebar::paragraphs(writer, &sidebar::quorum_help());
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {

@@ -5,7 +5,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{panel::Panel, prose, row_writer::RowWriter, text, theme::Theme};
+use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{event::FileChange, logic::script::layout, ui::screen::Context};
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -13,15 +13,14 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let name = &node.plan.name;
     let panel = Panel::new(name.as_str()).subtitle("changes to files").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
-    let mut skip = cx.scroll_offset;
-    for file in cx.run.files.iter().filter(|file| &file.node == name) {
-        let title = Span::styled(file.path.clone(), theme.strong);
-        let title = Line::from(vec![title, theme.muted(format!("  {}", summarize(file)))]);
-        prose::line(&mut writer, title, &mut skip);
-        for line in lines(&file.diff, theme, writer.width()) {
-            prose::line(&mut writer, line, &mut skip);
+    cx.scroll.draw(&mut writer, |writer| {
+        for file in cx.run.files.iter().filter(|file| &file.node == name) {
+            let title = Span::styled(file.path.clone(), theme.strong);
+            let title = Line::from(vec![title, theme.muted(format!("  {}", summarize(file)))]);
+            writer.line(title);
+            writer.lines(lines(&file.diff, theme, writer.width()));
         }
-    }
+    });
     writer.overflow_hint(theme.more("PgDn"));
 }
 

@@ -16,7 +16,7 @@ use crate::{
 pub fn lines(model: &Model) -> Vec<String> {
     let Some(started) = &model.run.started else { return Vec::new() };
     let name = &started.cluster;
-    if let Some(file) = &model.pages.review.saved {
+    if let Some(file) = model.saved_plan() {
         let plan = model.run.plan.as_deref().unwrap_or_default();
         return vec![
             format!("The plan for {name} is saved. Nothing was changed."),
@@ -72,7 +72,7 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
     let message = if intent == Intent::Check && model.live.hides_cause() {
         Some("The exercise's fault is not repaired yet.".to_owned())
     } else {
-        model.pages.cluster.failure.problem(model).map(|problem| problem.message)
+        model.failure_message()
     };
     let message = message.unwrap_or_else(|| problems::headline(model));
     vec![

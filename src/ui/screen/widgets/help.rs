@@ -49,8 +49,7 @@ pub(crate) fn draw_dialog(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let mut inner = panel().fill(theme, &mut writer, 1);
     let lines = lines(model, theme, inner.width());
-    let skip = model.scroll_offset.min(lines.len().saturating_sub(inner.rows_left()));
-    inner.lines(lines.into_iter().skip(skip));
+    model.scroll.draw(&mut inner, |writer| writer.lines(lines.iter().cloned()));
     inner.overflow_hint(theme.muted("… PgDn: more keys and a glossary"));
     writer.put(1, legend(theme, writer.width().saturating_sub(1)));
 }

@@ -18,7 +18,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     let is_overlay = cx.overlay == Some(Overlay::Log);
     let summary = match journal::tail(cx) {
-        Some(Ok(_)) if is_overlay && cx.scroll_offset > 0 => "paused while you scroll",
+        Some(Ok(_)) if is_overlay && cx.scroll.is_scrolled() => "paused while you scroll",
         Some(Ok(_)) if is_overlay => "following",
         Some(Ok(_)) => "following · l shows all",
         _ => "",
@@ -37,15 +37,16 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         Some(Ok(tail)) => &tail.entries,
     };
     let (width, rows) = (writer.width(), writer.rows_left());
-    let wanted = rows + if is_overlay { cx.scroll_offset } else { 0 };
-    let newest_first = entries.iter().rev().flat_map(|entry| {
-        let wrap_width = if is_overlay { width.saturating_sub(TIME_WIDTH) } else { usize::MAX };
-        lines(cx, entry, theme, wrap_width).into_iter().rev()
-    });
-    let lines: Vec<_> = newest_first.take(wanted).collect();
-    for line in lines.into_iter().rev().take(rows) {
-        writer.line(line);
+    if is_overlay {
+        let wrap = |entry| lines(cx, entry, theme, width.saturating_sub(TIME_WIDTH));
+        return writer.lines(cx.scroll.tail(entries.iter().flat_map(wrap).collect(), rows));
     }
+    let newest_first = entries
+        .iter()
+        .rev()
+        .flat_map(|entry| lines(cx, entry, theme, usize::MAX).into_iter().rev());
+    let lines: Vec<_> = newest_first.take(rows).collect();
+    writer.lines(lines.into_iter().rev());
 }
 
 fn lines(cx: &Context, entry: &JournalEntry, theme: &Theme, width: usize) -> Vec<Line<'static>> {

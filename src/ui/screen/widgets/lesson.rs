@@ -53,21 +53,14 @@ pub(crate) fn draw(
     theme: &Theme,
     writer: &mut RowWriter<'_>,
     all: bool,
-    skip: usize,
 ) {
     let all = all || cx.overlay == Some(Overlay::Why);
     let current = || current(cx, step.unwrap_or(Step::Verify));
-    sections(&cx.lesson.map_or_else(current, |picked| of(cx, picked)), theme, writer, all, skip);
+    sections(&cx.lesson.map_or_else(current, |picked| of(cx, picked)), theme, writer, all);
 }
 
 /// Draws a lesson's sections. Without `all`, only its background and exercises.
-pub(crate) fn sections(
-    lesson: &Lesson<'_>,
-    theme: &Theme,
-    writer: &mut RowWriter<'_>,
-    all: bool,
-    mut skip: usize,
-) {
+pub(crate) fn sections(lesson: &Lesson<'_>, theme: &Theme, writer: &mut RowWriter<'_>, all: bool) {
     let parts = [
         ("", &lesson.purpose, all),
         ("The lab", &lesson.lab, all),
@@ -80,10 +73,10 @@ pub(crate) fn sections(
     let shown = parts.into_iter().filter(|(_, blocks, shown)| *shown && !blocks.is_empty());
     for (title, blocks, _) in shown {
         if !title.is_empty() {
-            prose::line(writer, Span::styled(title, theme.strong).into(), &mut skip);
+            writer.line(Span::styled(title, theme.strong));
         }
-        prose::write(writer, theme, blocks, &mut skip);
-        prose::line(writer, Line::default(), &mut skip);
+        prose::write(writer, theme, blocks);
+        writer.line(Line::default());
     }
 }
 

@@ -1,6 +1,6 @@
 //! A node's latest output, already sanitized by the SSH transport.
 
-use super::{activity, panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use super::{activity, panel::Panel, row_writer::RowWriter, scroll::Scroll, text, theme::Theme};
 use crate::ui::screen::{Context, Overlay, live};
 
 /// Draws the tail of the selected node's log, which is scrollable as an overlay.
@@ -24,10 +24,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let mut writer = panel.active(is_overlay).fill(theme, &mut writer, 0);
     let (available, cells) = (writer.rows_left(), writer.width());
     // The pane shows only the end of the log, so it need not wrap the rest.
-    let (skip, scrolled) =
-        if is_overlay { (0, cx.scroll_offset) } else { (log.len().saturating_sub(available), 0) };
-    let lines: Vec<_> =
-        log.iter().skip(skip).flat_map(|line| text::wrap_code(line, cells)).collect();
-    let from = lines.len().saturating_sub(available + scrolled);
-    writer.lines(lines.into_iter().skip(from).take(available));
+    let skip = if is_overlay { 0 } else { log.len().saturating_sub(available) };
+    let lines = log.iter().skip(skip).flat_map(|line| text::wrap_code(line, cells)).collect();
+    let at_end = Scroll::default();
+    writer.lines(if is_overlay { &cx.scroll } else { &at_end }.tail(lines, available));
 }

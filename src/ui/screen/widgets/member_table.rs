@@ -51,9 +51,12 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let panel = Panel::new("Member table").subtitle("etcdctl member list");
     let is_overlay = cx.overlay == Some(Overlay::Table);
     let mut writer = panel.active(is_overlay).fill(theme, &mut writer, 0);
-    let skip = if is_overlay { cx.scroll_offset } else { 0 };
-    for line in format(latest(cx), writer.width()).into_iter().skip(skip) {
-        writer.line(line);
+    let lines = format(latest(cx), writer.width());
+    let content = |writer: &mut RowWriter<'_>| writer.lines(lines.iter().map(String::as_str));
+    if is_overlay {
+        cx.scroll.draw(&mut writer, content);
+    } else {
+        content(&mut writer);
     }
     writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { "t" }));
 }

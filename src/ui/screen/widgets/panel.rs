@@ -122,11 +122,7 @@ impl Panel {
         writer: &mut RowWriter<'_>,
         write: impl FnOnce(&mut RowWriter<'_>),
     ) -> usize {
-        let (area, buf) = writer.take(0);
-        let width = area.width.saturating_sub(FRAME_COLUMNS);
-        let mut counter = RowWriter::new(Rect { width, ..area }, buf);
-        write(&mut counter);
-        counter.rows_written()
+        writer.measure(writer.width().saturating_sub(FRAME_COLUMNS.into()), write)
     }
 
     /// The styles of the frame and of the title.

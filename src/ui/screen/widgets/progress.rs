@@ -164,11 +164,11 @@ fn draw_details(
 fn draw_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
     let mut writer = Panel::new("Why").draw(theme, area, buf);
     if is_rolling(cx, step) {
-        prose::write(&mut writer, theme, &ROLLING_CHANGE, &mut 0);
+        prose::write(&mut writer, theme, &ROLLING_CHANGE);
         writer.blank();
-        prose::write(&mut writer, theme, &lesson::of(cx, Step::Members).background, &mut 0);
+        prose::write(&mut writer, theme, &lesson::of(cx, Step::Members).background);
     } else {
-        lesson::sections(&lesson::current(cx, step), theme, &mut writer, true, 0);
+        lesson::sections(&lesson::current(cx, step), theme, &mut writer, true);
     }
     writer.overflow_hint(theme.more("w"));
 }

@@ -6,28 +6,12 @@ use super::{row_writer::RowWriter, text, theme::Theme};
 use crate::logic::training::lesson::Block;
 
 /// Writes the blocks, with a blank line between them.
-pub(crate) fn write(
-    writer: &mut RowWriter<'_>,
-    theme: &Theme,
-    blocks: &[Block<'_>],
-    skip: &mut usize,
-) {
+pub(crate) fn write(writer: &mut RowWriter<'_>, theme: &Theme, blocks: &[Block<'_>]) {
     for (index, block) in blocks.iter().enumerate() {
         if index > 0 {
-            line(writer, Line::default(), skip);
+            writer.blank();
         }
-        for rendered in lines(block, theme, writer.width()) {
-            line(writer, rendered, skip);
-        }
-    }
-}
-
-/// Writes a line, unless it is scrolled out of view.
-pub(crate) fn line(writer: &mut RowWriter<'_>, line: Line<'_>, skip: &mut usize) {
-    if *skip > 0 {
-        *skip -= 1;
-    } else {
-        writer.line(line);
+        writer.lines(lines(block, theme, writer.width()));
     }
 }
 

@@ -18,13 +18,15 @@ pub(crate) struct RowWriter<'a> {
     area: Rect,
     buf: &'a mut Buffer,
     row: u16,
+    /// How many of the next rows are scrolled out of view.
+    hidden: usize,
     /// Whether any line fell below the area.
     overflowed: bool,
 }
 
 impl<'a> RowWriter<'a> {
     pub(crate) fn new(area: Rect, buf: &'a mut Buffer) -> Self {
-        Self { area: area.intersection(buf.area), buf, row: 0, overflowed: false }
+        Self { area: area.intersection(buf.area), buf, row: 0, hidden: 0, overflowed: false }
     }
 
     /// The area's width, in columns.
@@ -58,7 +60,27 @@ impl<'a> RowWriter<'a> {
 
     /// Leaves a row blank.
     pub(crate) fn blank(&mut self) {
-        self.row = self.row.saturating_add(1);
+        match self.hidden.checked_sub(1) {
+            Some(hidden) => self.hidden = hidden,
+            None => self.row = self.row.saturating_add(1),
+        }
+    }
+
+    /// Drops the next `rows` rows instead of writing them.
+    pub(crate) fn hide_next(&mut self, rows: usize) {
+        self.hidden = rows;
+    }
+
+    /// The rows that `write` would need in an area of this `width`. Nothing is drawn.
+    pub(crate) fn measure(
+        &mut self,
+        width: usize,
+        write: impl FnOnce(&mut RowWriter<'_>),
+    ) -> usize {
+        let (area, buf) = self.take(0);
+        let mut counter = RowWriter::new(Rect { width: cells(width), ..area }, buf);
+        write(&mut counter);
+        counter.rows_written()
     }
 
     /// Skips ahead so that at most `rows` rows remain.
@@ -84,7 +106,7 @@ impl<'a> RowWriter<'a> {
 
     /// Writes `line` at `column` without advancing to the next row.
     pub(crate) fn put<'l>(&mut self, column: u16, line: impl Into<Line<'l>>) {
-        if self.row >= self.area.height || column >= self.area.width {
+        if self.hidden > 0 || self.row >= self.area.height || column >= self.area.width {
             return;
         }
         let (x, y) = (self.area.x + column, self.area.y + self.row);

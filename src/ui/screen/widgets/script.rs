@@ -9,48 +9,42 @@ use ratatui::{
 use super::{
     header::cells,
     panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-    prose,
     row_writer::RowWriter,
     text,
     theme::Theme,
 };
-use crate::{
-    event::state::TaskState,
-    ui::screen::{Model, PageId},
-};
+use crate::{event::state::TaskState, ui::screen::Model};
 
 /// The tasks of the selected node, in order: the check, and the commands that run if it fails.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = model.selected() else { return };
     let panel = Panel::new(node.plan.name.as_str()).subtitle("commands").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
-    let mut skip = model.scroll_offset;
     let available = writer.width().saturating_sub(4);
     // Step by step, only the commands of the current step matter.
-    let step = match model.page {
-        PageId::ByHand => model.pages.by_hand.step,
-        PageId::Guided => model.pages.guided.commands_step(model),
-        _ => None,
-    };
+    let step = model.current_page().commands_step(model);
     let is_shown = |task: &&TaskState| {
         step.is_none_or(|step| model.run.is_planned(&node.plan.name, step, task))
     };
-    for task in node.tasks.iter().filter(is_shown) {
-        let title = format!("{}  {}", task.plan.id, task.plan.title);
-        prose::line(&mut writer, Line::from(Span::styled(title, theme.strong)), &mut skip);
-        for (label, script) in
-            [("check", &task.plan.holds), ("if it fails, run", &task.plan.change)]
-        {
-            prose::line(&mut writer, theme.muted(format!("  {label}")).into(), &mut skip);
-            for line in script.lines().flat_map(|line| text::wrap_code(line, available)) {
-                prose::line(&mut writer, Line::raw(format!("    {line}")), &mut skip);
+    model.scroll.draw(&mut writer, |writer| {
+        for task in node.tasks.iter().filter(is_shown) {
+            let title = format!("{}  {}", task.plan.id, task.plan.title);
+            writer.line(Line::from(Span::styled(title, theme.strong)));
+            for (label, script) in
+                [("check", &task.plan.holds), ("if it fails, run", &task.plan.change)]
+            {
+                writer.line(theme.muted(format!("  {label}")));
+                for line in script.lines().flat_map(|line| text::wrap_code(line, available)) {
+                    writer.line(Line::raw(format!("    {line}")));
+                }
+            }
+            for message in task.says.iter().filter(|_| !task.holds) {
+                let line =
+                    Line::from(vec!["  ".into(), theme.warning(), format!(" {message}").into()]);
+                writer.line(line);
             }
         }
-        for message in task.says.iter().filter(|_| !task.holds) {
-            let line = Line::from(vec!["  ".into(), theme.warning(), format!(" {message}").into()]);
-            prose::line(&mut writer, line, &mut skip);
-        }
-    }
+    });
     if !node.tasks.iter().any(|task| is_shown(&task)) {
         writer.line("No commands yet.");
     }

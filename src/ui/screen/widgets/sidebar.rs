@@ -32,7 +32,7 @@ fn title(model: &Model) -> String {
 /// Draws the sidebar. The rows that it does not need show the cluster and the glossary.
 pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let rows = Panel::measure(&mut RowWriter::new(area, buf), |writer| {
-        model.current_page().draw_sidebar(model, theme, writer, 0);
+        model.current_page().draw_sidebar(model, theme, writer);
     });
     let (text, spare) = split_top(area, cells(rows).saturating_add(FRAME_ROWS));
     if spare.height < MIN_SPARE_ROWS || model.overlay == Some(Overlay::Why) {
@@ -60,14 +60,20 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let is_overlay = model.overlay == Some(Overlay::Why);
     let mut writer = Panel::new(title(model)).active(is_overlay).fill(theme, &mut writer, 0);
-    let skip = if is_overlay { model.scroll_offset } else { 0 };
-    model.current_page().draw_sidebar(model, theme, &mut writer, skip);
+    let content =
+        |writer: &mut RowWriter<'_>| model.current_page().draw_sidebar(model, theme, writer);
+    if is_overlay {
+        model.scroll.draw(&mut writer, content);
+    } else {
+        content(&mut writer);
+    }
     writer.overflow_hint(theme.more(if is_overlay { "PgDn" } else { "w" }));
 }
 
-/// Writes paragraphs, skipping the first `skip`.
-pub(crate) fn paragraphs(writer: &mut RowWriter<'_>, lines: &[String], skip: usize) {
-    lines.iter().skip(skip).for_each(|line| paragraph(writer, line));
+pub(crate) fn paragraphs(writer: &mut RowWriter<'_>, lines: &[String]) {
+    for line in lines {
+        paragraph(writer, line);
+    }
 }
 
 /// Writes a wrapped paragraph. An indented line is treated as code.

@@ -87,16 +87,15 @@ pub(super) fn draw_sidebar(
     cx: &Context,
     theme: &Theme,
     writer: &mut RowWriter<'_>,
-    mut skip: usize,
 ) {
     let help = "Stuck? After F2, h gives a hint, and then the command. F3 types the command. The \
                 report notes the help that you use.";
-    prose::write(writer, theme, &[&exercise.summary, help].map(Block::Text), &mut skip);
+    prose::write(writer, theme, &[&exercise.summary, help].map(Block::Text));
     // Beside the shell, the checklist has this already.
     if cx.overlay.is_some() {
         for line in [Line::default()].into_iter().chain(advice(exercise, cx, theme, writer.width()))
         {
-            prose::line(writer, line, &mut skip);
+            writer.line(line);
         }
     }
 }

@@ -27,7 +27,6 @@ use crate::{
             layout::{Parts, split_top},
             lesson,
             panel::{FRAME_ROWS, Panel},
-            prose,
             row_writer::RowWriter,
             text,
             theme::Theme,
@@ -252,17 +251,11 @@ fn footer_lines(
 }
 
 /// The sidebar: the problems in full, and how to get help.
-pub(super) fn draw_sidebar(
-    page: &ByHand,
-    cx: &Context,
-    theme: &Theme,
-    writer: &mut RowWriter<'_>,
-    skip: &mut usize,
-) {
+pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let available = writer.width();
     let mut paragraph = |text: &str, style: Style| {
         for line in text::wrap(text, available, "", "") {
-            prose::line(writer, Line::from(Span::styled(line, style)), skip);
+            writer.line(Line::from(Span::styled(line, style)));
         }
     };
     for finding in page.problems(cx) {
@@ -281,6 +274,7 @@ pub(super) fn draw_sidebar(
     paragraph(&format!("quorate shell {node}"), theme.strong);
     paragraph(" ", Style::new());
 }
+
 /// Lists each check as it was run, with its output.
 pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = page.node(cx) else {
@@ -289,33 +283,34 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
     };
     let panel = Panel::new(node.plan.name.as_str()).subtitle("checks").active(true);
     let mut writer = panel.fill(theme, &mut writer, 0);
-    let mut skip = cx.scroll_offset;
     let available = writer.width().saturating_sub(4);
-    let mut write_line = |line: Line<'_>| prose::line(&mut writer, line, &mut skip);
-    for task in page.tasks(cx) {
-        let symbol = if task.holds { theme.ok() } else { theme.error() };
-        let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
-        write_line(Line::from(vec![symbol, title]));
-        // Output from before the task was done is out of date.
-        let message = task.says.iter().filter(|_| !task.holds);
-        for message in message
-            .flat_map(|message| text::wrap_code(&format!("  returned  {message}"), available))
-        {
-            write_line(Line::raw(message));
+    cx.scroll.draw(&mut writer, |writer| {
+        for task in page.tasks(cx) {
+            let symbol = if task.holds { theme.ok() } else { theme.error() };
+            let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
+            writer.line(Line::from(vec![symbol, title]));
+            // Output from before the task was done is out of date.
+            let message = task.says.iter().filter(|_| !task.holds);
+            for message in message
+                .flat_map(|message| text::wrap_code(&format!("  returned  {message}"), available))
+            {
+                writer.line(Line::raw(message));
+            }
+            let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
+            writer.line(Line::raw(format!("  {exit_status}")));
+            for line in task.plan.holds.lines().flat_map(|line| text::wrap_code(line, available)) {
+                writer.line(theme.muted(format!("  | {line}")));
+            }
         }
-        let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
-        write_line(Line::raw(format!("  {exit_status}")));
-        for line in task.plan.holds.lines().flat_map(|line| text::wrap_code(line, available)) {
-            write_line(theme.muted(format!("  | {line}")).into());
+        for finding in page.problems(cx) {
+            writer.line(Line::from(vec![theme.warning(), " ".into(), finding.says.clone().into()]));
+            for line in
+                text::wrap(&format!("{} {}", finding.cause, finding.remedy), available, "", "")
+            {
+                writer.line(Line::raw(format!("  {line}")));
+            }
         }
-    }
-    for finding in page.problems(cx) {
-        write_line(Line::from(vec![theme.warning(), " ".into(), finding.says.clone().into()]));
-        for line in text::wrap(&format!("{} {}", finding.cause, finding.remedy), available, "", "")
-        {
-            write_line(Line::raw(format!("  {line}")));
-        }
-    }
+    });
     writer.overflow_hint(theme.more("PgDn"));
 }
 

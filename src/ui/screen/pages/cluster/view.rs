@@ -308,7 +308,7 @@ fn commands(cx: &Context) -> [(&'static str, String); 3] {
 }
 
 /// The sidebar: the problem or the warnings in full, and commands to try.
-pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let problem = problem::lines(cx, theme, writer.width());
     let mut lines: Vec<_> = problem.iter().map(ToString::to_string).collect();
     lines.extend((!problem.is_empty()).then(String::new));
@@ -316,5 +316,5 @@ pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'
     for (purpose, command) in commands(cx) {
         lines.extend([purpose.to_owned(), format!("  {command}"), String::new()]);
     }
-    sidebar::paragraphs(writer, &lines, skip);
+    sidebar::paragraphs(writer, &lines);
 }

@@ -84,8 +84,7 @@ pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut write
         return cluster_overview::draw(cx, theme, &mut writer);
     }
     let mut writer = panel.fill(theme, &mut writer, 0);
-    let skip = cx.scroll_offset.min(lines.len().saturating_sub(writer.rows_left()));
-    writer.lines(lines.into_iter().skip(skip));
+    cx.scroll.draw(&mut writer, |writer| writer.lines(lines.iter().cloned()));
     writer.overflow_hint(theme.more("PgDn"));
 }
 

@@ -99,7 +99,7 @@ fn draw_background(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
         journal::draw(cx, theme, RowWriter::new(log, buf));
     }
     let mut writer = Panel::new("Why").draw(theme, why, buf);
-    prose::write(&mut writer, theme, &lesson::of(cx, Step::Drill).background, &mut 0);
+    prose::write(&mut writer, theme, &lesson::of(cx, Step::Drill).background);
     writer.overflow_hint(theme.more("w"));
 }
 

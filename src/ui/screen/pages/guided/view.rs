@@ -64,7 +64,7 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw_selected_or_all(cx, theme, node, buf);
     let mut writer = Panel::new("More about this step").draw(theme, more, buf);
-    lesson::sections(&lesson::of(cx, step), theme, &mut writer, false, 0);
+    lesson::sections(&lesson::of(cx, step), theme, &mut writer, false);
     writer.overflow_hint(theme.more("w"));
 }
 

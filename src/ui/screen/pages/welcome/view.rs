@@ -11,9 +11,9 @@ use crate::{
     pki::Verdict,
     runtime::practice::{self, Check},
     ui::screen::{
-        Context,
+        Context, MenuItem,
         navigation::wizard,
-        pages::welcome::{ClusterSummary, MenuItem, Welcome},
+        pages::welcome::{ClusterSummary, Welcome},
         widgets::{
             header::cells,
             layout::split_left,

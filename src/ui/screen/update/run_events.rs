@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use super::{Destination, Effect, Exit, Model, OpenedFrom, PageId, live::exercise, predictions};
 use crate::{
     event::{Ended, Intent, RunEvent, drill::Drilled},
     logic::record::{Detail, Record},
+    ui::screen::{
+        Destination, Effect, Exit, Model, OpenedFrom, PageId, live::exercise, predictions,
+    },
 };
 
-pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
+pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     let now = Duration::from_millis(record.ms);
     let started_at = model.now.saturating_sub(now);
     model.run_started_at.get_or_insert(started_at);
@@ -25,10 +27,10 @@ pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
         }
         RunEvent::Ready => {
             exercise::on_surveyed(model);
-            if returns_to_fault(model) {
+            if plan_would_reveal_fault(model) {
                 return vec![Effect::Exit(Exit::Check)];
             }
-            if model.page == PageId::Run && needs_review(model) {
+            if model.page == PageId::Run && model.needs_review() {
                 return vec![Effect::Open(Destination::Page(PageId::Review))];
             }
         }
@@ -40,7 +42,7 @@ pub(crate) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
         RunEvent::Judged { ended: Ended::Well } if is_reset(model) => {
             return vec![Effect::Exit(Exit::Rerun)];
         }
-        RunEvent::Judged { .. } if returns_to_fault(model) && !model.succeeded() => {
+        RunEvent::Judged { .. } if plan_would_reveal_fault(model) && !model.succeeded() => {
             return vec![Effect::Exit(Exit::Check)];
         }
         RunEvent::Judged { .. } => {
@@ -59,8 +61,9 @@ fn is_searching(model: &Model) -> bool {
     model.replay.is_none() && model.live.hides_cause()
 }
 
-/// Whether the user has come back to practice, and this run's plan would give their fault away.
-fn returns_to_fault(model: &Model) -> bool {
+/// Whether the user has reopened a cluster with an unsolved exercise, whose fault this run's plan
+/// would reveal.
+fn plan_would_reveal_fault(model: &Model) -> bool {
     let is_from_welcome = model.capabilities.back == Some(OpenedFrom::Welcome);
     is_from_welcome && is_searching(model) && model.run.has_intent(Intent::Up) && !model.run.went
 }
@@ -68,12 +71,6 @@ fn returns_to_fault(model: &Model) -> bool {
 /// Whether this run resets the cluster, so that the review comes next.
 fn is_reset(model: &Model) -> bool {
     model.replay.is_none() && model.run.has_intent(Intent::Reset)
-}
-
-/// Whether this run changes machines, and the user has not started it yet.
-pub(crate) fn needs_review(model: &Model) -> bool {
-    let changes = |intent| matches!(intent, Intent::Up | Intent::Reset);
-    !model.run.went && model.run.started.as_ref().is_some_and(|started| changes(started.intent))
 }
 
 fn show_result(model: &mut Model) -> Vec<Effect> {

@@ -1,0 +1,63 @@
+//! Puts the pages of a replay into the state that they had during the run.
+
+use crate::{
+    event::Looked,
+    ui::screen::{Capabilities, Model, Page, PageId, live, pages::by_hand::ByHand},
+};
+
+/// Restores the page and node that were shown during the run, as far as the log records them.
+pub fn follow_replay(model: &mut Model) {
+    // The pages look as they did in the run, but their commands are not offered.
+    let intent = model.run.started.as_ref().map(|started| started.intent);
+    model.capabilities = intent.map(Capabilities::for_intent).unwrap_or_default();
+    live::follow_recording(model);
+    let run = &model.run;
+    let has_moved_on = run.over || !run.exercise_events.is_empty();
+    let view = run.looked.clone();
+    model.page = match (run.ended, &view) {
+        // The result of a drill stays visible until the run is over, or an exercise begins.
+        _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !has_moved_on) => PageId::Drill,
+        (Some(_), _) => PageId::Cluster,
+        (None, Some(Looked { by_hand: true, .. })) => PageId::ByHand,
+        (None, Some(Looked { guided: true, .. })) => PageId::Guided,
+        (None, _) => PageId::Run,
+    };
+    model.pages.guided.step = view.as_ref().map(|view| view.step);
+    show_by_hand(model, view.as_ref());
+    if model.page == PageId::Run && model.run.ready && model.needs_review() {
+        model.page = PageId::Review;
+        model.overlay = None;
+        drop(model.pages.review.on_open(&mut model.cx));
+    }
+    model.pages.cluster.choice = 0;
+    model.pages.cluster.select_default(&mut model.cx);
+    if model.replay.as_ref().is_some_and(|replay| replay.manual_selection) {
+        return;
+    }
+    let index = view.and_then(|view| model.run.nodes.iter().position(|n| n.plan.name == view.node));
+    model.node = index.unwrap_or_default();
+    if model.page == PageId::Run {
+        model.select_busy_node();
+    }
+    if model.page == PageId::Cluster && !model.succeeded() {
+        model.pages.cluster.failure.select_node(&mut model.cx);
+    }
+    live::select_down_member(model);
+}
+
+/// Shows a step done by hand, and the hints that the user got for it.
+fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
+    model.pages.by_hand = ByHand::default();
+    let Some(Looked { node, step, by_hand: true, .. }) = view else { return };
+    model.pages.by_hand.node = Some(node.clone());
+    model.pages.by_hand.step = Some(*step);
+    model.pages.by_hand.is_replay = true;
+    let recorded = model.cx.run.shell_screen.as_ref();
+    if let Some((_, rows)) = recorded.filter(|(on, rows)| on == node && !rows.is_empty()) {
+        model.pages.by_hand.show_recorded(&model.cx, rows);
+    }
+    let open = model.pages.by_hand.open_task(model).map(|task| task.plan.id.clone());
+    let hints = model.run.node(node).map(|n| n.hints.as_slice()).unwrap_or_default();
+    model.pages.by_hand.hint =
+        hints.iter().rfind(|(task, _)| Some(task) == open.as_ref()).map(|h| h.1);
+}

@@ -1,0 +1,50 @@
+//! How far an overlay is scrolled.
+
+use std::cell::Cell;
+
+use super::row_writer::RowWriter;
+
+/// A scroll position that stops at the last page.
+#[derive(Debug, Default)]
+pub struct Scroll {
+    /// Rows from the start, or from the end for a log.
+    offset: usize,
+    /// The largest useful offset. Only drawing knows it, because lines wrap to the window's width.
+    limit: Cell<Option<usize>>,
+}
+
+impl Scroll {
+    /// Moves away from where the overlay opened.
+    pub(crate) fn advance(&mut self, rows: usize) {
+        self.offset = self.offset().saturating_add(rows);
+        self.offset = self.offset();
+    }
+
+    /// Moves back to where the overlay opened.
+    pub(crate) fn retreat(&mut self, rows: usize) {
+        self.offset = self.offset().saturating_sub(rows);
+    }
+
+    pub(crate) fn is_scrolled(&self) -> bool {
+        self.offset() > 0
+    }
+
+    /// Writes the rows of `content` that are in view.
+    pub(crate) fn draw(&self, writer: &mut RowWriter<'_>, content: impl Fn(&mut RowWriter<'_>)) {
+        self.limit
+            .set(Some(writer.measure(writer.width(), &content).saturating_sub(writer.rows_left())));
+        writer.hide_next(self.offset());
+        content(writer);
+    }
+
+    /// The lines of a log that are in view, in a panel with this many `rows`.
+    pub(crate) fn tail<T>(&self, lines: Vec<T>, rows: usize) -> impl Iterator<Item = T> {
+        let limit = lines.len().saturating_sub(rows);
+        self.limit.set(Some(limit));
+        lines.into_iter().skip(limit - self.offset()).take(rows)
+    }
+
+    fn offset(&self) -> usize {
+        self.limit.get().map_or(self.offset, |limit| self.offset.min(limit))
+    }
+}
