@@ -8,7 +8,8 @@
 //!
 //! `tests/stored-by-7119d78` and `enums` do the same for what was added up to that commit.
 //! `tests/stored-by-ca5c682` has what backups, imports and the cluster page store, and
-//! `tests/stored-by-fb63a35` what `connect` stores.
+//! `tests/stored-by-fb63a35` what `connect` stores. `tests/stored-by-1932aa7a` has several connected
+//! applications, a firewall, an upgrade of etcd, and a student's practice folder, tutorials and report.
 #![expect(
     deprecated,
     clippy::unwrap_used,
@@ -27,6 +28,8 @@ mod event;
 mod pki;
 #[path = "compatibility/stored.rs"]
 mod stored;
+#[path = "compatibility/stored_1932aa7a.rs"]
+mod stored_1932aa7a;
 #[path = "compatibility/stored_7119d78.rs"]
 mod stored_7119d78;
 #[path = "compatibility/stored_ca5c682.rs"]

@@ -44,16 +44,20 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 /// All that was stored, in a folder of its own. Where it names the folders of the computer it was
 /// stored on, it names that one.
 fn copied() -> TempDir {
+    copy_folder(&stored(""), |text, root| {
+        text.replace("/var/lib/quorate-golden", root.join("practice").to_str().unwrap())
+            .replace("/root/", &format!("{}/", root.display()))
+    })
+}
+
+/// Copies `folder` to a temporary one. `relocate` gets each file's text, and the new folder.
+pub(crate) fn copy_folder(folder: &Path, relocate: impl Fn(&str, &Path) -> String) -> TempDir {
     let dir = tempfile::tempdir().unwrap();
     let root = fs::canonicalize(dir.path()).unwrap();
-    let practice = root.join("practice");
-    for from in files(&stored("")) {
-        let to = root.join(from.strip_prefix(stored("")).unwrap());
+    for from in files(folder) {
+        let to = root.join(from.strip_prefix(folder).unwrap());
         fs::create_dir_all(to.parent().unwrap()).unwrap();
-        let text = text(&from)
-            .replace("/var/lib/quorate-golden", practice.to_str().unwrap())
-            .replace("/root/", &format!("{}/", root.display()));
-        fs::write(to, text).unwrap();
+        fs::write(to, relocate(&text(&from), &root)).unwrap();
     }
     dir
 }
@@ -70,7 +74,7 @@ fn issue_certificates(cluster_file: &Path) -> Cluster {
     read.cluster
 }
 
-fn quorate(dir: &TempDir, arguments: &[&str]) -> Output {
+pub(crate) fn quorate(dir: &TempDir, arguments: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
     command.args(arguments).current_dir(dir.path()).env("QUORATE_STATE", dir.path().join("state"));
     command.env("QUORATE_PRACTICE_DIR", dir.path().join("no-machines"));
@@ -82,6 +86,12 @@ pub(crate) fn says(dir: &TempDir, arguments: &[&str]) -> String {
     let error = String::from_utf8_lossy(&stderr);
     assert!(status.success(), "{arguments:?}: {status}: {error}");
     String::from_utf8(stdout).unwrap()
+}
+
+#[track_caller]
+pub(crate) fn assert_has_line(text: &str, parts: &[&str]) {
+    let has_parts = |line: &str| parts.iter().all(|part| line.contains(part));
+    assert!(text.lines().any(has_parts), "{parts:?}: {text}");
 }
 
 fn members() -> Vec<Member> {

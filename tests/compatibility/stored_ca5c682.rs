@@ -27,7 +27,7 @@ use quorate::{
 };
 use ratatui::buffer::Cell;
 
-use super::stored::{folded, says, text};
+use super::stored::{assert_has_line, folded, says, text};
 
 /// Each log, and the members' IDs at its end.
 const LOGS: [(&str, [&str; 3]); 3] = [
@@ -47,12 +47,6 @@ fn sample(name: &str) -> PathBuf {
 fn run_on_sample(command: &str, name: &str, options: &[&str]) -> String {
     let (dir, path) = (tempfile::tempdir().unwrap(), sample(name));
     says(&dir, &[&[command, path.to_str().unwrap()], options].concat())
-}
-
-#[track_caller]
-fn assert_has_line(text: &str, parts: &[&str]) {
-    let has_parts = |line: &str| parts.iter().all(|part| line.contains(part));
-    assert!(text.lines().any(has_parts), "{parts:?}: {text}");
 }
 
 /// Asserts that the replay has a frame for each moment, in this order. A moment is the texts that
