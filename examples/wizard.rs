@@ -7,6 +7,7 @@ use std::{
 };
 
 use quorate::{
+    app::user_files::completion::Completion,
     cluster::{Member, file},
     runtime::{
         engine::{ConnectFailure, Connection, Connector},
@@ -18,9 +19,7 @@ use quorate::{
         },
     },
     ui::{
-        screen::{
-            Context, Job, JobProgress, JobResult, MenuItem, Model, PageId, input::form::Completion,
-        },
+        screen::{Context, Job, JobProgress, JobResult, MenuItem, Model, PageId},
         terminal,
     },
 };

@@ -3,10 +3,10 @@
 mod args;
 mod commands;
 mod error;
-pub mod exit;
-mod interactive;
 mod logging;
-mod support;
+mod machines;
+mod output;
+mod plain_run;
 #[cfg(test)]
 mod tests;
 
@@ -20,13 +20,14 @@ use self::{
     args::{GlobalArgs, Target},
     commands::{
         backup, certs, check, completions, connect, enable_tls, explain, export, import, man,
-        members, plan, practice, replay, reset, restore, shell, status, up,
+        members, plan, practice, replay, report, reset, restore, shell, status, up,
     },
 };
 use crate::{
-    cli::exit::Exit,
+    app::Exit,
     logic::steps::Request,
     runtime::practice::{Options, default_dir},
+    ui::interactive,
 };
 
 /// Turns bare machines into a highly available, TLS-secured etcd cluster, and shows every step.
@@ -110,7 +111,7 @@ enum Command {
     /// Replay a recorded example; needs no machines, network or root
     Demo(replay::PlaybackArgs),
     /// Write a report about a run, to hand in or to attach to a ticket
-    Report(export::ReportArgs),
+    Report(report::ReportArgs),
     /// Explain a problem that quorate found
     Explain(explain::ExplainArgs),
     /// Print completions for a shell
@@ -125,7 +126,10 @@ enum Command {
 /// If the command fails. The message is written for the user.
 pub fn run(cli: Cli) -> Result<Exit> {
     logging::init()?;
-    let Cli { global, command } = cli;
+    dispatch(cli).map_err(error::with_findings)
+}
+
+fn dispatch(Cli { global, command }: Cli) -> Result<Exit> {
     let Some(command) = command else { return run_without_command(&global) };
     match command {
         Command::Up(args) => up::up(&global, &args, Request::default()),
@@ -150,7 +154,7 @@ pub fn run(cli: Cli) -> Result<Exit> {
         Command::Replay(args) => ignore_broken_pipe(replay::replay(&global, &args)),
         Command::Demo(pace) => ignore_broken_pipe(replay::demo(&global, &pace)),
         Command::Export(args) => export::export(&global, &args),
-        Command::Report(args) => ignore_broken_pipe(export::report(&global, &args)),
+        Command::Report(args) => ignore_broken_pipe(report::report(&global, &args)),
         Command::Explain(args) => ignore_broken_pipe(explain::explain(&args)),
         Command::Completions(args) => {
             ignore_broken_pipe(completions::completions(Cli::command(), &args))
@@ -173,9 +177,10 @@ fn ignore_broken_pipe(result: Result<Exit>) -> Result<Exit> {
 /// Opens the wizard, or prints the help if the TUI is unavailable.
 fn run_without_command(global: &GlobalArgs) -> Result<Exit> {
     if global.wants_tui() {
-        let dir = support::find::practice_dir_override().unwrap_or_else(|| default_dir(false));
+        let dir =
+            crate::app::cluster_file::practice_dir_override().unwrap_or_else(|| default_dir(false));
         let options = Options { dir, ..Options::default() };
-        return interactive::wizard::open(&options, false);
+        return Ok(interactive::wizard::open(&options, false)?);
     }
     let help = Cli::command().render_help();
     writeln!(io::stderr(), "{NO_TERMINAL_MESSAGE}\n\n{help}")?;

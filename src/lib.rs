@@ -9,6 +9,7 @@
 //! at its declaration, or at that of its layer, gives the reason why not. Its tests need not be.
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
+pub mod app;
 pub mod base;
 #[expect(clippy::disallowed_methods, reason = "uses files, the environment and stdio")]
 pub mod cli;

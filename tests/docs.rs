@@ -472,7 +472,7 @@ fn tasks_are_named_by_constants() {
 fn only_units_formats_a_time() {
     let files = product_files(&root().join("src"));
     let found = files.iter().filter(|(_, code)| code.contains("strftime"));
-    assert_eq!(Vec::from_iter(found.map(|(path, _)| path)), ["src/base/units.rs"]);
+    assert_eq!(found.map(|(path, _)| path).collect::<Vec<_>>(), ["src/base/units.rs"]);
 }
 
 /// The parts of rustix that quorate uses, and that macOS has too. Add a name only after

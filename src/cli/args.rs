@@ -3,11 +3,19 @@
 use std::{
     env,
     io::{self, IsTerminal},
+    sync::Arc,
 };
 
 use clap::{Args, ValueEnum};
 
-use crate::ui::plain::{OutputOptions, Verbosity};
+use crate::{
+    app::{
+        self,
+        cluster_file::{self, LoadedCluster},
+    },
+    runtime::ssh::prompt::{NoPrompter, Prompter},
+    ui::plain::{OutputOptions, Verbosity, ask::TerminalPrompter},
+};
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent command-line flags")]
@@ -52,6 +60,11 @@ impl GlobalArgs {
         OutputOptions { verbosity, color, json: self.json }
     }
 
+    /// Asks for passwords and host keys on the terminal, except with `--json`.
+    pub(crate) fn prompter(&self) -> Arc<dyn Prompter> {
+        if self.json { Arc::new(NoPrompter) } else { Arc::new(TerminalPrompter) }
+    }
+
     /// Whether to open the TUI: there is a terminal, and nothing asks for plain output.
     pub(crate) fn wants_tui(&self) -> bool {
         let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
@@ -76,4 +89,10 @@ pub(crate) enum ColorChoice {
 pub(crate) struct Target {
     /// The cluster's name, folder or file, or "practice" [default: ./cluster.toml, else practice]
     pub cluster: Option<String>,
+}
+
+impl Target {
+    pub(crate) fn find(&self) -> app::Result<LoadedCluster> {
+        cluster_file::find(self.cluster.as_deref())
+    }
 }

@@ -14,6 +14,7 @@ pub(super) mod members;
 pub(super) mod plan;
 pub(super) mod practice;
 pub(super) mod replay;
+pub(super) mod report;
 pub(super) mod reset;
 pub(super) mod restore;
 pub(super) mod shell;

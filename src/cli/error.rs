@@ -1,49 +1,49 @@
-//! User errors and their exit codes.
-
-use std::path::Path;
+//! The message and the exit code of a command that has failed.
 
 use color_eyre::eyre::Report;
 
-use crate::{cli::exit::Exit, cluster::file::FileError, runtime::practice::Error as MachinesError};
+use crate::{
+    app::{self, Exit},
+    logic::findings::Diagnosis,
+    runtime::practice,
+    ui::plain::lines::{Paint, format_finding},
+};
 
-/// A user error and its exit code.
+/// An error with its exit code, which the command line has found or worded itself.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 struct CliError {
     message: String,
     exit: Exit,
-    /// The line of the cluster file that has the problem, from 1.
-    line: Option<usize>,
 }
 
-/// Returns the exit code of the first user error in the chain, or [`Exit::Incomplete`].
+/// Returns the exit code of the first error in the chain that has one, or [`Exit::Incomplete`].
 #[must_use]
 pub fn exit_code_for(error: &Report) -> Exit {
     let exit = |error: &(dyn std::error::Error + 'static)| {
-        let practice_error = error.downcast_ref().filter(|error: &&MachinesError| error.is_usage());
-        let user_exit = error.downcast_ref::<CliError>().map(|user_exit| user_exit.exit);
-        user_exit.or(practice_error.map(|_| Exit::Usage))
+        let is_usage = error.downcast_ref().is_some_and(practice::Error::is_usage);
+        let own = error.downcast_ref::<CliError>().map(|error| error.exit);
+        own.or_else(|| error.downcast_ref().map(app::Error::exit))
+            .or(is_usage.then_some(Exit::Usage))
     };
     error.chain().find_map(exit).unwrap_or(Exit::Incomplete)
 }
 
-/// An error in the command line or the cluster file (exit code 2).
+/// A mistake in the command line (exit code 2).
 pub(super) fn usage_error(message: impl Into<String>) -> Report {
-    CliError { message: message.into(), exit: Exit::Usage, line: None }.into()
+    CliError { message: message.into(), exit: Exit::Usage }.into()
 }
 
-/// A problem in the cluster file at `path` (exit code 2).
-pub(super) fn file_error(path: &Path, error: &FileError) -> Report {
-    let message = format!("{}, {error}", path.display());
-    CliError { message, exit: Exit::Usage, line: error.line }.into()
+/// Adds an error's findings to its message, if it has any.
+pub(super) fn with_findings(report: Report) -> Report {
+    let Some(error @ app::Error::Findings { findings, .. }) = report.downcast_ref() else {
+        return report;
+    };
+    let message = format!("{error}\n{}", finding_lines(findings).join("\n"));
+    CliError { message, exit: error.exit() }.into()
 }
 
-/// The line that a [`file_error`] in the chain names.
-pub(super) fn file_line(error: &Report) -> Option<usize> {
-    error.chain().find_map(|error| error.downcast_ref::<CliError>()?.line)
-}
-
-/// An error that stops a command before its first change (exit code 3).
-pub(super) fn refusal_error(message: impl Into<String>) -> Report {
-    CliError { message: message.into(), exit: Exit::Refused, line: None }.into()
+/// The findings in full, without color.
+pub(super) fn finding_lines(findings: &[Diagnosis]) -> Vec<String> {
+    findings.iter().flat_map(|found| format_finding(&found.finding(), Paint(false))).collect()
 }

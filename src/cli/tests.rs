@@ -3,7 +3,7 @@
 use std::{env, fmt::Write, fs, net::SocketAddr, process::Command, sync::Arc, time::Duration};
 
 use crate::{
-    cli::exit::Exit,
+    app::Exit,
     cluster::Member,
     event::{Ended, Intent, RunEvent},
     logic::{

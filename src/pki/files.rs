@@ -81,12 +81,16 @@ pub fn inspect_files(
     member: &Member,
     now_unix: i64,
 ) -> Result<Vec<Requirement>, BadFiles> {
+    let need = Need::member(member.name.clone(), member.address.ip());
+    Ok(read_bundle(tls, member)?.inspect(&need, now_unix))
+}
+
+pub(crate) fn read_bundle(tls: &TlsPaths, member: &Member) -> Result<Bundle, BadFiles> {
     let content =
         |path: PathBuf| read(&path).map_err(|source| BadFiles::Unreadable { path, source });
     let (ca, cert) = (content(tls.ca.clone())?, content(tls.cert_of(&member.name))?);
     let key = Secret::new(content(tls.key_of(&member.name))?);
-    let need = Need::member(member.name.clone(), member.address.ip());
-    Ok(Bundle::read(&ca, &cert, &key)?.inspect(&need, now_unix))
+    Ok(Bundle::read(&ca, &cert, &key)?)
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@
 pub mod ask;
 pub mod check;
 pub mod lines;
+pub(crate) mod prometheus;
 pub mod summary;
 
 use std::io::{self, Write};

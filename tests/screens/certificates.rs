@@ -2,6 +2,11 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
+    app::{
+        certificates::sorting::{FolderContents, FolderRequest},
+        new_cluster::Source,
+        user_files::completion::Completion,
+    },
     cluster::{Cluster, Secret},
     pki::{
         Authority, Need, Pair, Subject,
@@ -9,8 +14,7 @@ use quorate::{
     },
     ui::screen::{
         Effect, Job, JobResult, Model, Msg, PageId,
-        answers::certificates::{CHECKS, Folder, FolderContents, FolderRequest, Source, source},
-        input::form::Completion,
+        answers::certificates::{CHECKS, Folder, source},
         update,
     },
 };
@@ -77,14 +81,10 @@ fn read(wanted: &FolderRequest, files: &[File]) -> FolderContents {
     let sorted = Sorted::of(files, &[]);
     let needs: Vec<Need> = wanted.needs.iter().map(|(need, _)| need.clone()).collect();
     let serves = sorted.serve(&needs);
-    FolderContents {
-        counts: sorted.counts(),
-        columns: sorted.judge(&serves, |_| NOW),
-        csr_keys: Vec::new(),
-        problems: sorted.troubles.clone(),
-        in_place: sorted.in_place(&serves, "/certs".as_ref()),
-        saved_paths: serves.paths(),
-    }
+    // The certificates are valid for exactly 365 days, so a clock that is ahead would show 364.
+    let needs = needs.into_iter().map(|need| (need, 0)).collect();
+    let wanted = FolderRequest { needs, ..wanted.clone() };
+    FolderContents::new(&wanted, &sorted, &serves, "/certs".as_ref(), NOW)
 }
 
 fn deliver_result(model: &mut Model, wanted: FolderRequest, how: Result<FolderContents, String>) {

@@ -4,12 +4,12 @@ use std::path::Path;
 
 use crossterm::event::KeyCode;
 use quorate::{
+    app::edits::{ClusterFile, EditJob, EditReport},
     event::{Finding, Severity},
     logic::{findings::found, spec::Spec, steps::Operation},
     ui::screen::{
         Context, Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, Overlay, PageId, RunCommand,
-        edits::{ClusterFile, EditJob, EditKind, EditReport},
-        update,
+        edits::EditKind, update,
     },
 };
 

@@ -1,10 +1,13 @@
 //! *Open an existing cluster*.
 
 use crossterm::event::KeyCode;
-use quorate::ui::screen::{
-    Effect, Exit, Job, JobResult, MenuItem, Model, Msg, PageId,
-    importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
-    update,
+use quorate::{
+    app::importing::{FoundCluster, SavedCluster},
+    ui::screen::{
+        Effect, Exit, Job, JobResult, MenuItem, Model, Msg, PageId,
+        importing::{ImportJob, ImportReport},
+        update,
+    },
 };
 
 use super::{

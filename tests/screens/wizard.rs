@@ -2,6 +2,10 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
+    app::{
+        known_clusters::ClusterSummary,
+        new_cluster::{self, Answers, SaveError},
+    },
     base::platform,
     cluster::{Etcd, EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
     logic::survey::Facts,
@@ -13,12 +17,10 @@ use quorate::{
         Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, MenuItem, Model, Msg,
         OpenedFrom, PageId,
         answers::{
-            certificates,
             draft::Draft,
-            etcd::{Answers, BACKUPS, PURPOSE, SaveError, VERSION, purpose, version::PACKAGE},
+            etcd::{BACKUPS, PURPOSE, VERSION, purpose, version::PACKAGE},
             nodes::{LoginResult, LoginStage, SshRoute},
         },
-        pages::welcome::ClusterSummary,
         update,
     },
 };
@@ -69,6 +71,7 @@ pub(super) fn welcome() -> Model {
         ("icc-etcd", false, Verdict::Wrong, "certificates are not valid now", "21 May", false),
     ] {
         let known = ClusterSummary {
+            is_switched_off: false,
             name: name.parse().expect("a name"),
             practice,
             verdict,
@@ -424,7 +427,7 @@ fn the_wizard_ends_in_a_cluster_file() {
     let Answers { cluster, source, .. } = made.as_ref();
     assert!(cluster.members.iter().any(|m| m.address.to_string() == "198.18.30.35"));
     assert!(
-        *source == certificates::Source::Generated && cluster.token.as_str() == "my-icc-etcd-2026"
+        *source == new_cluster::Source::Generated && cluster.token.as_str() == "my-icc-etcd-2026"
     );
     // The file exists. The dialog defaults to keeping it, and opens again on the next attempt.
     let exists = || SaveError::Exists { file: "/home/ops/icc-etcd/cluster.toml".to_owned() };
@@ -683,7 +686,7 @@ fn machines_that_exist_are_started_not_built() {
     assert!(screen.contains("Starting the machines") && !screen.contains("Building"), "{screen}");
     let mut model = welcome();
     let known = &mut model.pages.welcome.known[0];
-    quorate::ui::screen::pages::welcome::SWITCHED_OFF.clone_into(&mut known.summary);
+    (known.summary, known.is_switched_off) = ("switched off".to_owned(), true);
     let item = MenuItem::KnownCluster(known.name.clone(), known.unfinished);
     model.pages.welcome.select(&model.cx, &item);
     assert!(super::ui_text(&model).contains("Starts the machines, then checks"));

@@ -6,22 +6,19 @@ use std::{
 };
 
 use clap::Args;
-use color_eyre::eyre::{Result, eyre};
+use color_eyre::eyre::{Result, WrapErr};
 use serde_json::json;
 
 use crate::{
+    app::{Exit, backups},
     base::units::{age, bytes},
     cli::{
         args::{GlobalArgs, Target},
-        error::refusal_error,
-        exit::Exit,
-        support::{
-            backups::{self, rehearse, with_progress_bar},
-            launch::{load_cluster, plain_connector},
-        },
+        output::with_progress_bar,
+        plain_run::{load_cluster, plain_connector},
     },
-    logic::steps::backup::status::BackupStatus,
-    runtime::backup::{self, Backup, BackupError},
+    logic::steps::backup::{snapshot::Snapshot, status::BackupStatus},
+    runtime::backup::{self, Backup, Nodes, Rehearsal},
     ui::plain::lines::Paint,
 };
 
@@ -52,16 +49,7 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
         return print_list(global, &backup::list(&nodes, &dir));
     }
     let backup =
-        with_progress_bar(global, "Saving", |progress| backup::take(&nodes, &dir, progress))
-            .map_err(|error| {
-                let message = format!("failed to back up {}: {error}", loaded.cluster.name);
-                match error {
-                    BackupError::Denied(_)
-                    | BackupError::Login(_)
-                    | BackupError::NoSpace { .. } => refusal_error(message),
-                    _ => eyre!(message),
-                }
-            })?;
+        with_progress_bar(global, "Saving", |progress| backups::save(&nodes, &dir, progress))?;
     let rehearsal = args
         .rehearse
         .then(|| rehearse(global, &nodes, &backup::open(&backup.path)?))
@@ -110,4 +98,15 @@ fn print_list(global: &GlobalArgs, status: &BackupStatus) -> Result<Exit> {
         writeln!(io::stderr(), "! {}", warning.finding().says)?;
     }
     Ok(Exit::Success)
+}
+
+pub(super) fn rehearse(
+    global: &GlobalArgs,
+    nodes: &Nodes,
+    snapshot: &Snapshot,
+) -> Result<Rehearsal> {
+    with_progress_bar(global, "Rehearsing", |progress| backup::rehearse(nodes, snapshot, progress))
+        .wrap_err_with(|| {
+            format!("failed to rehearse a restore of {}", snapshot.file.path.display())
+        })
 }

@@ -9,14 +9,11 @@ use clap::Args;
 use color_eyre::eyre::Result;
 
 use crate::{
+    app::{Exit, backups, launch::run_config},
     cli::{
         args::{GlobalArgs, Target},
-        exit::Exit,
-        support::{
-            backups,
-            launch::{load_cluster, plain_connector, run_config, run_engine},
-            terminal_table::terminal_table,
-        },
+        output::terminal_table,
+        plain_run::{load_cluster, plain_connector, run_engine},
     },
     event::{Ended, Intent},
     ui::plain::Reporter,

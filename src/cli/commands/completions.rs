@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use clap::{Args, Command};
 use color_eyre::eyre::Result;
 
-use crate::cli::exit::Exit;
+use crate::app::Exit;
 
 #[derive(Debug, Args)]
 pub(crate) struct CompletionsArgs {

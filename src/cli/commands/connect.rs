@@ -15,17 +15,16 @@ use color_eyre::eyre::Result;
 use serde_json::json;
 
 use crate::{
+    app::{
+        Exit,
+        applications::{self, Request},
+        certificates::renewal::DEFAULT_DAYS,
+        cluster_file::LoadedCluster,
+    },
     cli::{
         args::{GlobalArgs, Target},
-        error::{refusal_error, usage_error},
-        exit::Exit,
-        support::{
-            connecting::{self, Request},
-            find::{LoadedCluster, find},
-            launch::plain_connector,
-            machines::print_note,
-            renewal::DEFAULT_DAYS,
-        },
+        output::print_note,
+        plain_run::plain_connector,
     },
     cluster::ClusterName,
     logic::{
@@ -36,7 +35,6 @@ use crate::{
         },
         spec::Application,
     },
-    runtime::history::connections,
     ui::plain::lines::Paint,
 };
 
@@ -110,7 +108,7 @@ fn parse_install_dir(text: &str) -> Result<String, &'static str> {
 }
 
 pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
-    let loaded = find(&args.target)?;
+    let loaded = args.target.find()?;
     if let Some(note) = &loaded.note {
         print_note(global, &format!("quorate: {note}"))?;
     }
@@ -127,7 +125,7 @@ pub(crate) fn connect(global: &GlobalArgs, args: ConnectArgs) -> Result<Exit> {
         renews: args.renew,
         ssh: (!args.offline).then(|| plain_connector(global, &loaded, false)),
     };
-    let outcome = connecting::connect(&loaded, request)?;
+    let outcome = applications::connect(&loaded, request)?;
     if global.json {
         writeln!(io::stdout(), "{:#}", as_json(&loaded, &outcome))?;
     } else {
@@ -156,16 +154,7 @@ pub(crate) fn kubernetes(
 }
 
 fn forget(global: &GlobalArgs, loaded: &LoadedCluster, client: &Client) -> Result<Exit> {
-    let failed = |error| refusal_error(format!("failed to update {error}"));
-    let known = connections::read(&loaded.file).map_err(failed)?;
-    if !known.iter().any(|known| known.client == *client) {
-        let others: Vec<_> = known.iter().map(|known| known.client.to_string()).collect();
-        let others = if others.is_empty() { "none".to_owned() } else { others.join(", ") };
-        return Err(usage_error(format!(
-            "{client} is not connected; connected applications: {others}"
-        )));
-    }
-    connections::forget(&loaded.file, client).map_err(failed)?;
+    applications::forget(loaded, client)?;
     print_note(
         global,
         &format!(

@@ -5,10 +5,7 @@ use std::io::{self, Write};
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use crate::{
-    cli::{error::usage_error, exit::Exit},
-    logic::findings,
-};
+use crate::{app::Exit, cli::error::usage_error, logic::findings};
 
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArgs {

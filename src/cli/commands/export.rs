@@ -1,7 +1,6 @@
-//! `quorate export` and `quorate report`: convert a run log to a shareable file.
+//! `quorate export`: converts a run log to a shareable file.
 
 use std::{
-    fs,
     io::{self, Write},
     path::{Path, PathBuf},
     str::FromStr,
@@ -10,23 +9,19 @@ use std::{
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use super::replay::{open_log, open_narration};
 use crate::{
-    base::{atomic_file, units::elapsed},
-    cli::{
-        args::GlobalArgs,
-        error::usage_error,
-        exit::Exit,
-        support::{artifacts, user_files::read_text},
+    app::{
+        Exit,
+        recordings::{check_output_path, open_log, open_narration, write_output},
     },
+    base::units::elapsed,
+    cli::{args::GlobalArgs, error::usage_error},
     logic::record::Record,
-    runtime::history::{find, narration, run_log_reader::Chapter, runs},
+    runtime::history::{narration, run_log_reader::Chapter},
     ui::export::{
         anonymous, cast,
         frames::{RenderOptions, render_frames, render_picture},
-        html,
-        report::{self, Detail},
-        start_event, svg, title, transcript,
+        html, start_event, svg, title, transcript,
     },
 };
 
@@ -64,28 +59,6 @@ pub(crate) struct ExportArgs {
     /// Replace an existing file
     #[arg(long)]
     pub force: bool,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ReportArgs {
-    /// The lab's last run: "last", "demo" or a day (2026-11-22); or a file, for only its runs
-    #[arg(default_value = "last")]
-    pub log: String,
-    /// Add every command that ran
-    #[arg(long)]
-    pub commands: bool,
-    /// Write to this file instead of standard output
-    #[arg(short, long, value_name = "FILE")]
-    pub out: Option<PathBuf>,
-    /// Replace the names and addresses of machines, people and the cluster
-    #[arg(long)]
-    pub anonymous: bool,
-    /// Replace an existing file
-    #[arg(long)]
-    pub force: bool,
-    /// Check a report's IDs, name and checksums
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["log", "commands", "out", "anonymous", "force"])]
-    pub verify: Option<PathBuf>,
 }
 
 /// A terminal size in columns and rows.
@@ -196,8 +169,13 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
 }
 
 /// Writes the file, and prints its path and size.
-fn write_and_announce(global: &GlobalArgs, out: &Path, bytes: &[u8], force: bool) -> Result<Exit> {
-    write(out, bytes, force)?;
+pub(super) fn write_and_announce(
+    global: &GlobalArgs,
+    out: &Path,
+    bytes: &[u8],
+    force: bool,
+) -> Result<Exit> {
+    write_output(out, bytes, force)?;
     if !global.quiet {
         let message = format!("{}: {} kB\n", out.display(), bytes.len().div_ceil(1000));
         io::stderr().write_all(message.as_bytes())?;
@@ -220,78 +198,14 @@ fn render_svg(run: &Recording, args: &ExportArgs, options: &RenderOptions) -> Re
     Ok(animation.finish(&run.title, args.duration.map(|seconds| seconds * 1000)))
 }
 
-pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
-    if let Some(file) = &args.verify {
-        let text = read_text(file)
-            .map_err(|error| usage_error(format!("failed to read {}: {error}", file.display())))?;
-        let demo = Recording::open(true, "demo")?.events;
-        let demo = start_event(&demo).ok_or_else(|| usage_error("the demo has no run"))?;
-        let verdict = report::verify::verify(&text, demo).map_err(|error| {
-            usage_error(format!("failed to verify {}: {error}", file.display()))
-        })?;
-        io::stdout().write_all(verdict.to_string().as_bytes())?;
-        return Ok(if verdict.has_passed() { Exit::Success } else { Exit::Incomplete });
-    }
-    if let Some(out) = &args.out {
-        check_output_path(out, args.force)?;
-    }
-    let mut events = Recording::open(global.quiet, &args.log)?.events;
-    if let Some(log) = find::log(&args.log).ok().filter(|log| *log != Path::new(&args.log)) {
-        events = lab_events(&log);
-    }
-    if args.anonymous {
-        events = anonymize_events(&events, &mut [])?;
-    }
-    let text =
-        report::markdown(&events, if args.commands { Detail::Commands } else { Detail::Summary });
-    if let Some(out) = &args.out {
-        return write_and_announce(global, out, text.as_bytes(), args.force);
-    }
-    io::stdout().write_all(text.as_bytes())?;
-    Ok(Exit::Success)
-}
-
-/// The events of the lab that ends with `log`.
-fn lab_events(log: &Path) -> Vec<Record> {
-    runs::lab(runs::newest_first(log)).into_iter().flat_map(|run| run.events).collect()
-}
-
-fn anonymize_events(events: &[Record], chapters: &mut [Chapter]) -> Result<Vec<Record>> {
+pub(super) fn anonymize_events(events: &[Record], chapters: &mut [Chapter]) -> Result<Vec<Record>> {
     anonymous::anonymize(events, chapters)
         .map_err(|error| usage_error(format!("failed to remove the names: {error}")))
 }
 
-/// Saves the lab's report under an unused name. Tries the current directory, the home directory, and
-/// then the log's directory.
-pub(crate) fn save_report(log: &Path) -> Result<PathBuf> {
-    let text = report::markdown(&lab_events(log), Detail::Summary);
-    if text.is_empty() {
-        return Err(usage_error(format!("failed to read {}", log.display())));
-    }
-    let home = directories::BaseDirs::new().map(|dirs| dirs.home_dir().to_owned());
-    let candidates =
-        std::env::current_dir().into_iter().chain(home).chain(log.parent().map(Into::into));
-    save_report_in(candidates, log, &text)
-}
-
-/// Writes the report to the first writable directory.
-fn save_report_in(dirs: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -> Result<PathBuf> {
-    let stem = log.file_stem().unwrap_or_default().to_string_lossy();
-    let mut last_error = None;
-    for dir in dirs {
-        let name = |suffix: &str| dir.join(format!("quorate-report-{stem}{suffix}.md"));
-        let Some(path) = artifacts::unused_path(name) else { continue };
-        match write(&path, text.as_bytes(), false) {
-            Ok(()) => return Ok(path),
-            Err(error) => last_error = Some(error),
-        }
-    }
-    Err(last_error.unwrap_or_else(|| usage_error("no free name for it")))
-}
-
 /// A run log, fully loaded into memory.
-struct Recording {
-    events: Vec<Record>,
+pub(super) struct Recording {
+    pub(super) events: Vec<Record>,
     chapters: Vec<Chapter>,
     /// Without the narration, which can skip some.
     logged_chapters: Vec<Chapter>,
@@ -300,7 +214,7 @@ struct Recording {
 }
 
 impl Recording {
-    fn open(quiet: bool, query: &str) -> Result<Self> {
+    pub(super) fn open(quiet: bool, query: &str) -> Result<Self> {
         let log = open_log(query)?;
         if !quiet {
             for note in log.notes() {
@@ -350,48 +264,5 @@ impl Recording {
         self.events = anonymize_events(&self.events, &mut self.chapters)?;
         self.title = start_event(&self.events).map(title).unwrap_or_default();
         Ok(())
-    }
-}
-
-/// Fails before the slow rendering if the path is unusable, or exists without `--force`.
-fn check_output_path(path: &Path, force: bool) -> Result<()> {
-    if path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
-        return Err(usage_error(format!("{} is a folder; add a file name", path.display())));
-    }
-    if let Some(folder) = path.parent().filter(|p| !p.as_os_str().is_empty() && !p.is_dir()) {
-        return Err(usage_error(format!("no folder {}; nothing was written", folder.display())));
-    }
-    if force || fs::symlink_metadata(path).is_err() {
-        return Ok(());
-    }
-    Err(usage_error(format!(
-        "{} already exists; choose another name, or replace it with --force",
-        path.display()
-    )))
-}
-
-/// Writes a file atomically, and overwrites only if `force` is set.
-fn write(path: &Path, bytes: &[u8], force: bool) -> Result<()> {
-    let write = if force { atomic_file::write } else { atomic_file::write_new };
-    write(path, bytes)
-        .map_err(|error| usage_error(format!("failed to write {}: {error}", path.display())))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_report_gets_an_unused_name_in_the_first_writable_directory() {
-        let dir = tempfile::tempdir().unwrap();
-        let dirs = || [dir.path().join("gone"), dir.path().to_owned()].into_iter();
-        let log = Path::new("/runs/20261128T060752Z.ndjson");
-        let first = save_report_in(dirs(), log, "one").unwrap();
-        let second = save_report_in(dirs(), log, "two").unwrap();
-        assert!(first.ends_with("quorate-report-20261128T060752Z.md"), "{}", first.display());
-        assert!(second.ends_with("quorate-report-20261128T060752Z-2.md"), "{}", second.display());
-        assert_eq!(fs::read_to_string(first).unwrap(), "one");
-        assert_eq!(fs::read_to_string(second).unwrap(), "two");
-        assert!(save_report_in(dirs().take(1), log, "three").is_err());
     }
 }

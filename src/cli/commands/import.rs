@@ -3,7 +3,6 @@
 use std::{
     io::{self, Write},
     path::{self, PathBuf},
-    sync::Arc,
 };
 
 use clap::Args;
@@ -11,20 +10,10 @@ use color_eyre::eyre::Result;
 use serde_json::json;
 
 use crate::{
-    cli::{
-        args::GlobalArgs,
-        exit::Exit,
-        support::{
-            importing::{PendingImport, import_error},
-            machines::print_note,
-        },
-    },
+    app::{self, Exit, importing::PendingImport},
+    cli::{args::GlobalArgs, output::print_note},
     cluster::Login,
-    runtime::{
-        engine::connector::ssh::SshConnector,
-        import::Entry,
-        ssh::prompt::{NoPrompter, Prompter},
-    },
+    runtime::{engine::connector::ssh::SshConnector, import::Entry},
     ui::plain::{ask, lines::Paint},
 };
 
@@ -54,13 +43,11 @@ pub(crate) struct ImportArgs {
 }
 
 pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
-    let mut entry = Entry::parse(&args.host).map_err(|error| import_error(&error))?;
+    let mut entry = Entry::parse(&args.host).map_err(app::Error::from)?;
     entry.login.port = args.port;
     entry.login.identity = args.identity.as_ref().map(path::absolute).transpose()?;
     entry.login.known_hosts = args.known_hosts.as_ref().map(path::absolute).transpose()?;
-    let prompter: Arc<dyn Prompter> =
-        if global.json { Arc::new(NoPrompter) } else { Arc::new(ask::TerminalPrompter) };
-    let ssh = SshConnector::new(Login::default(), prompter, args.accept_new_host_keys);
+    let ssh = SshConnector::new(Login::default(), global.prompter(), args.accept_new_host_keys);
     let import = PendingImport::discover(&ssh, &entry, &args.into)?;
     let (found, paint) = (import.summary(), Paint(global.output_options().color));
     print_note(global, &found.headline)?;

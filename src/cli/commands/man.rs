@@ -5,7 +5,7 @@ use std::io;
 use clap::Command;
 use color_eyre::eyre::Result;
 
-use crate::cli::exit::Exit;
+use crate::app::Exit;
 
 pub(crate) fn man(command: Command) -> Result<Exit> {
     clap_mangen::Man::new(command).render(&mut io::stdout())?;

@@ -5,13 +5,11 @@ use std::io::{self, Write};
 use color_eyre::eyre::{Result, bail};
 
 use crate::{
+    app::{Exit, launch::run_config},
     cli::{
         args::{GlobalArgs, Target},
-        exit::Exit,
-        support::{
-            launch::{load_cluster, plain_connector, run_config, run_engine},
-            terminal_table::terminal_table,
-        },
+        output::terminal_table,
+        plain_run::{load_cluster, plain_connector, run_engine},
     },
     event::{Ended, Intent},
     ui::plain::{

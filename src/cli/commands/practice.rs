@@ -15,19 +15,18 @@ use color_eyre::eyre::{Result, WrapErr};
 
 use super::up::{self, UpArgs};
 use crate::{
+    app::{
+        Exit,
+        cluster_file::CLUSTER_FILE,
+        machines::{BuildEvent, ensure_startable, refuse_if_blocked},
+        releases::resolve_source,
+    },
     base::platform,
     cli::{
         args::{GlobalArgs, Target},
         error::{exit_code_for, usage_error},
-        exit::Exit,
-        interactive::wizard,
-        support::{
-            find::CLUSTER_FILE,
-            machines::{
-                BuildEvent, ensure_startable, print_note, privileged_command, refuse_if_blocked,
-                resolve_source, start_error, start_machines, start_with_progress,
-            },
-        },
+        machines::{explained_root_command, start_error, start_machines, start_with_progress},
+        output::print_note,
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
     logic::{steps::Request, student::Student},
@@ -38,6 +37,7 @@ use crate::{
             network::{Network, SocketServer, pass_socket},
         },
     },
+    ui::interactive::wizard,
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
@@ -164,7 +164,7 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
 /// Starts the machines, and sets up a cluster on them.
 fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     if global.wants_tui() {
-        return wizard::open(options, true);
+        return Ok(wizard::open(options, true)?);
     }
     // Only the machines need root. Set up the cluster as the user, who then owns the run log.
     if practice::needs_root() {
@@ -278,7 +278,7 @@ fn status(options: &Options) -> Result<Exit> {
 
 /// Builds a command that repeats the current invocation with the privileges that it needs.
 fn repeat_as_root(global: &GlobalArgs, options: &Options) -> Result<Command> {
-    let mut command = privileged_command(options, global.quiet)?;
+    let mut command = explained_root_command(global, options)?;
     command.args(std::env::args_os().skip(1));
     Ok(command)
 }

@@ -1,41 +1,25 @@
 //! `quorate replay` and `quorate demo`: play back a run log or the bundled recording.
 
-use std::{
-    io,
-    path::{Path, PathBuf},
-    thread,
-    time::Duration,
-};
+use std::{io, path::PathBuf, thread, time::Duration};
 
 use clap::Args;
-use color_eyre::eyre::{Report, Result, WrapErr};
+use color_eyre::eyre::{Result, WrapErr};
 
 use crate::{
-    cli::{
-        args::GlobalArgs,
-        error::usage_error,
-        exit::Exit,
-        support::{terminal_table::terminal_table, user_files::read_text},
+    app::{
+        Exit,
+        recordings::{MAX_IDLE_MS, find_log, open_demo, open_file, open_log, open_narration},
     },
+    cli::{args::GlobalArgs, output::terminal_table},
     event::{Ended, RunEvent},
-    runtime::history::{
-        find,
-        narration::Narration,
-        run_log_reader::{RunLogError, RunLogReader},
-    },
+    runtime::history::{narration::Narration, run_log_reader::RunLogReader},
     ui::{
+        interactive,
         plain::Reporter,
-        screen::{self, Context, Model},
         terminal::{self, ReplayOptions},
     },
 };
 
-/// The unedited log of a real run on practice machines.
-const DEMO: &[u8] = include_bytes!("../../../assets/demo/run.ndjson");
-/// The demo's captions.
-const NARRATION: &str = include_str!("../../../assets/demo/narration.toml");
-/// Longer pauses are shortened to this by default.
-pub(crate) const MAX_IDLE_MS: u64 = 2000;
 /// How often `--follow` checks the log for new events.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How many events are indexed before the first frame. The rest are indexed during playback.
@@ -84,80 +68,14 @@ pub(crate) fn replay(global: &GlobalArgs, args: &ReplayArgs) -> Result<Exit> {
     if args.log == "demo" {
         return play(global, open_log("demo")?, narration, &args.pace, false);
     }
-    let path = find::log(&args.log).map_err(|error| usage_error(error.to_string()))?;
     let max_events = if global.wants_tui() && !args.follow { INITIAL_EVENTS } else { usize::MAX };
-    let log =
-        RunLogReader::open_partial(&path, max_events).map_err(|error| open_error(error, &path))?;
+    let log = open_file(&find_log(&args.log)?, max_events)?;
     play(global, log, narration, &args.pace, args.follow)
-}
-
-/// Opens the log that `query` selects: `last`, `demo`, a date or a path.
-pub(crate) fn open_log(query: &str) -> Result<RunLogReader> {
-    if query == "demo" {
-        return RunLogReader::from_bytes(DEMO).wrap_err("failed to read the recording");
-    }
-    open(&find::log(query).map_err(|error| usage_error(error.to_string()))?)
-}
-
-fn open(path: &Path) -> Result<RunLogReader> {
-    RunLogReader::open(path).map_err(|error| open_error(error, path))
-}
-
-fn open_error(error: RunLogError, path: &Path) -> Report {
-    match error {
-        RunLogError::Io(error) => {
-            usage_error(format!("failed to open {}: {error}", path.display()))
-        }
-        other => usage_error(other.to_string()),
-    }
-}
-
-/// Opens the bundled recording and its captions.
-pub(crate) fn open_demo() -> Result<(RunLogReader, Narration)> {
-    Ok((open_log("demo")?, open_narration("demo", None)?))
-}
-
-/// Reads the captions in `file`, or else those of the log that `query` selects.
-pub(crate) fn open_narration(query: &str, file: Option<&Path>) -> Result<Narration> {
-    match file {
-        Some(file) => parse_narration(
-            file,
-            &read_text(file).map_err(|error| {
-                usage_error(format!("failed to read {}: {error}", file.display()))
-            })?,
-        ),
-        None if query == "demo" => parse_narration(Path::new(query), NARRATION),
-        None => read_narration(&find::log(query).map_err(|error| usage_error(error.to_string()))?),
-    }
-}
-
-/// Opens a run log and its captions, if any.
-pub(crate) fn open_with_narration(log: &Path) -> Result<(RunLogReader, Narration)> {
-    Ok((open(log)?, read_narration(log)?))
 }
 
 pub(crate) fn demo(global: &GlobalArgs, pace: &PlaybackArgs) -> Result<Exit> {
     let (log, narration) = open_demo()?;
     play(global, log, narration, pace, false)
-}
-
-/// Plays the demo in the wizard's terminal session.
-pub(crate) fn play_demo(terminal: &mut terminal::Session) -> Result<Exit> {
-    let (log, narration) = open_demo()?;
-    let pace = PlaybackArgs { speed: 1.0, idle: None, stops: false };
-    play_in_tui(terminal, log, narration, &pace, false)
-}
-
-/// Reads captions from the `.toml` file next to a log, if there is one.
-fn read_narration(log: &Path) -> Result<Narration> {
-    let path: PathBuf = log.with_extension("toml");
-    read_text(&path).map_or_else(|_| Ok(Narration::default()), |text| parse_narration(&path, &text))
-}
-
-fn parse_narration(path: &Path, text: &str) -> Result<Narration> {
-    Narration::parse(text).map_err(|error| {
-        usage_error(format!("{} is not a file with captions: {error}", path.display()))
-    })
 }
 
 fn play(
@@ -168,7 +86,7 @@ fn play(
     follow: bool,
 ) -> Result<Exit> {
     if global.wants_tui() {
-        play_in_tui(&mut terminal::Session::default(), log, narration, pace, follow)
+        play_in_tui(log, narration, pace, follow)
     } else {
         play_plain(global, log, follow)
     }
@@ -180,7 +98,6 @@ fn play(
     reason = "clap checks the range"
 )]
 fn play_in_tui(
-    terminal: &mut terminal::Session,
     log: RunLogReader,
     narration: Narration,
     pace: &PlaybackArgs,
@@ -189,7 +106,7 @@ fn play_in_tui(
     let idle = pace.idle.map_or(MAX_IDLE_MS, |seconds| (seconds * 1000.0) as u64);
     let idle = (idle > 0).then_some(idle);
     let speed = (pace.speed * 100.0) as u32;
-    let showing = ReplayOptions {
+    let options = ReplayOptions {
         narration,
         max_idle_ms: idle,
         speed_percent: speed,
@@ -197,16 +114,7 @@ fn play_in_tui(
         follow,
         start_chapter: None,
     };
-    let zone = jiff::tz::TimeZone::system();
-    let started_at = log.started().at.parse().unwrap_or_else(|_| jiff::Timestamp::now());
-    let model = Model::from(Context {
-        appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
-        offset: Some(zone.to_offset(started_at)),
-        ..Context::default()
-    });
-    let exit =
-        terminal::replay(terminal, model, log, &showing).wrap_err("failed to use the terminal")?;
-    Ok(if exit == screen::Exit::Terminated { Exit::Stopped } else { Exit::Success })
+    Ok(interactive::replay::play(&mut terminal::Session::default(), log, &options)?)
 }
 
 /// Prints the run as text or JSON, without pauses. With `follow`, waits for the run to end.

@@ -6,11 +6,10 @@ use clap::Args;
 use color_eyre::eyre::Result;
 
 use crate::{
+    app::{self, Exit, confirmation::Confirmation, launch::run_config},
     cli::{
         args::{GlobalArgs, Target},
-        error::refusal_error,
-        exit::Exit,
-        support::launch::{load_cluster, run_config, run_plain},
+        plain_run::{load_cluster, run_plain},
     },
     cluster::ClusterName,
     event::Intent,
@@ -32,21 +31,9 @@ pub(crate) struct ResetArgs {
 
 pub(crate) fn reset(global: &GlobalArgs, args: &ResetArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
-    let name = &loaded.cluster.name;
-    let answer = match &args.confirm {
-        Some(confirm) => confirm.to_string(),
-        None => ask::line(&format!(
-            "This stops etcd on all {} nodes of {name}, and moves its data and files aside.\n\
-             To confirm, type the cluster's name: ",
-            loaded.cluster.members.len()
-        ))
-        .ok_or_else(|| {
-            refusal_error(format!("no terminal to ask for confirmation; use --confirm {name}"))
-        })?,
-    };
-    if answer.trim() != name.as_str() {
-        return Err(refusal_error(format!("{answer:?} is not {name}; nothing was changed")));
-    }
+    let (name, nodes) = (&loaded.cluster.name, loaded.cluster.members.len());
+    let given = args.confirm.as_ref().map(ClusterName::as_str);
+    Confirmation::Reset { nodes }.require(name, given, ask::line).map_err(app::Error::from)?;
     let mut config = run_config(&loaded, Intent::Reset)?;
     config.approved = true;
     config.request = Arc::new(Operation::Reset { remove_packages: args.packages }.into());

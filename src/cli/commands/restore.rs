@@ -2,32 +2,32 @@
 
 use std::{
     io::{self, Write},
-    path::PathBuf,
     sync::Arc,
 };
 
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use super::up::{self, ConsentArgs};
+use super::{
+    backup::rehearse,
+    up::{self, ConsentArgs},
+};
 use crate::{
+    app::{
+        self, Exit, backups, confirmation::Confirmation, launch::configure, user_files::parse_path,
+    },
     cli::{
         args::{GlobalArgs, Target},
-        error::{refusal_error, usage_error},
-        exit::Exit,
-        support::{
-            backups::{self, rehearse, with_progress_bar},
-            find::LoadedCluster,
-            launch::plain_connector,
-            user_files::parse_path,
-        },
+        error::usage_error,
+        output::with_progress_bar,
+        plain_run::plain_connector,
     },
     cluster::MemberName,
     logic::{
         script::quote,
         steps::{Consents, Operation, Request},
     },
-    runtime::backup::{self, Nodes},
+    runtime::backup,
     ui::plain::lines::Paint,
 };
 
@@ -65,17 +65,20 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
     args.consents.add_to(&mut consents);
     check_argument_order(args)?;
     let loaded = up::load(global, &args.target, &consents)?;
-    let name = &loaded.cluster.name;
-    if let Some(answer) = args.confirm.as_ref().filter(|answer| *answer != name.as_str()) {
-        return Err(refusal_error(format!("{answer:?} is not {name}; nothing was changed")));
+    // Without `--confirm`, the run asks once it has shown its plan.
+    if let Some(given) = &args.confirm {
+        Confirmation::Restore
+            .require(&loaded.cluster.name, Some(given), |_| None)
+            .map_err(app::Error::from)?;
     }
     for node in args.gone.iter().chain(&args.consents.move_aside) {
         loaded.member(node)?;
     }
     let connector = Arc::new(plain_connector(global, &loaded, args.accept_new_host_keys));
     let nodes = backups::nodes(&loaded, Arc::clone(&connector))?;
-    let path = local_copy(global, &loaded, &nodes, &args.file)?;
-    let snapshot = backup::open(&path).map_err(|error| refusal_error(error.to_string()))?;
+    let snapshot = with_progress_bar(global, "Copying", |progress| {
+        backups::open_argument(&loaded, &nodes, &args.file, progress)
+    })?;
     if args.rehearse {
         let rehearsal = rehearse(global, &nodes, &snapshot)?;
         let line = if global.json {
@@ -87,7 +90,7 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
         return Ok(Exit::Success);
     }
     let (loaded, mut config) =
-        up::configure(loaded, Request { operation: Operation::Restore(snapshot), consents })?;
+        configure(loaded, Request { operation: Operation::Restore(snapshot), consents })?;
     config.approved = args.confirm.is_some();
     let connector = connector.with_login(loaded.cluster.login.clone());
     up::launch(global, &loaded, config, args.accept_new_host_keys, connector)
@@ -107,24 +110,4 @@ fn check_argument_order(args: &RestoreArgs) -> Result<()> {
         ))),
         None => Ok(()),
     }
-}
-
-/// Returns the snapshot's path on this computer. One on a node is copied here first.
-fn local_copy(
-    global: &GlobalArgs,
-    loaded: &LoadedCluster,
-    nodes: &Nodes,
-    file: &str,
-) -> Result<PathBuf> {
-    let local = parse_path(file);
-    let remote = file.split_once(':').filter(|(_, path)| path.starts_with('/') && !local.exists());
-    let Some((Ok(node), path)) = remote.map(|(node, path)| (node.parse(), path)) else {
-        return Ok(local);
-    };
-    let (member, dir) = (loaded.member(&node)?, backup::default_dir(&loaded.file));
-    with_progress_bar(global, "Copying", |progress| {
-        backup::fetch(nodes, member, path, &dir, progress)
-    })
-    .map(|backup| backup.path)
-    .map_err(|error| refusal_error(format!("failed to copy {file}: {error}")))
 }

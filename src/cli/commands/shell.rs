@@ -4,7 +4,6 @@ use std::{
     fmt::Write as _,
     io::{self, IsTerminal, Write as _},
     os::unix::process::CommandExt,
-    process::Command,
     sync::Arc,
 };
 
@@ -12,16 +11,14 @@ use clap::Args;
 use color_eyre::eyre::{Result, WrapErr};
 
 use crate::{
-    cli::{
-        args::{GlobalArgs, Target},
-        error::usage_error,
-        exit::Exit,
-        support::{
-            find::{LoadedCluster, find},
-            launch::open_vault,
-            machines::{ensure_readable, ssh_connector, ssh_options},
-        },
+    app::{
+        Exit,
+        cluster_file::LoadedCluster,
+        connector::ssh_connector,
+        machines::ensure_readable,
+        shell::{next_step, ssh_command},
     },
+    cli::args::{GlobalArgs, Target},
     cluster::{Member, MemberName},
     event::Step,
     logic::{
@@ -32,7 +29,7 @@ use crate::{
             lesson::{Block, lesson_for},
         },
     },
-    runtime::engine::observe::{self, ObservedStep},
+    runtime::engine::observe::ObservedStep,
     ui::{
         plain::{ask, lines::Paint},
         screen::widgets::text,
@@ -54,7 +51,7 @@ pub(crate) struct ShellArgs {
 
 /// Replaces this process with `ssh`, and returns only on error.
 pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
-    let loaded = find(&args.target)?;
+    let loaded = args.target.find()?;
     let member = loaded.member(&args.node)?;
     ensure_readable(&loaded)?;
     let plain_terminal = io::stdin().is_terminal() && !global.wants_tui() && !global.quiet;
@@ -66,38 +63,14 @@ pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
         });
         io::stderr().write_all(text.as_bytes())?;
     }
-    let login = member.login.or(&loaded.cluster.login);
-    let mut ssh = Command::new("ssh");
-    ssh.args(ssh_options(&loaded)?);
-    if let Some(file) = &login.known_hosts {
-        ssh.arg("-o").arg(format!("UserKnownHostsFile={}", file.display()));
-    }
-    if let Some(file) = &login.identity {
-        ssh.arg("-i").arg(file);
-    }
-    if let Some(port) = login.port {
-        ssh.arg("-p").arg(port.to_string());
-    }
-    if let Some(user) = &login.user {
-        ssh.arg("-l").arg(user);
-    }
-    Err(ssh.arg("--").arg(member.host()).exec()).wrap_err("failed to start ssh")
+    Err(ssh_command(&loaded, member)?.exec()).wrap_err("failed to start ssh")
 }
 
 /// Probes the node, and returns the lesson for its first unfinished step.
 fn next_lesson(loaded: &LoadedCluster, member: &Member, paint: Paint) -> Result<String> {
     let connector = ssh_connector(loaded, Arc::new(ask::TerminalPrompter), false);
-    let (name, vault) = (&member.name, open_vault(loaded)?);
-    let files = vault.files_for(name).ok_or_else(|| {
-        usage_error(
-            "the cluster file names no \
-                                                             certificate for it",
-        )
-    })?;
-    let observed = observe::first_incomplete_step(&loaded.cluster, member, files, &connector)
-        .map_err(|problem| problem.finding())
-        .map_err(|finding| usage_error(format!("{} {}", finding.says, finding.cause)))?;
-    let Some(observed) = observed else {
+    let Some(observed) = next_step(loaded, member, &connector)? else {
+        let name = &member.name;
         let example = verify::manual_task().command.unwrap_or_default();
         return Ok(format!(
             "{} All steps are done on {name}. Try it:\n    {example}\n\n",

@@ -1,47 +1,34 @@
 //! `quorate status`: reports a cluster's current health to users, scripts and monitoring.
 
-mod prometheus;
-
-use std::{
-    io::{self, Write},
-    sync::Arc,
-    thread,
-    time::Duration,
-};
+use std::io::{self, Write};
 
 use clap::Args;
-use color_eyre::eyre::{Result, eyre};
+use color_eyre::eyre::Result;
 use serde_json::json;
 
 use crate::{
+    app::{
+        self, Exit,
+        certificates::client_expiry,
+        cluster_file::LoadedCluster,
+        machines::restart_command,
+        status::{Depth, StatusReport, certificate_end},
+    },
     cli::{
         args::{GlobalArgs, Target},
-        exit::Exit,
-        support::{
-            backups, client_expiry,
-            find::LoadedCluster,
-            known_clusters,
-            launch::{load_cluster, open_vault, plain_connector},
-            lock_file,
-            machines::{network, options_if_all_off, restart_command, switched_off},
-        },
+        plain_run::{load_cluster, plain_connector},
     },
-    cluster::{Identity, Member},
     event::observation::MemberSeen,
     logic::{
         findings::Diagnosis,
-        reconcile::{unfinished_restore, unfinished_upgrade},
-        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
-        steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
-        survey::endpoint::{Endpoint, Port},
+        status::{Health, MemberStatus, Status},
+        steps::backup::status::BackupStatus,
     },
-    pki::{Bundle, Verdict},
-    runtime::engine::{connector::ssh::SshConnector, status::StatusReader},
-    ui::{plain::lines::Paint, screen::widgets::text::bytes_of},
+    ui::{
+        plain::{lines::Paint, prometheus},
+        screen::widgets::text::bytes_of,
+    },
 };
-
-/// The longest wait for a login and a look at etcd's unit, on a node whose member is down.
-const DIAGNOSIS_WAIT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
@@ -54,20 +41,13 @@ pub(crate) struct StatusArgs {
 
 pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
-    let off = options_if_all_off(&loaded).is_some();
-    let (queried, backups) = thread::scope(|scope| {
-        let backups =
-            scope.spawn(|| backups::status(&loaded, &plain_connector(global, &loaded, false)));
-        let queried = if off {
-            Ok((switched_off_status(&loaded), Vec::new(), Vec::new()))
-        } else {
-            query_status(global, &loaded, args.prometheus)
-        };
-        (queried, backups.join())
-    });
-    let (status, notes, unfinished) = queried?;
-    let backups = backups.map_err(|_| eyre!("internal error in listing backups; report it"))?;
-    let now = jiff::Timestamp::now();
+    let depth = match (args.prometheus, global.quiet) {
+        (true, _) => Depth::Metrics,
+        (_, true) => Depth::Verdict,
+        _ => Depth::Causes,
+    };
+    let report = app::status::query(&loaded, &|| plain_connector(global, &loaded, false), depth)?;
+    let StatusReport { status, backups, notes, now_unix, .. } = &report;
     if args.prometheus {
         // The cluster's health matters more than an unreadable list of its clients.
         let clients = match client_expiry::list(&loaded) {
@@ -75,32 +55,29 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
             Err(error) => writeln!(io::stderr(), "quorate: {error}").map(|()| None)?,
         };
         let timing = prometheus::Timing {
-            now: now.as_second(),
+            now: *now_unix,
             certificate_end: certificate_end(&loaded)?,
             client_certificates: clients.map(Iterator::collect),
         };
-        let metrics = prometheus::format(&loaded.cluster.name, &status, &backups, &timing);
+        let metrics = prometheus::format(&loaded.cluster.name, status, backups, &timing);
         io::stdout().write_all(metrics.as_bytes())?;
         return Ok(Exit::Success);
     }
-    let space = status.nearly_full().map(|used| nearly_full_finding(&loaded.cluster.name, used));
-    let certificates = known_clusters::certificate_warning(&loaded, now);
-    let clients = client_expiry::warnings(&loaded, now.as_second(), certificates.is_some());
-    let warnings = unfinished.iter().chain(&space).chain(&clients).map(Diagnosis::finding);
+    let warnings = report.warnings.iter().map(Diagnosis::finding);
     let warnings: Vec<_> =
         warnings.map(|found| format!("{} {}", found.says, found.remedy)).collect();
     let mut message = status.headline();
-    if off {
+    if report.is_switched_off {
         message = format!(
             "The practice machines are switched off. Start them with {}.",
             restart_command(&loaded)
         );
     }
     let out = if global.json {
-        let backups = backups_as_json(&backups, now.as_second());
+        let backups = backups_as_json(backups, *now_unix);
         let notes: Vec<_> =
             notes.iter().copied().chain(warnings.iter().map(String::as_str)).collect();
-        format!("{:#}\n", as_json(&loaded, &status, &message, &notes, &backups))
+        format!("{:#}\n", as_json(&loaded, status, &message, &notes, &backups))
     } else {
         let paint = Paint(global.output_options().color);
         let mark = match status.health() {
@@ -108,115 +85,27 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
             Health::Degraded => paint.yellow("!"),
             Health::NoWrites | Health::Unknown => paint.red("✗"),
         };
-        let expiry_warning = certificates
+        let expiry = report
+            .certificate_warning
             .as_ref()
-            .map(|(_, message)| format!("\n{} The {message}.\n", paint.yellow("!")));
+            .map(|message| format!("\n{} The {message}.\n", paint.yellow("!")));
         let notes: String = notes.iter().map(|note| format!("\n{note}\n")).collect();
         let details = if global.quiet {
             String::new()
         } else {
-            let backups = backup_lines(&backups, now.as_second(), paint);
+            let backups = backup_lines(backups, *now_unix, paint);
             let warnings =
                 warnings.iter().map(|warning| format!("\n{} {warning}\n", paint.yellow("!")));
-            table(&status)
+            table(status)
                 + &warnings.collect::<String>()
                 + &backups
                 + &notes
-                + &expiry_warning.unwrap_or_default()
+                + &expiry.unwrap_or_default()
         };
         format!("{mark} {}: {message}\n{details}", loaded.cluster.name)
     };
     io::stdout().write_all(out.as_bytes())?;
-    Ok(match status.health() {
-        Health::Healthy if certificates.is_some_and(|(verdict, _)| verdict != Verdict::Ok) => {
-            Exit::NeedsAttention
-        }
-        Health::Healthy if !warnings.is_empty() || !backups.warnings.is_empty() => {
-            Exit::NeedsAttention
-        }
-        Health::Healthy => Exit::Success,
-        Health::Degraded => Exit::NeedsAttention,
-        Health::NoWrites => Exit::Incomplete,
-        Health::Unknown if off => Exit::Incomplete,
-        Health::Unknown => Exit::Refused,
-    })
-}
-
-/// When the first of the members' certificates expires, in Unix seconds.
-fn certificate_end(loaded: &LoadedCluster) -> Result<Option<i64>> {
-    let vault = open_vault(loaded)?;
-    let ends = loaded.cluster.members.iter().filter_map(|member| {
-        let (files, key) = vault.tls(&member.name)?;
-        Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key).ok()?.ends()
-    });
-    Ok(ends.min())
-}
-
-/// Reports all members as down without contacting them: while the practice network is gone, their
-/// addresses may route to other hosts.
-fn switched_off_status(loaded: &LoadedCluster) -> Status {
-    let member = |member: &Member| MemberStatus {
-        name: member.name.to_string(),
-        address: member.address,
-        response: Err(NoAnswer::new(NoAnswerKind::Other, "the machine is switched off")),
-        quota_bytes: None,
-        cause: None,
-        readings: Readings::default(),
-    };
-    Status { members: loaded.cluster.members.iter().map(member).collect() }
-}
-
-/// Queries the members. Returns their status, any caveats, and the operations that are unfinished.
-fn query_status(
-    global: &GlobalArgs,
-    loaded: &LoadedCluster,
-    is_for_metrics: bool,
-) -> Result<(Status, Vec<&'static str>, Vec<Diagnosis>)> {
-    let with_causes = !is_for_metrics && !global.quiet;
-    let (ssh, vault) = (plain_connector(global, loaded, false), open_vault(loaded)?);
-    let can_log_in = switched_off(loaded).is_empty();
-    let reader_with = |ssh: SshConnector| {
-        let (cluster, vault) = (Arc::clone(&loaded.cluster), Arc::clone(&vault));
-        Arc::new(StatusReader::new(
-            cluster,
-            vault,
-            network(loaded),
-            can_log_in.then(|| Arc::new(ssh) as _),
-        ))
-    };
-    // A cause is not worth a prompt, or the wait for a machine that is off.
-    let (diagnoser, reader) = (reader_with(ssh.non_interactive()), reader_with(ssh));
-    let mut status = reader.poll();
-    let is_refused = |member: &MemberStatus| member.fails_with(NoAnswerKind::NotListening);
-    diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_refused(member));
-    // The lock gets the ID of a restored cluster only once the restore is finished.
-    let lock = lock_file::open(loaded).ok().flatten().and_then(|lock| lock.read());
-    let known =
-        lock.map_or_else(|| Identity::predict(&loaded.cluster).cluster, |lock| lock.cluster);
-    let may_be_restored = |member: &MemberStatus| match &member.response {
-        Ok(report) => report.cluster != known && !is_for_metrics,
-        Err(_) => with_causes && is_refused(member),
-    };
-    let (name, is_healthy) = (&loaded.cluster.name, status.health() == Health::Healthy);
-    let restore = diagnoser.has_unfinished_restore(&status, DIAGNOSIS_WAIT, may_be_restored);
-    let restore = restore.then(|| unfinished_restore(name, is_healthy));
-    let versions = status.members.iter().filter_map(|m| Some(m.response.as_ref().ok()?.version));
-    let unfinished =
-        restore.into_iter().chain(unfinished_upgrade(name, loaded.etcd.version, versions));
-    let unfinished = unfinished.collect();
-    let tunneled = reader.is_tunneled().then_some(
-        "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \
-         `quorate check` tests that port between the nodes.",
-    );
-    let authentication = status.has_authentication().then_some(
-        "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.",
-    );
-    let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
-    let plain = loaded.cluster.members.iter().any(is_plain).then_some(
-        "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
-         authentication is on. `quorate enable-tls` shows the way to TLS.",
-    );
-    Ok((status, [tunneled, authentication, plain].into_iter().flatten().collect(), unfinished))
+    Ok(report.exit())
 }
 
 /// Formats one row per member: aligned columns, or the error if the member did not respond.

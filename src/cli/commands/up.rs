@@ -6,22 +6,20 @@ use clap::Args;
 use color_eyre::eyre::Result;
 
 use crate::{
+    app::{
+        Exit,
+        cluster_file::LoadedCluster,
+        launch::{configure, reviewed_plan},
+    },
     cli::{
         args::{GlobalArgs, Target},
-        exit::Exit,
-        interactive,
-        support::{
-            artifacts,
-            find::LoadedCluster,
-            launch::{load_cluster, plain_connector, run_config, run_plain_with},
-            machines::start_if_off,
-        },
+        machines::start_if_off,
+        plain_run::{load_cluster, plain_connector, run_plain_with},
     },
     cluster::{ClusterId, MemberName},
-    event::Intent,
     logic::steps::{Consents, Operation, Request, request::Defragment},
-    runtime::engine::{RunConfig, config::ReviewedPlan, connector::ssh::SshConnector},
-    ui::terminal,
+    runtime::engine::{RunConfig, connector::ssh::SshConnector},
+    ui::{interactive, terminal},
 };
 
 #[derive(Clone, Debug, Default, Args)]
@@ -104,11 +102,7 @@ pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, mut request: Request) -> Re
     consents.remove.clone_from(&args.remove);
     let loaded = load(global, &args.target, consents)?;
     let (loaded, mut config) = configure(loaded, request)?;
-    config.reviewed = args.plan.as_ref().map(|plan_id| {
-        let text = artifacts::read_saved_plan(&loaded, plan_id);
-        let file = loaded.file.with_file_name(artifacts::plan_file_name(plan_id));
-        Arc::new(ReviewedPlan { number: plan_id.clone(), text, file })
-    });
+    config.reviewed = args.plan.as_ref().map(|plan_id| Arc::new(reviewed_plan(&loaded, plan_id)));
     config.approved = global.yes;
     let connector = plain_connector(global, &loaded, args.accept_new_host_keys);
     launch(global, &loaded, config, args.accept_new_host_keys, connector)
@@ -125,19 +119,6 @@ pub(super) fn load(
         start_if_off(global, &loaded)?;
     }
     Ok(loaded)
-}
-
-/// Checks the names in the request, and leaves out the members that are gone.
-pub(super) fn configure(
-    mut loaded: LoadedCluster,
-    request: Request,
-) -> Result<(LoadedCluster, RunConfig)> {
-    loaded.leave_out(&request.consents.gone)?;
-    for node in request.consents.move_aside.iter().chain(request.operation.replaced()) {
-        loaded.member(node)?;
-    }
-    let config = RunConfig { request: Arc::new(request), ..run_config(&loaded, Intent::Up)? };
-    Ok((loaded, config))
 }
 
 /// Shows the run on the screen. One that is approved in advance prints lines, through `connector`.

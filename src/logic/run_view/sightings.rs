@@ -63,7 +63,7 @@ impl Sightings {
             RunEvent::Seen { what } => self.observe(ms, run, what),
             RunEvent::TaskStarted { node, task } => match (task.step, task.name.as_str()) {
                 (Step::Start, task_name::STARTED) => {
-                    self.set(ms, node.as_str(), MemberState::Starting)
+                    self.set(ms, node.as_str(), MemberState::Starting);
                 }
                 (Step::Configure, task_name::REPLACE_DATA) => {
                     self.set(ms, node.as_str(), MemberState::Down);

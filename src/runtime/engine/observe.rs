@@ -162,7 +162,7 @@ pub fn survey_all(
             }
             Ok(Err(finding)) => findings.push(*finding),
             Err(_) => {
-                findings.push(survey_failed(&member.name, "internal error; please report it"))
+                findings.push(survey_failed(&member.name, "internal error; please report it"));
             }
         }
     }

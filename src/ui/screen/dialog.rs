@@ -13,6 +13,7 @@ use super::{
     input::{key_hints::KeyHint, keymap::Command},
 };
 use crate::{
+    app::confirmation,
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
     logic::training::exercise::Exercise,
@@ -428,7 +429,7 @@ fn confirm_name(
     if kind == DialogKind::Student {
         return set_student(model, input);
     }
-    if input.0.value().trim() != name {
+    if !confirmation::is_match(input.0.value(), &name) {
         model.notice = Some(format!("That is not {name}. Type it again, or press Esc to cancel."));
         model.dialogs.push_front(Dialog::Input { kind, name, input });
         return Vec::new();

@@ -1,10 +1,7 @@
-//! The changes that edit local files before their plan, and the jobs that the front end runs for
-//! them.
+//! The changes that edit local files before their plan.
 
 use crate::{
-    cluster::MemberName,
     event::observation::KnownMember,
-    logic::spec::Spec,
     ui::screen::{Context, widgets::member_table},
 };
 
@@ -43,37 +40,6 @@ impl EditKind {
             Self::Renew => "from the same CA, without a restart",
         }
     }
-}
-
-/// The cluster file, with the edits that are not written yet.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClusterFile {
-    pub text: String,
-    pub spec: Spec,
-}
-
-/// The front end writes a job's changes only when the user starts or saves the plan that follows.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum EditJob {
-    Read,
-    /// Replace the file's text, but only if it still equals `before`.
-    Write {
-        before: String,
-        after: String,
-        /// Gets a certificate, if it has none that is usable.
-        new_member: Option<MemberName>,
-    },
-    Renew {
-        days: u32,
-    },
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum EditReport {
-    Read(Box<ClusterFile>),
-    Done,
-    /// The reason, as a sentence. No file has changed.
-    Failed(String),
 }
 
 /// The members that the cluster lists, but that were not in the file of this run.

@@ -1,8 +1,7 @@
 //! The jobs that the front end runs to import a cluster, and their results.
 
-use std::path::PathBuf;
-
 use super::{Context, Effect, Exit, MenuItem, PageId};
+use crate::app::importing::{FoundCluster, SavedCluster};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ImportJob {
@@ -23,30 +22,8 @@ pub enum ImportReport {
     Failed(String),
 }
 
-/// All texts but the file are sentences.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FoundCluster {
-    pub headline: String,
-    pub notes: Vec<String>,
-    /// The content of `cluster.toml`.
-    pub file: String,
-    /// Which keys would be copied, and why. `None` if the cluster has none.
-    pub key_question: Option<String>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SavedCluster {
-    pub file: PathBuf,
-    /// What quorate can and cannot do with the cluster, in sentences.
-    pub verdict: String,
-    /// Whether the members answer with the saved files, which the cluster page needs.
-    pub can_open: bool,
-}
-
-impl SavedCluster {
-    /// Closes the screen, so that the caller checks the cluster. From there, Esc leads to Welcome.
-    pub(crate) fn open(&self, cx: &mut Context) -> Vec<Effect> {
-        (cx.menu_choice, cx.page) = (Some(MenuItem::Imported(self.file.clone())), PageId::Welcome);
-        vec![Effect::Exit(Exit::MenuChoice)]
-    }
+/// Closes the screen, so that the caller checks the cluster. From there, Esc leads to Welcome.
+pub(crate) fn open_cluster(cx: &mut Context, saved: &SavedCluster) -> Vec<Effect> {
+    (cx.menu_choice, cx.page) = (Some(MenuItem::Imported(saved.file.clone())), PageId::Welcome);
+    vec![Effect::Exit(Exit::MenuChoice)]
 }

@@ -3,22 +3,22 @@
 use std::path::PathBuf;
 
 use super::{
-    answers::{
-        certificates::{FolderContents, FolderRequest},
-        etcd::{Answers, SaveError},
-        nodes::{LoginResult, SshRoute},
-    },
+    answers::nodes::{LoginResult, SshRoute},
     backups::{BackupJob, BackupReport},
-    edits::{EditJob, EditReport},
     importing::{ImportJob, ImportReport},
-    input::form::Completion,
     live::{
         exercise::{ExerciseJob, ExerciseReport},
         outlook::Outlook,
     },
-    pages::welcome::ClusterSummary,
 };
 use crate::{
+    app::{
+        certificates::sorting::{FolderContents, FolderRequest},
+        edits::{EditJob, EditReport},
+        known_clusters::ClusterSummary,
+        new_cluster::{Answers, SaveError},
+        user_files::completion::Completion,
+    },
     cluster::{Address, Cluster, MemberName},
     logic::{
         connect::{Client, Connection, outcome::Outcome},

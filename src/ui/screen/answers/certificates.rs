@@ -5,11 +5,12 @@ use std::{collections::BTreeMap, path::PathBuf};
 
 use super::nodes::{self, LoginResult};
 use crate::{
-    cluster::{MemberName, TlsPaths},
-    pki::{
-        Check, Need, Requirement, Verdict,
-        sort::{Column, Counts},
+    app::{
+        certificates::sorting::{FolderContents, FolderRequest},
+        new_cluster::Source,
     },
+    cluster::{MemberName, TlsPaths},
+    pki::{Check, Need, Requirement, Verdict, sort::Column},
     ui::screen::{
         Context, Effect, Job,
         input::form::{Field, Form},
@@ -28,32 +29,6 @@ pub const CHECKS: [Check; 8] = [
     Check::Strength,
 ];
 
-/// A request to read a folder.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FolderRequest {
-    /// The path as typed.
-    pub folder: String,
-    /// The cluster file's folder, which also has the signing requests and their keys.
-    pub cluster_dir: String,
-    /// What each member needs, and how many seconds its clock is ahead.
-    pub needs: Vec<(Need, i64)>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FolderContents {
-    pub counts: Counts,
-    /// One column per member.
-    pub columns: Vec<Column>,
-    /// Keys found where quorate created the signing requests.
-    pub csr_keys: Vec<PathBuf>,
-    /// Files that are unusable or need attention, each with the reason as a clause.
-    pub problems: Vec<(String, String)>,
-    /// The files' current paths, if the cluster can use them as they are.
-    pub in_place: Option<TlsPaths>,
-    /// The files' paths relative to the cluster file, once they are saved next to it.
-    pub saved_paths: TlsPaths,
-}
-
 /// The progress of reading the folder.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Folder {
@@ -64,17 +39,6 @@ pub enum Folder {
     Read(Box<FolderRequest>, Box<FolderContents>),
     /// Reading failed; the text says why.
     Failed(Box<FolderRequest>, String),
-}
-
-/// Where the cluster's certificates come from.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Source {
-    /// quorate creates a CA and one certificate for all members.
-    Generated,
-    /// The files are used where they are.
-    InPlace(TlsPaths),
-    /// The files are saved next to the cluster file, in the format etcd reads.
-    Imported(TlsPaths),
 }
 
 /// The choices below the table.
@@ -186,16 +150,6 @@ pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
     let worst =
         worst.rev().max_by_key(|(_, row)| row.verdict).filter(|(_, r)| r.verdict != Verdict::Ok);
     empty.map(|column| (column, None)).or(worst.map(|(column, row)| (column, Some(row))))
-}
-
-/// The cell's result, as a clause that names its member.
-#[must_use]
-pub fn describe_cell(column: &Column, cell: &Requirement) -> String {
-    if cell.says.starts_with(column.member.as_str()) {
-        cell.says.clone()
-    } else {
-        format!("{}: {}", column.member, cell.says)
-    }
 }
 
 /// Where the cluster's certificates come from.

@@ -11,11 +11,9 @@ pub use self::{
     machines::{Machine, SurveyState, SurveySummary, machines, notes},
     version::VersionChoice,
 };
-use super::{
-    certificates::{self, Source},
-    nodes,
-};
+use super::{certificates, nodes};
 use crate::{
+    app::new_cluster::{Answers, SaveError, Source},
     cluster::{
         self, Cluster, Identity, Login, Member,
         backup::{BackupPolicy, check_schedule},
@@ -123,27 +121,6 @@ impl State {
 
 pub(crate) fn proposed_token(name: &str, year: Option<i16>) -> String {
     year.map_or_else(|| name.to_owned(), |year| format!("{name}-{year}"))
-}
-
-/// The complete answers, ready to be saved.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answers {
-    /// Certificates that will be saved next to the cluster file have bare file names as paths.
-    pub cluster: Cluster,
-    /// The etcd version and its source; a source folder is as typed.
-    pub etcd: cluster::Etcd,
-    pub used_for: Option<Application>,
-    /// The folder for the cluster file, as typed.
-    pub folder: String,
-    pub source: Source,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum SaveError {
-    /// A different cluster file exists at this path.
-    Exists { file: String },
-    /// Any other failure, with a message for the user.
-    Other(String),
 }
 
 /// The cluster that the answers describe.

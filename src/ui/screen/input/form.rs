@@ -24,15 +24,6 @@ pub struct Field {
     pub path: bool,
 }
 
-/// The result of tab-completing a path.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Completion {
-    /// The longest continuation that all matching folders share.
-    pub suffix: String,
-    /// A message for the status line, unless exactly one folder matches.
-    pub message: Option<String>,
-}
-
 impl Field {
     #[must_use]
     pub fn new(label: &'static str, text: &str) -> Self {

@@ -10,10 +10,11 @@ use tui_input::InputRequest;
 
 use self::proposal::Proposal;
 use crate::{
+    app::edits::{ClusterFile, EditJob, EditReport},
     logic::steps::Request,
     ui::screen::{
         Context, Destination, Effect, Exit, Job, Page, PageId,
-        edits::{ClusterFile, EditJob, EditKind, EditReport},
+        edits::EditKind,
         input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },

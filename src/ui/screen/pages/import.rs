@@ -4,10 +4,11 @@ use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use crate::{
+    app::importing::{FoundCluster, SavedCluster},
     logic::training::lesson::Block,
     ui::screen::{
         Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
-        importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
+        importing::{self, ImportJob, ImportReport},
         input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
         widgets::{
             buttons::choice,
@@ -243,7 +244,7 @@ impl Page for Import {
                 return self.start(ImportJob::Save { copy_keys });
             }
             (Stage::Found { copy_keys, .. }, _) => *copy_keys = command == Command::Down,
-            (Stage::Saved { cluster: saved, .. }, _) => return saved.open(cx),
+            (Stage::Saved { cluster: saved, .. }, _) => return importing::open_cluster(cx, saved),
         }
         Vec::new()
     }

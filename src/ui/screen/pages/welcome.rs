@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use ratatui::buffer::Buffer;
 
 use crate::{
-    cluster::ClusterName,
+    app::known_clusters::ClusterSummary,
     pki::Verdict,
     runtime::practice::{self, Check},
     ui::screen::{
@@ -35,29 +35,6 @@ pub struct Welcome {
     pub touched: bool,
     /// The command line has set the practice cluster's token, so no name is asked for.
     pub has_token: bool,
-}
-
-/// The summary of a cluster whose practice machines are all off.
-pub const SWITCHED_OFF: &str = "switched off";
-
-/// A cluster known from an earlier run.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClusterSummary {
-    pub name: ClusterName,
-    /// Runs on practice machines.
-    pub practice: bool,
-    /// The severity of the cluster's problems.
-    pub verdict: Verdict,
-    /// A short description of the cluster's state.
-    pub summary: String,
-    /// When the state was observed, formatted for display.
-    pub time_label: String,
-    /// When the state was observed, in RFC 3339 for sorting.
-    pub timestamp: String,
-    /// Path of the cluster file.
-    pub file: String,
-    /// The setup is not finished; opening the cluster continues it.
-    pub unfinished: bool,
 }
 
 impl Welcome {
@@ -224,7 +201,7 @@ impl Page for Welcome {
             }
             Some(MenuItem::ResumeDraft) => "Continues with all your answers.".to_owned(),
             Some(MenuItem::KnownCluster(name, _))
-                if self.known.iter().any(|k| k.name == name && k.summary == SWITCHED_OFF) =>
+                if self.known.iter().any(|k| k.name == name && k.is_switched_off) =>
             {
                 "Starts the machines, then checks every node and member.".to_owned()
             }

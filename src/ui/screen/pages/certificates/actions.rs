@@ -5,9 +5,7 @@ use crate::{
     ui::screen::{
         Context, Destination, Effect, Job,
         answers::{
-            certificates::{
-                Choice, Focus, describe_cell, focus_order, folder_contents, read, source,
-            },
+            certificates::{Choice, Focus, focus_order, folder_contents, read, source},
             etcd,
         },
     },
@@ -60,7 +58,7 @@ fn request(cx: &mut Context) -> Vec<Effect> {
     let members: Vec<_> = lacking.iter().map(|column| column.member.clone()).collect();
     let problems = lacking.iter().flat_map(|column| {
         let failures = column.rows.iter().filter(|row| row.verdict == Verdict::Wrong);
-        failures.map(|row| describe_cell(column, row))
+        failures.map(|row| row.says.clone())
     });
     let problems = problems.collect();
     match etcd::cluster(cx) {

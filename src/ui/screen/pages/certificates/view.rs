@@ -3,12 +3,13 @@
 use ratatui::text::{Line, Span};
 
 use crate::{
+    app::certificates::sorting::FolderContents,
     pki::{Verdict, sort::Column},
     ui::screen::{
         Context,
         answers::certificates::{
-            CHECKS, Choice, Focus, Folder, FolderContents, count_problems, current_focus,
-            describe_cell, explained_cell, focus_order, folder_contents,
+            CHECKS, Choice, Focus, Folder, count_problems, current_focus, explained_cell,
+            focus_order, folder_contents,
         },
         widgets::{
             buttons::buttons, field, header::cells, panel::Panel, row_writer::RowWriter, text,
@@ -223,9 +224,9 @@ fn draw_explanation(cx: &Context, contents: &FolderContents, writer: &mut RowWri
             "No certificate in this folder is for {}: none has its name or address.",
             column.member
         )),
-        Some((column, Some(cell))) if cell.verdict != Verdict::Ok => {
+        Some((_, Some(cell))) if cell.verdict != Verdict::Ok => {
             let remedy = cell.remedy.as_deref().map(|text| format!(" It needs {text}."));
-            lines.push(format!("{}.{}", describe_cell(column, cell), remedy.unwrap_or_default()));
+            lines.push(format!("{}.{}", cell.says, remedy.unwrap_or_default()));
         }
         Some(_) | None => {}
     }

@@ -5,6 +5,7 @@ use std::path::Path;
 use jiff::SignedDuration;
 
 use crate::{
+    app::edits::{ClusterFile, EditJob},
     base::units::TimeStyle,
     cluster::{
         EtcdVersion, MemberName, etcd,
@@ -15,7 +16,7 @@ use crate::{
     logic::{spec::Spec, steps::Request},
     ui::screen::{
         Context,
-        edits::{ClusterFile, EditJob, EditKind, selector, unlisted_members},
+        edits::{EditKind, selector, unlisted_members},
         input::questions::Questions,
     },
 };

@@ -4,16 +4,18 @@ use ratatui::text::{Line, Span};
 use similar::{ChangeTag, TextDiff};
 
 use super::{Edit, proposal};
-use crate::ui::screen::{
-    Context,
-    edits::EditJob,
-    widgets::{
-        cluster_overview,
-        panel::{FRAME_COLUMNS, Panel},
-        questions,
-        row_writer::RowWriter,
-        text,
-        theme::Theme,
+use crate::{
+    app::edits::EditJob,
+    ui::screen::{
+        Context,
+        widgets::{
+            cluster_overview,
+            panel::{FRAME_COLUMNS, Panel},
+            questions,
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
     },
 };
 

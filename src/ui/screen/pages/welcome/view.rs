@@ -8,12 +8,13 @@ use ratatui::{
 };
 
 use crate::{
+    app::known_clusters::ClusterSummary,
     pki::Verdict,
     runtime::practice::{self, Check},
     ui::screen::{
         Context, MenuItem,
         navigation::wizard,
-        pages::welcome::{ClusterSummary, Welcome},
+        pages::welcome::Welcome,
         widgets::{
             header::cells,
             layout::split_left,

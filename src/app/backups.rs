@@ -1,0 +1,99 @@
+//! Saves, finds, rehearses and opens a cluster's backups.
+
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use super::{Exit, Result, cluster_file::LoadedCluster, lock_file, user_files::parse_path};
+use crate::{
+    cluster::ClusterName,
+    logic::steps::backup::{
+        snapshot::Snapshot,
+        status::{BackupEntry, BackupStatus},
+    },
+    runtime::{
+        backup::{self, Backup, BackupError, Nodes, Progress},
+        engine::connector::ssh::SshConnector,
+    },
+};
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum BackupRequestError {
+    #[error("failed to back up {cluster}: {error}")]
+    Save { cluster: ClusterName, error: BackupError },
+    #[error("failed to copy {file}: {error}")]
+    Copy { file: String, error: BackupError },
+    #[error(transparent)]
+    Open(BackupError),
+}
+
+impl BackupRequestError {
+    pub(super) fn exit(&self) -> Exit {
+        match self {
+            Self::Save {
+                error: BackupError::Denied(_) | BackupError::Login(_) | BackupError::NoSpace { .. },
+                ..
+            }
+            | Self::Copy { .. }
+            | Self::Open(_) => Exit::Refused,
+            Self::Save { .. } => Exit::Incomplete,
+        }
+    }
+}
+
+pub(crate) fn nodes(loaded: &LoadedCluster, connector: Arc<SshConnector>) -> Result<Nodes> {
+    let locked = lock_file::open(loaded)?.and_then(|lock| Some(lock.read()?.cluster));
+    let nodes = listing_nodes(loaded, &connector);
+    Ok(Nodes { locked, connector, ..nodes })
+}
+
+/// Access for listing files, which needs no `cluster.lock` and never prompts.
+pub(crate) fn listing_nodes(loaded: &LoadedCluster, connector: &SshConnector) -> Nodes {
+    let (cluster, etcd) = (Arc::clone(&loaded.cluster), Arc::clone(&loaded.etcd));
+    Nodes { cluster, etcd, locked: None, connector: Arc::new(connector.non_interactive()) }
+}
+
+/// Finds the backups in the default folder, and the scheduled ones.
+pub(crate) fn status(loaded: &LoadedCluster, connector: &SshConnector) -> BackupStatus {
+    backup::status(&listing_nodes(loaded, connector), &backup::default_dir(&loaded.file))
+}
+
+pub(crate) fn save(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup> {
+    let failed = |error| BackupRequestError::Save { cluster: nodes.cluster.name.clone(), error };
+    Ok(backup::take(nodes, dir, progress).map_err(failed)?)
+}
+
+/// Verifies the snapshot that `argument` names: a local path, or `NODE:/PATH`, which is copied to
+/// this computer first.
+pub(crate) fn open_argument(
+    loaded: &LoadedCluster,
+    nodes: &Nodes,
+    argument: &str,
+    progress: Progress<'_>,
+) -> Result<Snapshot> {
+    let mut path = parse_path(argument);
+    let remote =
+        argument.split_once(':').filter(|(_, remote)| remote.starts_with('/') && !path.exists());
+    if let Some((Ok(node), remote)) = remote.map(|(node, remote)| (node.parse(), remote)) {
+        let (member, dir) = (loaded.member(&node)?, backup::default_dir(&loaded.file));
+        let failed = |error| BackupRequestError::Copy { file: argument.to_owned(), error };
+        path = backup::fetch(nodes, member, remote, &dir, progress).map_err(failed)?.path;
+    }
+    Ok(backup::open(&path).map_err(BackupRequestError::Open)?)
+}
+
+/// Verifies a backup from a listing. One on a node is copied to this computer first.
+pub(crate) fn open_entry(
+    loaded: &LoadedCluster,
+    nodes: &Nodes,
+    entry: &BackupEntry,
+    progress: Progress<'_>,
+) -> Result<Snapshot> {
+    let dir = backup::default_dir(&loaded.file);
+    let path = match &entry.node {
+        Some(node) => backup::fetch(nodes, loaded.member(node)?, &entry.path, &dir, progress)?.path,
+        None => PathBuf::from(&entry.path),
+    };
+    Ok(backup::open(&path)?)
+}

@@ -1,0 +1,165 @@
+//! Issues, renews, inspects and requests a cluster's certificates on this computer.
+
+pub mod client_expiry;
+pub mod folder_scan;
+pub mod renewal;
+pub mod sorting;
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use jiff::Timestamp;
+
+use self::{
+    folder_scan::{UnreadableFolder, next_request_dir},
+    renewal::{DAY_SECS, RenewalError},
+};
+use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster};
+use crate::{
+    cluster::{Member, TlsPaths},
+    pki::{
+        Authority, BadAuthority, BadFiles, Check, Need, Requirement, Set, Verdict, WriteError,
+        extra_names, files, gitignore, inspect_files,
+        missing::{Issued, OldCertificates, Wanted},
+        request::request_with_names,
+    },
+};
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CertificateError {
+    #[error("failed to issue the certificates: {0}{advice}", advice = if matches!(.0, BadAuthority::NoKey { .. }) { "; to ask its CA team: quorate certs request" } else { "" })]
+    Issue(BadAuthority),
+    #[error("failed to renew the certificates: {0}; nothing was changed")]
+    Renew(RenewalError),
+    #[error("failed to read the certificates: {0}")]
+    Read(BadFiles),
+    #[error(transparent)]
+    Write(WriteError),
+    #[error(transparent)]
+    Folder(#[from] UnreadableFolder),
+    #[error("there are already a hundred folders with requests; delete old ones")]
+    TooManyRequests,
+}
+
+impl CertificateError {
+    pub(super) fn exit(&self) -> Exit {
+        match self {
+            Self::Issue(_) | Self::Renew(_) | Self::Write(_) => Exit::Refused,
+            Self::Read(_) | Self::Folder(_) | Self::TooManyRequests => Exit::Usage,
+        }
+    }
+}
+
+pub(crate) struct IssuedFiles {
+    pub written: Vec<PathBuf>,
+    /// The file names of the new CA keys, which the user has to keep safe.
+    pub ca_keys: Vec<String>,
+    /// The clients have a CA that the cluster file does not name yet.
+    pub has_new_client_ca: bool,
+}
+
+/// Creates the certificates that are missing in `into`, and a CA if there is none.
+pub(crate) fn issue(
+    loaded: &LoadedCluster,
+    into: &Path,
+    days: u32,
+    new_ca: bool,
+) -> Result<IssuedFiles> {
+    fs::create_dir_all(into).failed_to(format!("create {}", into.display()))?;
+    let folder = fs::canonicalize(into).unwrap_or_else(|_| into.to_owned());
+    let now = jiff::Timestamp::now().as_second();
+    let ca = &loaded.cluster.tls.ca;
+    // A company CA also signs unrelated certificates, so give clients a dedicated CA.
+    let is_company_ca = loaded.etcd.client_ca.is_none()
+        && !new_ca
+        && matches!(Authority::read(ca, now), Err(BadAuthority::NoKey { .. }));
+    let new_client_ca = is_company_ca.then(|| ca.with_file_name("client-ca.pem"));
+    let client_ca = new_client_ca.as_deref().or(loaded.etcd.client_ca.as_deref());
+    let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
+    let issued = wanted.reissue(&OldCertificates::default(), &loaded.extra_names, now, days);
+    let Issued { set, ca_keys } = issued.map_err(CertificateError::Issue)?;
+    for name in set.names() {
+        let parent = into.join(name);
+        let parent = parent.parent().unwrap_or(into);
+        fs::create_dir_all(parent).failed_to(format!("create {}", parent.display()))?;
+    }
+    let written = set.write_set(into).failed_to("write the certificates")?;
+    gitignore::name_keys(into, set.keys()).failed_to("write .gitignore")?;
+    Ok(IssuedFiles { written, ca_keys, has_new_client_ca: is_company_ca })
+}
+
+/// Replaces the certificates of all members and clients, and returns the new files.
+pub(crate) fn renew(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
+    let renewed = renewal::issue_all(loaded, days).and_then(|renewal| renewal.write());
+    Ok(renewed.map_err(CertificateError::Renew)?.written)
+}
+
+/// Checks a member's files against etcd's requirements, and the cluster file's extra names.
+pub(crate) fn inspect(loaded: &LoadedCluster, member: &Member) -> Result<Vec<Requirement>> {
+    let (tls, now) = (&loaded.cluster.tls, Timestamp::now().as_second());
+    let mut checks = inspect_files(tls, member, now).map_err(CertificateError::Read)?;
+    let certificate = files::read(&tls.cert_of(&member.name))?;
+    extra_names::require(&mut checks, &certificate, &loaded.extra_names);
+    Ok(checks)
+}
+
+/// Whether a member could start with the files on this computer.
+pub(crate) fn are_usable(tls: &TlsPaths, member: &Member) -> bool {
+    let checks = inspect_files(tls, member, Timestamp::now().as_second());
+    checks.is_ok_and(|checks| checks.iter().all(|check| check.verdict != Verdict::Wrong))
+}
+
+/// Returns a warning if the local certificates expire soon or are not currently valid.
+pub(crate) fn expiry_warning(loaded: &LoadedCluster, now: Timestamp) -> Option<(Verdict, String)> {
+    let (member, now) = (loaded.cluster.members.first()?, now.as_second());
+    let bundle = files::read_bundle(&loaded.cluster.tls, member).ok()?;
+    let rows = bundle.inspect(&Need::member(member.name.clone(), member.address.ip()), now);
+    let dates = rows.into_iter().find(|row| row.check == Check::Dates)?;
+    let message = match (dates.verdict, (bundle.ends()? - now) / DAY_SECS) {
+        (Verdict::Ok, _) => return None,
+        (Verdict::Look, 1) => "certificates expire in 1 day".to_owned(),
+        (Verdict::Look, days) => format!("certificates expire in {days} days"),
+        (Verdict::Wrong, _) => format!("certificates are not valid ({})", dates.brief),
+    };
+    Some((dates.verdict, message))
+}
+
+/// Writes keys, signing requests and a letter to the CA team, and returns their paths.
+pub(crate) fn request(loaded: &LoadedCluster, into: Option<&Path>) -> Result<Vec<PathBuf>> {
+    let into = into.map_or_else(|| next_request_dir(loaded.dir()), |into| Ok(into.to_owned()))?;
+    let members: Vec<_> = loaded.cluster.members.iter().collect();
+    let set = request_with_names(loaded.cluster.name.as_str(), &members, &loaded.extra_names, &[]);
+    write_set(&set.failed_to("create the requests")?, &into)
+}
+
+/// Writes new files into a folder, and keeps their keys out of git.
+pub(crate) fn write_set(set: &Set, into: &Path) -> Result<Vec<PathBuf>> {
+    fs::create_dir_all(into).failed_to(format!("create {}", into.display()))?;
+    let written = set.write_set(into).map_err(CertificateError::Write)?;
+    gitignore::name_keys(into, set.keys()).failed_to("write .gitignore")?;
+    Ok(written)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::app::cluster_file;
+
+    #[test]
+    fn the_warning_counts_the_days_until_the_certificates_expire() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = include_str!("../../assets/cluster.toml");
+        let loaded = cluster_file::parse(&dir.path().join("cluster.toml"), text).unwrap();
+        issue(&loaded, dir.path(), 40, false).unwrap();
+        let after = |hours| {
+            let now = Timestamp::now() + jiff::SignedDuration::from_hours(hours);
+            expiry_warning(&loaded, now).map(|(_, message)| message)
+        };
+        assert_eq!(after(0), None);
+        assert_eq!(after(27 * 24 + 12).unwrap(), "certificates expire in 12 days");
+        assert_eq!(after(38 * 24 + 12).unwrap(), "certificates expire in 1 day");
+        assert_eq!(after(41 * 24).unwrap(), "certificates are not valid (expired)");
+    }
+}

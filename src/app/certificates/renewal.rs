@@ -1,0 +1,152 @@
+//! Reissues certificates under their file names, and moves the old files aside.
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use crate::{
+    app::{artifacts::move_aside, cluster_file::LoadedCluster},
+    cluster::MemberName,
+    pki::{
+        Authority, BadAuthority, Bundle, Set, WriteError,
+        client::Client,
+        extra_names, gitignore,
+        missing::{OldCertificates, Wanted},
+    },
+    runtime::engine::Vault,
+};
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RenewalError {
+    #[error(transparent)]
+    Authority(#[from] BadAuthority),
+    #[error("they are not in the folder of their CA")]
+    OtherFolder,
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    #[error(transparent)]
+    Write(#[from] WriteError),
+}
+
+type Result<T, E = RenewalError> = std::result::Result<T, E>;
+
+pub(crate) const DEFAULT_DAYS: u32 = 365;
+pub(super) const DAY_SECS: i64 = 24 * 60 * 60;
+
+/// New certificates and keys, so far only in memory.
+pub(crate) struct Renewal {
+    folder: PathBuf,
+    set: Set,
+}
+
+/// The files that a renewal has changed.
+#[derive(Default)]
+pub(crate) struct RenewedFiles {
+    pub written: Vec<PathBuf>,
+    /// The dated name of each old file, and its former name.
+    renamed: Vec<(PathBuf, PathBuf)>,
+}
+
+impl Renewal {
+    /// The files of `set` that `folder` lacks, or has with other content.
+    pub(crate) fn of(folder: &Path, set: Set) -> Self {
+        Self { folder: folder.to_owned(), set: set.missing_in(folder) }
+    }
+
+    /// The new content of the file at `path`.
+    pub(crate) fn content(&self, path: &Path) -> Option<&[u8]> {
+        self.set.content_at(&self.folder, path)
+    }
+
+    /// Moves the old files aside, and writes the new ones. On failure, the old ones are back.
+    pub(crate) fn write(&self) -> Result<RenewedFiles> {
+        let mut files = RenewedFiles::default();
+        if let Err(error) = self.replace(&mut files) {
+            files.roll_back();
+            return Err(error);
+        }
+        Ok(files)
+    }
+
+    fn replace(&self, files: &mut RenewedFiles) -> Result<()> {
+        let Self { folder, set } = self;
+        // Keep the old keys out of git too.
+        let old_keys = set.keys().filter(|name| folder.join(name).exists());
+        let old_keys: Vec<_> = old_keys.map(|name| format!("{name}.*")).collect();
+        gitignore::name_keys(folder, old_keys.iter().map(String::as_str).chain(set.keys()))?;
+        for path in set.names().map(|name| folder.join(name)) {
+            fs::create_dir_all(path.parent().unwrap_or(folder))?;
+            if path.exists() {
+                files.renamed.push((move_aside(&path)?, path));
+            }
+        }
+        files.written = set.write_set(folder)?;
+        Ok(())
+    }
+}
+
+impl RenewedFiles {
+    /// The dated names of the old files.
+    pub(crate) fn moved_aside(&self) -> Vec<PathBuf> {
+        self.renamed.iter().map(|(dated, _)| dated.clone()).collect()
+    }
+
+    /// Deletes the new files, which must not be in use yet, and restores the old ones.
+    pub(crate) fn roll_back(&self) {
+        let removed = self.written.iter().map(fs::remove_file);
+        let restored = self.renamed.iter().map(|(dated, path)| fs::rename(dated, path));
+        for error in removed.chain(restored).filter_map(Result::err) {
+            tracing::warn!(%error, "failed to restore a certificate");
+        }
+    }
+}
+
+/// Issues new certificates for all members and clients.
+pub(crate) fn issue_all(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
+    reissue(loaded, days, |_| true)
+}
+
+/// Issues a member's own certificate, or a new one for all that share it.
+pub(crate) fn issue_for(loaded: &LoadedCluster, member: &MemberName) -> Result<Renewal> {
+    let certificate = loaded.cluster.tls.cert_of(member);
+    reissue(loaded, DEFAULT_DAYS, |path| path == certificate)
+}
+
+/// Reissues the members' certificates that lack one of the cluster file's extra names. `None` if
+/// none does, or if they cannot be issued on this computer; preflight then reports the names.
+pub(crate) fn add_extra_names(loaded: &LoadedCluster, vault: &Vault) -> Option<Renewal> {
+    let now = jiff::Timestamp::now().as_second();
+    let (mut lacking, mut days) = (Vec::new(), DEFAULT_DAYS);
+    for member in &loaded.cluster.members {
+        let (files, key) = vault.tls(&member.name)?;
+        if !extra_names::missing_in(files.cert.as_bytes(), &loaded.extra_names).is_empty() {
+            lacking.push(loaded.cluster.tls.cert_of(&member.name));
+            // A new name must not shorten a certificate's life.
+            let end = Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key).ok()?.ends()?;
+            days = days.max(u32::try_from((end - now) / DAY_SECS + 1).unwrap_or(0));
+        }
+    }
+    if lacking.is_empty() {
+        return None;
+    }
+    reissue(loaded, days, |path| lacking.iter().any(|own| own == path)).ok()
+}
+
+fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) -> Result<Renewal> {
+    let (ca, client_ca) = (&loaded.cluster.tls.ca, loaded.etcd.client_ca.as_deref());
+    let folder = ca.parent().unwrap_or(Path::new("."));
+    let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
+    let now = jiff::Timestamp::now().as_second();
+    let [operator, _] = Client::Operator.pair(&loaded.cluster);
+    // A renewal must never create a CA in place of one that is missing.
+    for ca in [Some(ca.as_path()), client_ca.filter(|_| replaces(&operator))].into_iter().flatten()
+    {
+        Authority::read(ca, now)?;
+    }
+    let [mut certificates, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
+    certificates.retain(|path| replaces(path));
+    let set =
+        wanted.reissue(&OldCertificates::read(&certificates), &loaded.extra_names, now, days)?.set;
+    Ok(Renewal { folder: folder.to_owned(), set })
+}

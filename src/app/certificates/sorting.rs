@@ -1,0 +1,130 @@
+//! Sorts a folder of certificates and keys, and assigns them to the members.
+
+use std::path::{Path, PathBuf};
+
+use super::folder_scan::{FolderScan, collapse_repeats, read_request_keys};
+use crate::{
+    cluster::{MemberName, Secret, TlsPaths},
+    pki::{
+        Bundle, Need,
+        sort::{Column, Counts, File, Serves, Sorted},
+    },
+    runtime::ssh::prompt::{Prompt, Prompter, Reply},
+};
+
+/// After this many wrong passphrases, a file is skipped.
+const MAX_PASSPHRASE_ATTEMPTS: usize = 3;
+
+/// A request to read a folder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FolderRequest {
+    /// The path as typed.
+    pub folder: String,
+    /// The cluster file's folder, which also has the signing requests and their keys.
+    pub cluster_dir: String,
+    /// What each member needs, and how many seconds its clock is ahead.
+    pub needs: Vec<(Need, i64)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FolderContents {
+    pub counts: Counts,
+    /// One column per member. Each result begins with the member's name.
+    pub columns: Vec<Column>,
+    /// Keys found where quorate created the signing requests.
+    pub csr_keys: Vec<PathBuf>,
+    /// Files that are unusable or need attention, each with the reason as a clause.
+    pub problems: Vec<(String, String)>,
+    /// The files' current paths, if the cluster can use them as they are.
+    pub in_place: Option<TlsPaths>,
+    /// The files' paths relative to the cluster file, once they are saved next to it.
+    pub saved_paths: TlsPaths,
+}
+
+impl FolderContents {
+    /// Judges the files of `folder` for the members in `request`, each by its own clock.
+    #[must_use]
+    pub fn new(
+        request: &FolderRequest,
+        sorted: &Sorted,
+        assignment: &Serves,
+        folder: &Path,
+        now_unix: i64,
+    ) -> Self {
+        let clock_offset = |member: &MemberName| {
+            let entry = request.needs.iter().find(|(need, _)| need.name == *member);
+            entry.map_or(0, |(_, clock_offset)| *clock_offset)
+        };
+        let inspect = |bundle: &Bundle, need: &Need| {
+            bundle.inspect_by_name(need, now_unix + clock_offset(&need.name))
+        };
+        Self {
+            counts: sorted.counts(),
+            columns: sorted.judge_with(assignment, inspect),
+            csr_keys: Vec::new(),
+            problems: sorted.troubles.clone(),
+            in_place: sorted.in_place(assignment, folder),
+            saved_paths: assignment.paths(),
+        }
+    }
+}
+
+pub(crate) struct SortedFolder {
+    pub sorted: Sorted,
+    pub assignment: Serves,
+    /// The paths of the keys that were found beside their signing requests.
+    pub request_keys: Vec<String>,
+    /// Each unusable file, and the reason.
+    pub problems: Vec<(String, String)>,
+}
+
+/// Finds each member's certificate and key among the scanned files. The key of a certificate that
+/// was issued from a signing request is in a requests folder in `cluster_dir`.
+pub(crate) fn sort_folder(
+    scan: FolderScan,
+    cluster_dir: &Path,
+    needs: &[Need],
+    prompter: &dyn Prompter,
+    passphrases: &mut Vec<Secret>,
+) -> SortedFolder {
+    let mut sorted = unlock_and_sort(&scan.files, &scan.folder, prompter, passphrases);
+    let request_keys = sorted.take_keys(&read_request_keys(cluster_dir));
+    let (assignment, problems) = (sorted.serve(needs), collect_problems(&sorted, scan.skipped));
+    SortedFolder { sorted, assignment, request_keys, problems }
+}
+
+/// Returns all problems as (file, message) pairs, with repeated messages collapsed.
+fn collect_problems(sorted: &Sorted, skipped: Vec<(String, String)>) -> Vec<(String, String)> {
+    let mut problems = sorted.troubles.clone();
+    let reason = "was skipped: it needs a passphrase";
+    problems.extend(sorted.locked.iter().map(|file| (file.clone(), reason.to_owned())));
+    problems.extend(skipped);
+    collapse_repeats(&problems)
+}
+
+/// Classifies the files, and prompts for the passphrase of each encrypted one.
+///
+/// Tries `passphrases` first, and appends each new one that works.
+fn unlock_and_sort(
+    files: &[File],
+    folder: &Path,
+    prompter: &dyn Prompter,
+    passphrases: &mut Vec<Secret>,
+) -> Sorted {
+    let mut sorted = Sorted::of(files, passphrases);
+    let mut attempted = Vec::new();
+    while let Some(file) = sorted.locked.iter().find(|f| !attempted.contains(*f)).cloned() {
+        for attempt in 0..MAX_PASSPHRASE_ATTEMPTS {
+            let prompt = Prompt::Passphrase { file: folder.join(&file), is_retry: attempt > 0 };
+            let Some(Reply::Secret(passphrase)) = prompter.ask(&prompt) else { return sorted };
+            passphrases.push(passphrase);
+            sorted = Sorted::of(files, passphrases);
+            if !sorted.locked.contains(&file) {
+                break;
+            }
+            passphrases.pop();
+        }
+        attempted.push(file);
+    }
+    sorted
+}

@@ -1,0 +1,279 @@
+//! Resolves the cluster argument (a name, directory, file or `practice`) and loads the cluster
+//! file.
+
+use std::{
+    env, fs, io,
+    ops::Deref,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use super::{
+    Result,
+    user_files::{near_match, parse_path, read_text},
+};
+use crate::{
+    cluster::{Cluster, Member, MemberName, file::FileError},
+    logic::spec::Spec,
+    runtime::{history::known, practice},
+};
+
+/// A cluster's files cannot be found or used, or an argument does not fit them.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ClusterFileError {
+    #[error("no practice machines yet; create them with `quorate practice up`")]
+    NoPracticeMachines,
+    #[error(
+        "no ./{CLUSTER_FILE} and no practice machines; name a cluster, or create practice \
+             machines with `quorate practice up`"
+    )]
+    NoDefault,
+    #[error("no ./{CLUSTER_FILE}{}", rename_hint(.0))]
+    MisnamedDefault(String),
+    #[error("no cluster named {0:?} on this computer; give its folder or its {CLUSTER_FILE}")]
+    UnknownName(String),
+    #[error("no cluster file {}; the wizard writes one: run `quorate`", .0.display())]
+    Missing(PathBuf),
+    #[error("no cluster file {path}{}", rename_hint(similar))]
+    Misnamed { path: String, similar: String },
+    #[error("failed to read {}: {error}", path.display())]
+    Unreadable { path: PathBuf, error: io::Error },
+    #[error("{}, {error}", path.display())]
+    Invalid { path: PathBuf, error: FileError },
+    #[error("{}, {key} in [tls] has an unknown placeholder; did you mean {{member}}?", path.display())]
+    UnknownPlaceholder { path: PathBuf, key: &'static str },
+    #[error("{} cannot be read: {error}; restore it from a backup, or delete it if the cluster does \
+             not exist", path.display())]
+    UnreadableLock { path: PathBuf, error: io::Error },
+    #[error("--gone names every member; leave out at least one")]
+    AllGone,
+    #[error("{name} is not a member; the members are {}", members.join(", "))]
+    NotAMember { name: MemberName, members: Vec<String> },
+}
+
+pub(crate) const CLUSTER_FILE: &str = "cluster.toml";
+
+/// A parsed cluster file, which this type dereferences to, and its location.
+#[derive(Clone)]
+pub(crate) struct LoadedCluster {
+    pub spec: Spec,
+    /// Warnings about the cluster file, one sentence each.
+    pub warnings: Vec<String>,
+    pub file: PathBuf,
+    /// Whether the nodes are practice machines.
+    pub practice: bool,
+    /// Tells the user which cluster was chosen by default.
+    pub note: Option<String>,
+}
+
+/// Returns the directory that replaces the default one for the wizard and the name `practice`.
+pub(crate) fn practice_dir_override() -> Option<PathBuf> {
+    env::var_os("QUORATE_PRACTICE_DIR").filter(|dir| !dir.is_empty()).map(PathBuf::from)
+}
+
+/// Loads the cluster that `argument` names, or else `./cluster.toml`, or else the practice cluster.
+pub(crate) fn find(argument: Option<&str>) -> Result<LoadedCluster> {
+    let default_dir = practice_dir_override().unwrap_or_else(practice::existing_dir);
+    let default_file = default_dir.join(CLUSTER_FILE);
+    // If the default directory has no machines, fall back to those last used with `--dir`.
+    let exists = |file: &PathBuf| file.exists();
+    let practice_file = || {
+        Some(default_file.clone())
+            .filter(exists)
+            .or_else(|| known::file_of("practice").filter(exists))
+    };
+    let local_file = PathBuf::from(CLUSTER_FILE);
+    let (file, note) = match argument {
+        Some("practice") => (practice_file().ok_or(ClusterFileError::NoPracticeMachines)?, None),
+        Some(text) => (resolve_path(text)?, None),
+        None if local_file.exists() => (local_file, None),
+        None => {
+            let similar = near_match(&local_file);
+            let hint = similar.as_deref().map(rename_hint).unwrap_or_default();
+            let not_found =
+                similar.map_or(ClusterFileError::NoDefault, ClusterFileError::MisnamedDefault);
+            let file = practice_file().ok_or(not_found)?;
+            (file, Some(format!("no ./{CLUSTER_FILE}, so using the practice machines{hint}")))
+        }
+    };
+    let file = fs::canonicalize(&file).unwrap_or(file);
+    let practice = is_practice(&file, &default_file);
+    Ok(LoadedCluster { practice, note, ..read(&file)? })
+}
+
+/// Like [`find`], for the path of a cluster file.
+pub(crate) fn find_file(path: &Path) -> Result<LoadedCluster> {
+    find(Some(&path.to_string_lossy()))
+}
+
+impl Deref for LoadedCluster {
+    type Target = Spec;
+
+    fn deref(&self) -> &Spec {
+        &self.spec
+    }
+}
+
+impl LoadedCluster {
+    /// Returns the directory of the practice machines, unless it is the default.
+    pub(crate) fn custom_practice_dir(&self) -> Option<PathBuf> {
+        let dir = self.file.parent().filter(|_| self.practice)?;
+        let default_dir = fs::canonicalize(practice::existing_dir());
+        (default_dir.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
+    }
+
+    /// An argument that finds this cluster from any folder.
+    pub(crate) fn argument(&self) -> String {
+        let name = self.cluster.name.as_str();
+        let is_known = known::file_of(name).is_some_and(|file| file == self.file);
+        if is_known && self.custom_practice_dir().is_none() {
+            name.to_owned()
+        } else {
+            self.file.display().to_string()
+        }
+    }
+
+    /// Drops the members that `--gone` names.
+    pub(crate) fn leave_out(&mut self, gone: &[String]) -> Result<()> {
+        let members = &mut Arc::make_mut(&mut self.spec.cluster).members;
+        members.retain(|member| !gone.iter().any(|gone| gone == member.name.as_str()));
+        if members.is_empty() {
+            return Err(ClusterFileError::AllGone.into());
+        }
+        Ok(())
+    }
+
+    /// Looks up a member. The error lists the valid names.
+    pub(crate) fn member(&self, name: &MemberName) -> Result<&Member> {
+        self.cluster.member(name).ok_or_else(|| {
+            let members = self.cluster.members.iter().map(|m| m.name.to_string()).collect();
+            ClusterFileError::NotAMember { name: name.clone(), members }.into()
+        })
+    }
+
+    /// The folder of the cluster file.
+    pub(crate) fn dir(&self) -> &Path {
+        self.file.parent().unwrap_or(Path::new("."))
+    }
+}
+
+/// Recognizes a practice cluster by its default path, or by the marker in its directory.
+fn is_practice(file: &Path, default_file: &Path) -> bool {
+    fs::canonicalize(default_file).is_ok_and(|default_file| default_file == file)
+        || file.parent().is_some_and(practice::is_practice_dir)
+}
+
+fn resolve_path(text: &str) -> Result<PathBuf> {
+    let path = parse_path(text);
+    if path.is_dir() {
+        return Ok(path.join(CLUSTER_FILE));
+    }
+    if path.exists() || text.contains('/') {
+        return Ok(path);
+    }
+    let not_found = || match near_match(&path) {
+        Some(similar) => ClusterFileError::Misnamed { path: text.to_owned(), similar },
+        None => ClusterFileError::UnknownName(text.to_owned()),
+    };
+    Ok(known::file_of(text).filter(|file| file.exists()).ok_or_else(not_found)?)
+}
+
+pub(crate) fn read(path: &Path) -> Result<LoadedCluster> {
+    parse(path, &read_cluster_text(path)?)
+}
+
+pub(crate) fn read_cluster_text(path: &Path) -> Result<String> {
+    let explain = |error: io::Error| match (error.kind(), near_match(path)) {
+        (io::ErrorKind::NotFound, None) => ClusterFileError::Missing(path.to_owned()),
+        (io::ErrorKind::NotFound, Some(similar)) => {
+            ClusterFileError::Misnamed { path: path.display().to_string(), similar }
+        }
+        _ => ClusterFileError::Unreadable { path: path.to_owned(), error },
+    };
+    Ok(read_text(path).map_err(explain)?)
+}
+
+/// Loads `text` as if it were the content of the file at `path`.
+pub(crate) fn parse(path: &Path, text: &str) -> Result<LoadedCluster> {
+    let dir = path.parent().unwrap_or(Path::new("."));
+    let home = env::home_dir();
+    let spec = Spec::parse(text, dir, home.as_deref())
+        .map_err(|error| ClusterFileError::Invalid { path: path.to_owned(), error })?;
+    if let Some(key) = unknown_placeholder(&spec.cluster) {
+        return Err(ClusterFileError::UnknownPlaceholder { path: path.to_owned(), key }.into());
+    }
+    Ok(LoadedCluster {
+        warnings: spec.warnings(),
+        spec,
+        file: path.to_owned(),
+        practice: false,
+        note: None,
+    })
+}
+
+/// The end of the message about a missing file, if another file has a `similar` name.
+fn rename_hint(similar: &str) -> String {
+    format!("; if you mean {similar}, rename it")
+}
+
+/// The key in `[tls]` that has a placeholder other than `{member}`. Braces can also be part of a
+/// real name.
+fn unknown_placeholder(cluster: &Cluster) -> Option<&'static str> {
+    let Member { name, .. } = cluster.members.first()?;
+    let has_placeholder = |path: &Path| {
+        let missing = path.ancestors().take_while(|path| matches!(path.try_exists(), Ok(false)));
+        let mut parts = missing.filter_map(|path| path.file_name()?.to_str());
+        parts.any(|part| part.contains('{') && part.contains('}'))
+    };
+    let paths = [("cert", cluster.tls.cert_of(name)), ("key", cluster.tls.key_of(name))];
+    paths.into_iter().find(|(_, path)| has_placeholder(path)).map(|(key, _)| key)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SAMPLE: &str = include_str!("../../assets/cluster.toml");
+
+    fn save_and_read(dir: &Path, name: &str, bytes: impl AsRef<[u8]>) -> Result<usize, String> {
+        fs::write(dir.join(name), bytes).unwrap();
+        let loaded = read(&dir.join(CLUSTER_FILE)).map_err(|error| error.to_string())?;
+        Ok(loaded.cluster.members.len())
+    }
+
+    #[test]
+    fn a_cluster_file_opens_in_utf16_and_windows_1252() {
+        let dir = tempfile::tempdir().unwrap();
+        let utf16 = format!("\u{feff}{SAMPLE}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [utf16, [b"# J\xf6rg\n", SAMPLE.as_bytes()].concat()] {
+            assert_eq!(save_and_read(dir.path(), CLUSTER_FILE, bytes), Ok(5));
+        }
+    }
+
+    #[test]
+    fn an_error_keeps_its_line() {
+        let error = parse(Path::new("cluster.toml"), "version = 1\nname = \n").err().unwrap();
+        assert_eq!(error.file_line(), Some(2));
+    }
+
+    #[test]
+    fn a_file_with_a_similar_name_is_suggested() {
+        for name in ["cluster.toml.txt", "Cluster (1).toml", "cluster.tmol", "cluster.lock"] {
+            let dir = tempfile::tempdir().unwrap();
+            let message = save_and_read(dir.path(), name, SAMPLE).unwrap_err();
+            assert_eq!(message.contains(name), name != "cluster.lock", "{message}");
+        }
+    }
+
+    #[test]
+    fn an_unknown_placeholder_is_refused_unless_the_file_exists() {
+        let dir = tempfile::tempdir().unwrap();
+        let open =
+            |cert| save_and_read(dir.path(), CLUSTER_FILE, SAMPLE.replace("kubernetes.pem", cert));
+        assert_eq!(open("{member}.pem"), Ok(5));
+        for cert in ["{host}/cert.pem", "{{member}}.pem", "{name}.pem"] {
+            assert!(open(cert).unwrap_err().ends_with("did you mean {member}?"));
+        }
+        assert_eq!(save_and_read(dir.path(), "{name}.pem", ""), Ok(5));
+    }
+}

@@ -1,0 +1,39 @@
+//! How this computer reaches a cluster's nodes and members.
+
+use std::sync::Arc;
+
+use super::{
+    cluster_file::LoadedCluster,
+    machines::{lab_dir, restart_command, switched_off},
+};
+use crate::runtime::{
+    engine::{Connector, Vault, connector::ssh::SshConnector, status::StatusReader},
+    practice,
+    ssh::{network::Network, prompt::Prompter},
+};
+
+/// Returns the network that the cluster's nodes are in.
+pub(crate) fn network(loaded: &LoadedCluster) -> Network {
+    lab_dir(loaded).and_then(practice::network_socket).map_or(Network::Host, Network::Namespace)
+}
+
+/// Creates an SSH connector whose errors identify practice machines that are switched off.
+pub(crate) fn ssh_connector(
+    loaded: &LoadedCluster,
+    prompter: Arc<dyn Prompter>,
+    accept_new: bool,
+) -> SshConnector {
+    let connector = SshConnector::new(loaded.cluster.login.clone(), prompter, accept_new);
+    connector
+        .with_network(network(loaded))
+        .with_powered_off(switched_off(loaded), restart_command(loaded))
+}
+
+/// A reader that asks the members directly, and through `ssh` where that fails.
+pub(crate) fn status_reader(
+    loaded: &LoadedCluster,
+    vault: Arc<Vault>,
+    ssh: Option<Arc<dyn Connector>>,
+) -> StatusReader {
+    StatusReader::new(Arc::clone(&loaded.cluster), vault, network(loaded), ssh)
+}

@@ -1,0 +1,350 @@
+//! Keeps the screen's edits to local files in memory, until their plan is started or saved.
+
+pub mod start_gate;
+
+use std::{
+    fs,
+    os::unix::fs::PermissionsExt,
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use super::{
+    FailedTo, Result,
+    certificates::{
+        self,
+        renewal::{self, Renewal, RenewalError, RenewedFiles},
+    },
+    cluster_file::{self, LoadedCluster},
+    launch::open_renewed_vault,
+    releases::missing_archive,
+    user_files::read_text,
+};
+use crate::{
+    base::{atomic_file, sanitize},
+    cluster::MemberName,
+    event::words::capitalize,
+    logic::spec::Spec,
+    runtime::engine::{RunConfig, Vault},
+};
+
+/// The cluster file, with the edits that are not written yet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClusterFile {
+    pub text: String,
+    pub spec: Spec,
+}
+
+/// The front end writes a job's changes only when the user starts or saves the plan that follows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum EditJob {
+    Read,
+    /// Replace the file's text, but only if it still equals `before`.
+    Write {
+        before: String,
+        after: String,
+        /// Gets a certificate, if it has none that is usable.
+        new_member: Option<MemberName>,
+    },
+    Renew {
+        days: u32,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum EditReport {
+    Read(Box<ClusterFile>),
+    Done,
+    /// The reason, as a sentence. No file has changed.
+    Failed(String),
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum EditError {
+    #[error("{} was changed after the edit was planned", .0.display())]
+    ChangedAfterPlan(PathBuf),
+    #[error("the cluster file was changed meanwhile; check the edit, then press Enter again")]
+    ChangedMeanwhile,
+    #[error("the folder under \"Release from\" has no {0}")]
+    NoArchive(String),
+    #[error("{member} needs a certificate in {}, and quorate cannot issue it: {error}", path.display())]
+    NoCertificate { member: MemberName, path: PathBuf, error: Box<RenewalError> },
+    #[error(transparent)]
+    Renewal(RenewalError),
+}
+
+/// The edits to one cluster's files that are not written yet. Clones share them.
+#[derive(Clone)]
+pub(crate) struct PendingEdits {
+    file: PathBuf,
+    edits: Arc<Mutex<Edits>>,
+}
+
+#[derive(Default)]
+struct Edits {
+    text: Option<TextEdit>,
+    renewals: Vec<Renewal>,
+}
+
+struct TextEdit {
+    on_disk: String,
+    edited: String,
+}
+
+impl PendingEdits {
+    pub(crate) fn new(file: &Path) -> Self {
+        Self { file: file.to_owned(), edits: Arc::default() }
+    }
+
+    pub(crate) fn run(&self, job: EditJob) -> EditReport {
+        self.try_run(job).unwrap_or_else(|error| {
+            EditReport::Failed(format!("{}.", capitalize(&sanitize::text(&error.to_string()))))
+        })
+    }
+
+    pub(crate) fn renew(&self, days: u32) -> Result<()> {
+        let mut edits = self.lock();
+        let (_, loaded) = self.read(&mut edits)?;
+        edits.renewals.push(renewal::issue_all(&loaded, days).map_err(EditError::Renewal)?);
+        Ok(())
+    }
+
+    /// Gives a run that applies the cluster file certificates with the file's extra names.
+    pub(crate) fn add_extra_names(
+        &self,
+        loaded: &LoadedCluster,
+        config: &mut RunConfig,
+    ) -> Result<()> {
+        if config.applies_file()
+            && let Some(renewal) = renewal::add_extra_names(loaded, &config.vault)
+        {
+            self.lock().renewals.push(renewal);
+            config.vault = self.open_vault(loaded)?;
+        }
+        Ok(())
+    }
+
+    /// The cluster as it is with the edits.
+    pub(crate) fn load(&self) -> Result<LoadedCluster> {
+        Ok(self.read(&mut self.lock())?.1)
+    }
+
+    pub(crate) fn open_vault(&self, loaded: &LoadedCluster) -> Result<Arc<Vault>> {
+        open_renewed_vault(loaded, &self.lock().renewals)
+    }
+
+    pub(crate) fn discard(&self) {
+        *self.lock() = Edits::default();
+    }
+
+    /// Writes all edits, or none.
+    pub(crate) fn write(&self) -> Result<()> {
+        let mut edits = self.lock();
+        let mut renewed = Vec::new();
+        if let Err(error) = self.write_files(&edits, &mut renewed) {
+            renewed.iter().rev().for_each(RenewedFiles::roll_back);
+            return Err(error);
+        }
+        *edits = Edits::default();
+        Ok(())
+    }
+
+    /// The cluster file comes last: after a crash, it names no member that lacks a certificate.
+    fn write_files(&self, edits: &Edits, renewed: &mut Vec<RenewedFiles>) -> Result<()> {
+        let file = &self.file;
+        if self.is_outdated(edits) {
+            return Err(EditError::ChangedAfterPlan(file.clone()).into());
+        }
+        for renewal in &edits.renewals {
+            renewed.push(renewal.write().failed_to("write the certificates")?);
+        }
+        let Some(text) = &edits.text else { return Ok(()) };
+        fs::metadata(file)
+            .map(|metadata| metadata.permissions().mode() & 0o777)
+            .and_then(|mode| atomic_file::write_with_mode(file, text.edited.as_bytes(), mode))
+            .failed_to(format!("write {}", file.display()))
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Edits> {
+        self.edits.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_outdated(&self, edits: &Edits) -> bool {
+        let is_on_disk = |text: &str| read_text(&self.file).is_ok_and(|now| now == text);
+        edits.text.as_ref().is_some_and(|text| !is_on_disk(&text.on_disk))
+    }
+
+    /// The user's own later changes to the file win over the edits.
+    fn read(&self, edits: &mut Edits) -> Result<(String, LoadedCluster)> {
+        if self.is_outdated(edits) {
+            *edits = Edits::default();
+        }
+        let text = match &edits.text {
+            Some(text) => text.edited.clone(),
+            None => cluster_file::read_cluster_text(&self.file)?,
+        };
+        let loaded = cluster_file::parse(&self.file, &text)?;
+        Ok((text, loaded))
+    }
+
+    fn try_run(&self, job: EditJob) -> Result<EditReport> {
+        match job {
+            EditJob::Read => {
+                let (text, loaded) = self.read(&mut self.lock())?;
+                return Ok(EditReport::Read(Box::new(ClusterFile { text, spec: loaded.spec })));
+            }
+            EditJob::Renew { days } => {
+                self.renew(days).failed_to("renew the certificates")?;
+            }
+            EditJob::Write { before, after, new_member } => {
+                self.edit_text(before, after, new_member.as_ref())?;
+            }
+        }
+        Ok(EditReport::Done)
+    }
+
+    fn edit_text(
+        &self,
+        before: String,
+        after: String,
+        new_member: Option<&MemberName>,
+    ) -> Result<()> {
+        let mut edits = self.lock();
+        let (text, old) = self.read(&mut edits)?;
+        if before != text {
+            return Err(EditError::ChangedMeanwhile.into());
+        }
+        let new = cluster_file::parse(&self.file, &after)?;
+        if (new.etcd.version, &new.etcd.source) != (old.etcd.version, &old.etcd.source)
+            && let Some(name) = missing_archive(&new.etcd)
+        {
+            return Err(EditError::NoArchive(name).into());
+        }
+        let earlier = edits.renewals.len();
+        if let Some(name) = new_member {
+            edits.renewals.extend(ensure_certificate(&new, name)?);
+        }
+        if let Err(error) = open_renewed_vault(&new, &edits.renewals) {
+            edits.renewals.truncate(earlier);
+            return Err(error);
+        }
+        let on_disk = edits.text.take().map_or(before, |text| text.on_disk);
+        edits.text = (after != on_disk).then_some(TextEdit { on_disk, edited: after });
+        Ok(())
+    }
+}
+
+fn ensure_certificate(loaded: &LoadedCluster, name: &MemberName) -> Result<Option<Renewal>> {
+    let tls = &loaded.cluster.tls;
+    if certificates::are_usable(tls, loaded.member(name)?) {
+        return Ok(None);
+    }
+    let failed = |error| EditError::NoCertificate {
+        member: name.clone(),
+        path: tls.cert_of(name),
+        error: Box::new(error),
+    };
+    Ok(Some(renewal::issue_for(loaded, name).map_err(failed)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use tempfile::TempDir;
+
+    use super::*;
+    use crate::{
+        cluster::file::edit::Edit,
+        pki::{Pairs, issue_for},
+    };
+
+    const SAMPLE: &str = include_str!("../../assets/cluster.toml");
+    const ADD: Edit<'_> = Edit::AddMember { name: "n6", address: "192.0.2.6", ssh_host: "" };
+
+    fn folder(pairs: Pairs) -> (TempDir, PathBuf) {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("cluster.toml");
+        let pair = if pairs == Pairs::Shared { "\"kubernetes" } else { "\"{member}" };
+        fs::write(&file, SAMPLE.replace("\"kubernetes", pair)).unwrap();
+        let (cluster, now) =
+            (cluster_file::read(&file).unwrap().spec.cluster, jiff::Timestamp::now());
+        issue_for(&cluster, pairs, now.as_second(), 99).unwrap().write_set(dir.path()).unwrap();
+        (dir, file)
+    }
+
+    fn files(dir: &TempDir) -> BTreeMap<PathBuf, Vec<u8>> {
+        let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+        let paths = paths.filter(|path| !path.ends_with(".gitignore"));
+        paths.map(|path| (path.clone(), fs::read(path).unwrap())).collect()
+    }
+
+    fn job(file: &Path, edit: Edit<'_>) -> EditJob {
+        let before = read_text(file).unwrap();
+        let new_member = matches!(edit, Edit::AddMember { .. }).then(|| "n6".parse().unwrap());
+        EditJob::Write { after: edit.apply(&before).unwrap(), before, new_member }
+    }
+
+    #[test]
+    fn a_plan_sees_the_edits_that_reach_the_disk_only_when_they_are_written() {
+        for pairs in [Pairs::Shared, Pairs::PerMember] {
+            let (dir, file) = folder(pairs);
+            let (pending, before) = (PendingEdits::new(&file), files(&dir));
+            assert_eq!(pending.run(job(&file, ADD)), EditReport::Done);
+            assert_eq!(pending.run(EditJob::Renew { days: 7 }), EditReport::Done);
+            let planned = pending.open_vault(&pending.load().unwrap()).unwrap();
+            assert_eq!(planned.node_files().len(), 6);
+            assert!(files(&dir) == before, "{:?}", files(&dir).keys());
+
+            pending.write().unwrap();
+            let loaded = cluster_file::read(&file).unwrap();
+            let written = Vault::open(&loaded.spec).unwrap();
+            for member in &loaded.cluster.members {
+                assert!(ensure_certificate(&loaded, &member.name).unwrap().is_none());
+                let [planned, written] =
+                    [&*planned, &written].map(|vault| vault.files_for(&member.name).unwrap());
+                assert_eq!((&planned.cert, &planned.key), (&written.cert, &written.key));
+            }
+            let kept = files(&dir);
+            let mut old = before.iter().filter(|(path, _)| **path != file);
+            assert!(old.all(|(_, old)| kept.values().any(|now| now == old)), "moved aside");
+        }
+    }
+
+    #[test]
+    fn edits_are_not_written_over_the_users_own_changes() {
+        let (dir, file) = folder(Pairs::Shared);
+        let pending = PendingEdits::new(&file);
+        assert_eq!(pending.run(job(&file, ADD)), EditReport::Done);
+        fs::write(&file, format!("{SAMPLE}# mine\n")).unwrap();
+        let before = files(&dir);
+        assert!(pending.write().unwrap_err().to_string().contains("was changed after"));
+        assert_eq!(pending.load().unwrap().cluster.members.len(), 5);
+        pending.write().unwrap();
+        assert!(files(&dir) == before);
+    }
+
+    #[test]
+    fn a_failed_job_names_its_cause_and_changes_no_file() {
+        let (dir, file) = folder(Pairs::Shared);
+        let pending = PendingEdits::new(&file);
+        let stale = job(&file, Edit::RemoveMember("icc-etcd-5"));
+        fs::write(&file, format!("{SAMPLE}# newer\n")).unwrap();
+        fs::remove_file(dir.path().join("ca-key.pem")).unwrap();
+        let before = files(&dir);
+        for (job, cause) in [
+            (stale, "changed meanwhile"),
+            (job(&file, ADD), "ca-key.pem"),
+            (EditJob::Renew { days: 7 }, "ca-key.pem"),
+            (job(&file, Edit::Release { version: "3.6.17", source: "." }), "etcd-v3.6.17"),
+        ] {
+            let report = pending.run(job);
+            assert!(
+                matches!(&report, EditReport::Failed(why) if why.contains(cause)),
+                "{report:?}"
+            );
+            pending.write().unwrap();
+            assert!(files(&dir) == before, "{cause}");
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! The steps of an import and their wording, for both the command and the wizard.
+
+use std::{
+    path::{self, Path, PathBuf},
+    sync::Arc,
+};
+
+use super::{
+    Result,
+    cluster_file::{self, CLUSTER_FILE, LoadedCluster},
+    launch::open_vault,
+};
+use crate::{
+    event::words::{count, number},
+    runtime::{
+        engine::{connector::ssh::SshConnector, status::StatusReader},
+        history::known,
+        import::{self, Discovery, Entry},
+    },
+};
+
+/// All texts but the file are sentences.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FoundCluster {
+    pub headline: String,
+    pub notes: Vec<String>,
+    /// The content of `cluster.toml`.
+    pub file: String,
+    /// Which keys would be copied, and why. `None` if the cluster has none.
+    pub key_question: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SavedCluster {
+    pub file: PathBuf,
+    /// What quorate can and cannot do with the cluster, in sentences.
+    pub verdict: String,
+    /// Whether the members answer with the saved files, which the cluster page needs.
+    pub can_open: bool,
+}
+
+/// A cluster that was found, but is not saved yet.
+pub(crate) struct PendingImport {
+    found: Discovery,
+    file: PathBuf,
+    /// Has the login for this cluster's etcd.
+    ssh: SshConnector,
+}
+
+impl PendingImport {
+    pub(crate) fn discover(ssh: &SshConnector, entry: &Entry, dir: &Path) -> Result<Self> {
+        let dir = dir.canonicalize().or_else(|_| path::absolute(dir))?;
+        let name = dir.file_name().unwrap_or_default().to_string_lossy();
+        let ssh = ssh.for_another_cluster();
+        let found = import::discover(&ssh, entry, &name)?;
+        Ok(Self { found, file: dir.join(CLUSTER_FILE), ssh })
+    }
+
+    pub(crate) fn summary(&self) -> FoundCluster {
+        let Discovery { cluster, running, keys, notes, .. } = &self.found;
+        let version = running.version.map(|version| format!(" {version}")).unwrap_or_default();
+        let members = cluster.members.iter().map(|m| format!("{} ({})", m.name, m.address));
+        let keys = match keys.as_slice() {
+            [] => None,
+            [key] => Some(format!("the private key {} from {}", key.path, key.member.name)),
+            keys => Some(format!("{} private keys from the members", number(keys.len()))),
+        };
+        FoundCluster {
+            headline: format!(
+                "Found etcd{version} with {}, cluster ID {}: {}.",
+                count(cluster.members.len(), "member"),
+                running.cluster,
+                members.collect::<Vec<_>>().join(", ")
+            ),
+            notes: notes.clone(),
+            file: self.found.text(),
+            key_question: keys.map(|keys| {
+                format!(
+                    "`status` and the cluster page need {keys}. Anyone with a key can read and write \
+                     all data."
+                )
+            }),
+        }
+    }
+
+    pub(crate) fn save(&self, copy_keys: bool) -> Result<SavedCluster> {
+        let ssh = &self.ssh;
+        import::save(&self.found, &self.file, copy_keys.then_some(ssh))?;
+        let loaded = cluster_file::read(&self.file)?;
+        known::remember(&loaded.cluster.name, &self.file)?;
+        let status_problem = match open_vault(&loaded) {
+            Err(_) if !copy_keys => Some("for `status`, import it again with its keys".to_owned()),
+            _ => {
+                status_problem(&loaded, ssh)?.map(|why| format!("`status` gets no answer ({why})"))
+            }
+        };
+        let works = status_problem.as_ref().map_or_else(
+            || "`status`, the cluster page and `backup` work.".to_owned(),
+            |problem| format!("`backup` works; {problem}."),
+        );
+        let name = &loaded.cluster.name;
+        let changes = match &self.found.obstacle {
+            _ if self.found.lacks_tls => {
+                format!(
+                    "It has no TLS, which changes need: `quorate enable-tls {name}` shows the way."
+                )
+            }
+            Some(why) => format!("quorate cannot make changes to it, because of this: {why}."),
+            None if self.found.needs_takeover => {
+                format!("Changes need a takeover, which `quorate plan {name} --live` shows.")
+            }
+            None => format!("`quorate plan {name} --live` shows what `up` would change."),
+        };
+        Ok(SavedCluster {
+            file: self.file.clone(),
+            verdict: format!("{changes} {works}"),
+            can_open: status_problem.is_none(),
+        })
+    }
+}
+
+/// Asks the members as `status` does. Returns the first error if none answers.
+fn status_problem(loaded: &LoadedCluster, ssh: &SshConnector) -> Result<Option<String>> {
+    let ssh = ssh.with_login(loaded.cluster.login.clone()).non_interactive();
+    let network = ssh.network().clone();
+    let reader = StatusReader::new(
+        Arc::clone(&loaded.cluster),
+        open_vault(loaded)?,
+        network,
+        Some(Arc::new(ssh)),
+    );
+    let members = reader.poll().members;
+    let errors: Option<Vec<_>> =
+        members.iter().map(|member| member.response.as_ref().err()).collect();
+    Ok(errors.and_then(|errors| errors.first().map(ToString::to_string)))
+}

@@ -1,0 +1,247 @@
+//! Summarizes previously used clusters for the Welcome page, from their cluster files, local
+//! certificates and last run logs. Clusters that were up are also queried for their live status.
+
+use std::{
+    path::{Path, PathBuf},
+    sync::mpsc::channel,
+    thread,
+};
+
+use jiff::{Timestamp, Zoned};
+
+use super::{
+    certificates::expiry_warning,
+    cluster_file::{CLUSTER_FILE, LoadedCluster, find_file},
+    connector::status_reader,
+    launch::open_vault,
+    machines::options_if_all_off,
+};
+use crate::{
+    base::units::relative_time,
+    cluster::ClusterName,
+    event::{Ended, Intent, RunState, Step},
+    logic::status::Health,
+    pki::Verdict,
+    runtime::{
+        history::{cluster_lock, known, last::last_run},
+        practice::{Options, is_practice_dir},
+    },
+};
+
+/// A cluster known from an earlier run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClusterSummary {
+    pub name: ClusterName,
+    /// Runs on practice machines.
+    pub practice: bool,
+    /// The severity of the cluster's problems.
+    pub verdict: Verdict,
+    /// A short description of the cluster's state.
+    pub summary: String,
+    /// When the state was observed, formatted for display.
+    pub time_label: String,
+    /// When the state was observed, in RFC 3339 for sorting.
+    pub timestamp: String,
+    /// Path of the cluster file.
+    pub file: String,
+    /// The setup is not finished; opening the cluster continues it.
+    pub unfinished: bool,
+    /// All of its practice machines are off.
+    pub is_switched_off: bool,
+}
+
+/// Emits each cluster's last recorded status, then its live status as the responses arrive.
+pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSummary)) {
+    let mut to_query = Vec::new();
+    for (name, file) in list_clusters(options) {
+        let run = last_run(&name);
+        let was_up = run
+            .as_ref()
+            .map_or_else(|| is_imported(&file), |run| !is_unfinished(run) && !was_reset(run));
+        // A run that was refused says nothing about the cluster.
+        let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
+        let loaded = find_file(&file);
+        let known =
+            recorded_status(name, run.as_deref(), &file, loaded.as_ref().ok(), &Zoned::now());
+        emit(known.clone());
+        let loaded = loaded.ok().filter(|_| was_up || may_be_up);
+        to_query.extend(loaded.map(|loaded| (known, loaded, was_up)));
+    }
+    thread::scope(|scope| {
+        let (sender, receiver) = channel();
+        for (known, loaded, was_up) in to_query {
+            let sender = sender.clone();
+            scope.spawn(move || {
+                if let Some(known) = live_status(known, &loaded, was_up) {
+                    // The receiver outlives all senders, so this cannot fail.
+                    drop(sender.send(known));
+                }
+            });
+        }
+        drop(sender);
+        receiver.iter().for_each(emit);
+    });
+}
+
+/// Queries a cluster's health. Returns `None` if it cannot be determined from this computer, or if
+/// no member responds and the cluster may never have been set up.
+fn live_status(
+    known: ClusterSummary,
+    loaded: &LoadedCluster,
+    was_up: bool,
+) -> Option<ClusterSummary> {
+    if options_if_all_off(loaded).is_some() {
+        return None;
+    }
+    let vault = open_vault(loaded).ok()?;
+    let status = status_reader(loaded, vault, None).poll();
+    if !was_up && status.members.iter().all(|member| member.response.is_err()) {
+        return None;
+    }
+    let total = status.members.len();
+    let up = status.members.iter().filter(|member| member.is_up()).count();
+    let (verdict, message) = match status.health() {
+        Health::Unknown => return None,
+        Health::Healthy => expiry_warning(loaded, Timestamp::now())
+            .unwrap_or_else(|| (Verdict::Ok, format!("{up} of {total} up"))),
+        Health::Degraded => (Verdict::Look, format!("{up} of {total} up")),
+        Health::NoWrites => (Verdict::Wrong, "no writes".to_owned()),
+    };
+    Some(ClusterSummary { verdict, summary: message, time_label: "now".to_owned(), ..known })
+}
+
+/// Emits a placeholder for each cluster, without reading its log or cluster file.
+pub(crate) fn emit_placeholders(options: &Options, emit: &mut dyn FnMut(ClusterSummary)) {
+    for (name, file) in list_clusters(options) {
+        emit(ClusterSummary {
+            name,
+            practice: file.parent().is_some_and(is_practice_dir),
+            verdict: Verdict::Ok,
+            summary: "reading its last run".to_owned(),
+            time_label: String::new(),
+            timestamp: String::new(),
+            file: file.display().to_string(),
+            unfinished: true,
+            is_switched_off: false,
+        });
+    }
+}
+
+/// Lists previously used clusters, plus practice machines that have had no run yet.
+fn list_clusters(options: &Options) -> Vec<(ClusterName, PathBuf)> {
+    let mut clusters = known::all();
+    // `practice delete` removes the file on purpose. It may run as root, with another state folder.
+    let was_practice = |name: &ClusterName| {
+        last_run(name)
+            .is_some_and(|run| run.started.as_ref().is_some_and(|started| started.practice))
+    };
+    clusters.retain(|(name, file)| file.exists() || !was_practice(name));
+    let practice_file = options.dir.join(CLUSTER_FILE);
+    if practice_file.exists()
+        && !clusters
+            .iter()
+            .any(|(name, file)| *file == practice_file || name.as_str() == "practice")
+    {
+        clusters.extend("practice".parse().ok().map(|name| (name, practice_file)));
+    }
+    clusters
+}
+
+/// Summarizes a cluster from local files. `loaded` is `None` if its cluster file is unreadable.
+fn recorded_status(
+    name: ClusterName,
+    run: Option<&RunState>,
+    file: &Path,
+    loaded: Option<&LoadedCluster>,
+    now: &Zoned,
+) -> ClusterSummary {
+    let started = run.and_then(|run| run.started.as_ref());
+    let timestamp = started.map(|started| started.at.clone()).unwrap_or_default();
+    let when = timestamp
+        .parse::<Timestamp>()
+        .map(|timestamp| relative_time(timestamp, now))
+        .unwrap_or_default();
+    let unfinished = run.is_some_and(is_unfinished);
+    let without_run = if is_imported(file) { "imported" } else { "not set up yet" };
+    let mut known = ClusterSummary {
+        practice: started.is_some_and(|started| started.practice),
+        verdict: Verdict::Ok,
+        summary: run.map_or_else(|| without_run.to_owned(), describe_outcome),
+        time_label: when,
+        timestamp,
+        file: file.display().to_string(),
+        unfinished,
+        is_switched_off: false,
+        name,
+    };
+    match loaded {
+        None if !file.exists() => {
+            (known.verdict, known.summary) =
+                (Verdict::Look, "its cluster file is missing".to_owned());
+            known.unfinished = false;
+        }
+        None => {
+            let message = "its cluster file cannot be read".to_owned();
+            (known.verdict, known.summary) = (Verdict::Look, message);
+        }
+        Some(loaded) => {
+            known.practice |= loaded.practice;
+            if run.is_none() && loaded.practice {
+                (known.summary, known.unfinished) = ("machines without a cluster".to_owned(), true);
+            }
+            if options_if_all_off(loaded).is_some() {
+                (known.verdict, known.summary) = (Verdict::Look, "switched off".to_owned());
+                known.is_switched_off = true;
+                return known;
+            }
+            let changed = run.is_some_and(|run| run.went);
+            if unfinished && changed || run.is_some_and(failed_check) {
+                known.verdict = Verdict::Look;
+            } else if let Some((verdict, message)) = expiry_warning(loaded, now.timestamp()) {
+                (known.verdict, known.summary) = (verdict, message);
+            }
+        }
+    }
+    known
+}
+
+/// Without a run, only an import can have written the lock.
+fn is_imported(file: &Path) -> bool {
+    cluster_lock::lock_path(file).exists()
+}
+
+/// Whether the run was an `up` that did not finish.
+fn is_unfinished(run: &RunState) -> bool {
+    let up = run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
+    up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
+}
+
+fn was_reset(run: &RunState) -> bool {
+    run.started.as_ref().is_some_and(|started| started.intent == Intent::Reset)
+}
+
+/// Whether a run other than `up` ended unsuccessfully.
+fn failed_check(run: &RunState) -> bool {
+    let not_up = run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
+    not_up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings)) && run.ended.is_some()
+}
+
+/// Describes the run's outcome in a few words.
+fn describe_outcome(run: &RunState) -> String {
+    let Some(started) = &run.started else { return String::new() };
+    let total = run.nodes.len();
+    let done = |step: Step| run.nodes.iter().filter(|node| node.is_past(step)).count();
+    match (started.intent, run.ended) {
+        (Intent::Reset, Some(Ended::Well)) => "reset".to_owned(),
+        (_, Some(Ended::Well | Ended::WithFindings)) => format!("{total} of {total} up"),
+        (Intent::Up | Intent::Reset, _) if !run.went => "checked, no changes yet".to_owned(),
+        (Intent::Up | Intent::Reset, _) => {
+            let step = started.steps.iter().copied().find(|step| done(*step) < total);
+            step.map_or_else(
+                || "stopped at the end".to_owned(),
+                |step| format!("stopped in {}, {} of {total} done", step.title(), done(step)),
+            )
+        }
+        (Intent::Check | Intent::Members, _) => "needs attention".to_owned(),
+    }
+}

@@ -1,0 +1,132 @@
+//! Prepares a run: its certificates, its configuration, its lock on this computer, and its log.
+
+use std::sync::Arc;
+
+use super::{
+    Exit, FailedTo, Result, artifacts,
+    certificates::renewal::{Renewal, RenewalError},
+    cluster_file::LoadedCluster,
+    lock_file,
+    machines::{ensure_readable, student},
+};
+use crate::{
+    base::units::{TimeStyle, utc_time},
+    event::Intent,
+    logic::steps::Request,
+    pki::{files, inspect::SOON},
+    runtime::{
+        engine::{RunConfig, Vault, VaultError, config::ReviewedPlan},
+        history::{
+            known,
+            lock::{self, LockError, RunLock},
+            paths::{STATE_DIR_ENV, state_dir},
+            run_log::RunLog,
+        },
+    },
+};
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum LaunchError {
+    #[error("failed to read the {}: {}", if matches!(.0, VaultError::Archive(_)) { "release" } else { "certificates" }, .0)]
+    Vault(VaultError),
+    #[error(transparent)]
+    Locked(LockError),
+    #[error("failed to write the certificates: {0}")]
+    Renewal(RenewalError),
+}
+
+impl LaunchError {
+    pub(super) fn exit(&self) -> Exit {
+        match self {
+            Self::Vault(_) => Exit::Usage,
+            Self::Locked(_) | Self::Renewal(_) => Exit::Refused,
+        }
+    }
+}
+
+pub(crate) fn open_vault(loaded: &LoadedCluster) -> Result<Arc<Vault>> {
+    open_renewed_vault(loaded, &[])
+}
+
+/// Opens the vault as it will be once the `renewals` are written, in their order.
+pub(crate) fn open_renewed_vault(
+    loaded: &LoadedCluster,
+    renewals: &[Renewal],
+) -> Result<Arc<Vault>> {
+    ensure_readable(loaded)?;
+    let vault = Vault::open_with(&loaded.spec, lock_file::listing(loaded), &|path| {
+        let renewed = renewals.iter().rev().find_map(|renewal| renewal.content(path));
+        renewed.map_or_else(|| files::read_pem(path), |content| Ok(content.to_vec()))
+    });
+    Ok(Arc::new(vault.map_err(LaunchError::Vault)?))
+}
+
+pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunConfig> {
+    let vault = open_vault(loaded)?;
+    let mut config = RunConfig {
+        cluster: Arc::clone(&loaded.cluster),
+        vault,
+        intent,
+        practice: loaded.practice,
+        student: student(loaded).map(|student| student.to_string()),
+        approved: false,
+        keep_open: false,
+        request: Arc::default(),
+        lock: lock_file::open(loaded)?,
+        reviewed: None,
+        nonce: String::new(),
+        expiry_warning_days: SOON,
+        started_unix: 0,
+        started_at: String::new(),
+    };
+    set_start_time(&mut config, jiff::Timestamp::now());
+    Ok(config)
+}
+
+/// Checks the names in the request, and leaves out the members that are gone.
+pub(crate) fn configure(
+    mut loaded: LoadedCluster,
+    request: Request,
+) -> Result<(LoadedCluster, RunConfig)> {
+    loaded.leave_out(&request.consents.gone)?;
+    for node in request.consents.move_aside.iter().chain(request.operation.replaced()) {
+        loaded.member(node)?;
+    }
+    let config = RunConfig { request: Arc::new(request), ..run_config(&loaded, Intent::Up)? };
+    Ok((loaded, config))
+}
+
+/// The plan that `up --plan` must still arrive at.
+pub(crate) fn reviewed_plan(loaded: &LoadedCluster, plan_id: &str) -> ReviewedPlan {
+    let text = artifacts::read_saved_plan(loaded, plan_id);
+    let file = loaded.file.with_file_name(artifacts::plan_file_name(plan_id));
+    ReviewedPlan { number: plan_id.to_owned(), text, file }
+}
+
+/// Sets the run's start time, and derives a unique nonce from it.
+pub(crate) fn set_start_time(config: &mut RunConfig, now: jiff::Timestamp) {
+    config.started_at = utc_time(now, TimeStyle::Rfc3339);
+    config.started_unix = now.as_second();
+    config.nonce = format!("{:x}", now.as_nanosecond());
+}
+
+/// Records the cluster as known, and locks it if the run makes changes.
+pub(crate) fn claim_cluster(loaded: &LoadedCluster, config: &RunConfig) -> Result<Option<RunLock>> {
+    let name = &loaded.cluster.name;
+    let state_path = state_dir().map(|dir| dir.display().to_string()).unwrap_or_default();
+    known::remember(name, &loaded.file).failed_to(format!(
+        "save the cluster in {state_path}; use {STATE_DIR_ENV} to choose another folder"
+    ))?;
+    // Read-only runs need no lock.
+    let run_lock = config.is_mutating().then(|| lock::acquire(name)).transpose();
+    Ok(run_lock.map_err(LaunchError::Locked)?)
+}
+
+pub(crate) fn create_log(config: &RunConfig) -> Result<RunLog> {
+    RunLog::create(&config.cluster.name, &config.started_at).failed_to("create the log")
+}
+
+pub(crate) fn write_renewals(renewals: &[Renewal]) -> Result<()> {
+    let written = renewals.iter().try_for_each(|renewal| renewal.write().map(drop));
+    Ok(written.map_err(LaunchError::Renewal)?)
+}

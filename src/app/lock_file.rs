@@ -1,0 +1,91 @@
+//! Implements the engine's [`LockFile`] on top of `cluster.lock`.
+
+use std::{
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use super::{
+    Result,
+    cluster_file::{ClusterFileError, LoadedCluster},
+};
+use crate::{
+    cluster::Digest,
+    event::observation::KnownMember,
+    logic::{reconcile::KnownCluster, survey::records::FileVersion},
+    runtime::{
+        engine::{config::LockFile, vault::Listing},
+        history::cluster_lock::{self, ClusterLock, LockedMember},
+    },
+};
+
+struct StoredLock {
+    cluster_file: PathBuf,
+    content: Mutex<Option<ClusterLock>>,
+}
+
+/// Reads `cluster.lock`. Returns `None` for a practice cluster, which has no lock file.
+pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> {
+    if loaded.practice {
+        return Ok(None);
+    }
+    let lock = cluster_lock::read(&loaded.file).map_err(|error| {
+        ClusterFileError::UnreadableLock { path: cluster_lock::lock_path(&loaded.file), error }
+    })?;
+    Ok(Some(Arc::new(StoredLock { cluster_file: loaded.file.clone(), content: Mutex::new(lock) })))
+}
+
+/// How the members are reached. Commands that need the lock itself report one that is unreadable.
+pub(crate) fn listing(loaded: &LoadedCluster) -> Listing {
+    let Some(lock) = cluster_lock::read(&loaded.file).ok().flatten() else {
+        return Listing::default();
+    };
+    let members: Vec<_> = lock.members.into_iter().map(KnownMember::from).collect();
+    // Older locks lack the flag.
+    let is_plain = members.iter().flat_map(|m| &m.peer_urls).any(|url| url.starts_with("http:"));
+    let lacks_certificates =
+        (lock.lacks_certificates || is_plain) && !loaded.cluster.tls.ca.exists();
+    Listing { members, lacks_certificates }
+}
+
+impl LockFile for StoredLock {
+    fn path(&self) -> PathBuf {
+        cluster_lock::lock_path(&self.cluster_file)
+    }
+
+    fn read(&self) -> Option<KnownCluster> {
+        let lock = self.content.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        let file = lock.serial.zip(lock.digest.as_deref().and_then(Digest::read));
+        Some(KnownCluster {
+            cluster: lock.cluster,
+            members: lock.members.into_iter().map(KnownMember::from).collect(),
+            index: lock.index,
+            file: file.map(|(serial, digest)| FileVersion { serial, digest }),
+        })
+    }
+
+    fn write(&self, known: Option<KnownCluster>) {
+        let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = known.as_ref().and_then(|known| known.index);
+        let mut new = known.map(|known| {
+            let members = known.members.into_iter().map(LockedMember::from).collect();
+            let mut lock = ClusterLock::new(known.cluster, members);
+            (lock.serial, lock.digest) =
+                known.file.map(|file| (file.serial, file.digest.to_string())).unzip();
+            lock.index = content.as_ref().and_then(|old| old.index);
+            lock
+        });
+        // The index grows with every write, which alone should not change a file in version control.
+        if new == *content {
+            return;
+        }
+        if let Some(lock) = &mut new {
+            lock.index = index;
+        }
+        // A read-only folder should not stop the run.
+        if let Err(error) = cluster_lock::write(&self.cluster_file, new.as_ref()) {
+            tracing::warn!(%error, "failed to write cluster.lock");
+        }
+        *content = new;
+    }
+}

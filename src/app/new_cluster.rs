@@ -1,0 +1,313 @@
+//! The wizard's file access: certificate folders, signing requests and the cluster file. Existing
+//! files are moved aside, never overwritten.
+
+use std::{
+    env, fs, io,
+    path::{self, Path, PathBuf},
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicU64, Ordering::SeqCst},
+    },
+};
+
+use super::{
+    Result,
+    artifacts::move_aside,
+    certificates::{
+        self,
+        folder_scan::{self, FolderScan, next_request_dir},
+        renewal::DEFAULT_DAYS,
+        sorting::{FolderContents, FolderRequest, SortedFolder, sort_folder},
+    },
+    cluster_file::CLUSTER_FILE,
+    releases::{missing_archive, resolve_source},
+    user_files::{parse_path, read_text},
+};
+use crate::{
+    base::atomic_file,
+    cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths},
+    event::words::capitalize,
+    logic::spec::{Application, Spec},
+    pki::{Need, Pairs, Set, gitignore, issue_for, request::request_for},
+    runtime::{history::cluster_lock, ssh::prompt::Prompter},
+};
+
+/// Where the cluster's certificates come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// quorate creates a CA and one certificate for all members.
+    Generated,
+    /// The files are used where they are.
+    InPlace(TlsPaths),
+    /// The files are saved next to the cluster file, in the format etcd reads.
+    Imported(TlsPaths),
+}
+
+/// The complete answers, ready to be saved.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Answers {
+    /// Certificates that will be saved next to the cluster file have bare file names as paths.
+    pub cluster: Cluster,
+    /// The etcd version and its source; a source folder is as typed.
+    pub etcd: Etcd,
+    pub used_for: Option<Application>,
+    /// The folder for the cluster file, as typed.
+    pub folder: String,
+    pub source: Source,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SaveError {
+    /// A different cluster file exists at this path.
+    Exists { file: String },
+    /// Any other failure, with a message for the user.
+    Other(String),
+}
+
+/// The wizard's state between its jobs on files.
+pub(crate) struct LocalFiles {
+    prompter: Box<dyn Prompter>,
+    /// The certificates from the last scanned folder. Keys stay in memory until the user saves.
+    imported: Mutex<Option<Set>>,
+    /// Cached, so that each passphrase is asked for only once.
+    passphrases: Mutex<Vec<Secret>>,
+    /// Incremented for each scan, so that stale results can be discarded.
+    generation: AtomicU64,
+    own_file: Arc<OwnFile>,
+}
+
+/// The path and content of the cluster file that this wizard saved last.
+pub(crate) type OwnFile = Mutex<Option<(PathBuf, String)>>;
+
+impl LocalFiles {
+    pub(crate) fn new(prompter: Box<dyn Prompter>, own_file: Arc<OwnFile>) -> Self {
+        Self {
+            prompter,
+            own_file,
+            imported: Mutex::default(),
+            passphrases: Mutex::default(),
+            generation: AtomicU64::new(0),
+        }
+    }
+
+    /// Reads and classifies a folder of certificates. Returns `None` if a newer request has
+    /// superseded this one. The error is a sentence.
+    pub(crate) fn read_folder(
+        &self,
+        wanted: &FolderRequest,
+    ) -> Option<Result<FolderContents, String>> {
+        let generation = self.generation.fetch_add(1, SeqCst) + 1;
+        let scan =
+            folder_scan::read(&parse_path(&wanted.folder)).map_err(|error| error.to_string());
+        // The read may have blocked for minutes, while the user chose another folder.
+        let is_current = || self.generation.load(SeqCst) == generation;
+        if !is_current() {
+            return None;
+        }
+        let sorted = scan.and_then(|scan| self.classify(wanted, scan));
+        let mut imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
+        is_current().then(|| {
+            sorted.map(|(contents, set)| {
+                *imported = Some(set);
+                contents
+            })
+        })
+    }
+
+    /// Writes keys and signing requests for these members, or for all if there are none; returns
+    /// the folder. The error is a sentence.
+    pub(crate) fn write_csrs(
+        cluster: &Cluster,
+        cluster_dir: &str,
+        members: &[MemberName],
+        problems: &[String],
+    ) -> Result<PathBuf, String> {
+        let describe =
+            |error: &dyn std::fmt::Display| format!("Cannot write the requests: {error}.");
+        let into = next_request_dir(&parse_path(cluster_dir)).map_err(|error| describe(&error))?;
+        let wanted = |member: &&Member| members.is_empty() || members.contains(&member.name);
+        let members: Vec<_> = cluster.members.iter().filter(wanted).collect();
+        let set = request_for(cluster.name.as_str(), &members, problems);
+        let set = set.map_err(|error| describe(&error))?;
+        fs::create_dir_all(&into).map_err(|error| describe(&error))?;
+        set.write_set(&into).map_err(|error| describe(&error))?;
+        gitignore::name_keys(&into, set.keys()).map_err(|error| describe(&error))?;
+        Ok(into)
+    }
+
+    /// Writes the cluster file; `replace_existing` allows moving an existing one aside.
+    pub(crate) fn save(
+        &self,
+        answers: &Answers,
+        replace_existing: bool,
+    ) -> Result<PathBuf, SaveError> {
+        let imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut own_file = self.own_file.lock().unwrap_or_else(PoisonError::into_inner);
+        save(answers, imported.as_ref(), replace_existing, &mut own_file)
+    }
+
+    fn classify(
+        &self,
+        wanted: &FolderRequest,
+        scan: FolderScan,
+    ) -> Result<(FolderContents, Set), String> {
+        let (folder, cluster_dir) = (scan.folder.clone(), parse_path(&wanted.cluster_dir));
+        let needs: Vec<Need> = wanted.needs.iter().map(|(need, _)| need.clone()).collect();
+        let mut passphrases = self.passphrases.lock().unwrap_or_else(PoisonError::into_inner);
+        let SortedFolder { sorted, assignment, request_keys, problems } =
+            sort_folder(scan, &cluster_dir, &needs, &*self.prompter, &mut passphrases);
+        drop(passphrases);
+        let cluster_dir = path::absolute(&cluster_dir).unwrap_or(cluster_dir);
+        let display_path = |file: &String| match Path::new(file).strip_prefix(&cluster_dir) {
+            Ok(rest) => Path::new(&wanted.cluster_dir).join(rest),
+            Err(_) => file.into(),
+        };
+        let now = jiff::Timestamp::now().as_second();
+        let set = assignment
+            .set()
+            .map_err(|error| format!("Cannot use the files in {}: {error}.", folder.display()))?;
+        let contents = FolderContents {
+            csr_keys: request_keys.iter().map(display_path).collect(),
+            problems,
+            ..FolderContents::new(wanted, &sorted, &assignment, &folder, now)
+        };
+        Ok((contents, set))
+    }
+}
+
+/// Writes the cluster file and its certificates. Overwrites only `own_file`, and only while it is
+/// unedited and no cluster was set up from it.
+fn save(
+    answers: &Answers,
+    imported: Option<&Set>,
+    replace_existing: bool,
+    own_file: &mut Option<(PathBuf, String)>,
+) -> Result<PathBuf, SaveError> {
+    let source = resolve_source(answers.etcd.source.clone());
+    let source =
+        source.map_err(|error| SaveError::Other(format!("{}.", capitalize(&error.to_string()))))?;
+    let etcd = Etcd { source, ..answers.etcd.clone() };
+    if let Some(name) = missing_archive(&etcd) {
+        return Err(SaveError::Other(format!("The folder under \"Release from\" has no {name}.")));
+    }
+    let describe = |target: &Path, error: &dyn std::fmt::Display| {
+        SaveError::Other(format!("Cannot save {}: {error}.", target.display()))
+    };
+    let folder = parse_path(&answers.folder);
+    fs::create_dir_all(&folder).map_err(|error| describe(&folder, &error))?;
+    let folder = fs::canonicalize(&folder).map_err(|error| describe(&folder, &error))?;
+    let mut cluster = answers.cluster.clone();
+    if let Source::InPlace(_) = answers.source {
+        cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
+    }
+    let spec = Spec { used_for: answers.used_for, ..Spec::new(cluster, etcd) };
+    let (path, text) = (folder.join(CLUSTER_FILE), spec.to_toml());
+    let is_draft = |existing: &str| {
+        own_file.as_ref().is_some_and(|(own, content)| *own == path && content == existing)
+            && !cluster_lock::lock_path(&path).exists()
+    };
+    match read_text(&path) {
+        Ok(existing) if existing == text => {
+            return save_certificates(answers, imported, &folder).map(|()| path);
+        }
+        Ok(existing) if is_draft(&existing) => {}
+        Ok(_) if !replace_existing => {
+            return Err(SaveError::Exists { file: path.display().to_string() });
+        }
+        Ok(_) => drop(move_aside(&path).map_err(|error| describe(&path, &error))?),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+        Err(error) => return Err(describe(&path, &error)),
+    }
+    save_certificates(answers, imported, &folder)?;
+    atomic_file::write(&path, text.as_bytes()).map_err(|error| describe(&path, &error))?;
+    *own_file = Some((path.clone(), text));
+    Ok(path)
+}
+
+/// Writes the certificates next to the cluster file, unless they are used in place or already
+/// there.
+fn save_certificates(
+    answers: &Answers,
+    imported: Option<&Set>,
+    folder: &Path,
+) -> Result<(), SaveError> {
+    let describe =
+        |error: &dyn std::fmt::Display| SaveError::Other(format!("No certificates: {error}."));
+    let issued;
+    let set = match &answers.source {
+        Source::InPlace(_) => return Ok(()),
+        Source::Imported(_) => imported.ok_or_else(|| describe(&"read their folder again"))?,
+        Source::Generated => {
+            let now = jiff::Timestamp::now().as_second();
+            issued = issue_for(&answers.cluster, Pairs::Shared, now, DEFAULT_DAYS)
+                .map_err(|e| describe(&e))?;
+            &issued
+        }
+    };
+    // Reuse the files from an earlier save if they still match the answers.
+    let existing: Vec<_> =
+        set.names().map(|name| folder.join(name)).filter(|f| f.exists()).collect();
+    let self_issued = answers.source == Source::Generated;
+    let tls = answers.cluster.tls.under(folder);
+    if self_issued
+        && !existing.is_empty()
+        && answers.cluster.members.iter().all(|m| certificates::are_usable(&tls, m))
+    {
+        return Ok(());
+    }
+    if !self_issued && set.is_in(folder) {
+        return Ok(());
+    }
+    for file in existing {
+        move_aside(&file).map_err(|error| describe(&error))?;
+    }
+    set.write_set(folder).map_err(|error| describe(&error))?;
+    gitignore::name_keys(folder, set.keys()).map_err(|error| describe(&error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::{EtcdVersion, etcd::Source as ReleaseSource, file::tests::lab, kubeadm};
+
+    fn answers(folder: &Path, token: &str) -> Answers {
+        let cluster = Cluster { token: token.parse().unwrap(), ..lab() };
+        let source = Source::InPlace(cluster.tls.clone());
+        Answers {
+            cluster,
+            etcd: Etcd::default(),
+            used_for: None,
+            folder: folder.display().to_string(),
+            source,
+        }
+    }
+
+    #[test]
+    fn a_release_folder_needs_the_archive() {
+        let dir = tempfile::tempdir().unwrap();
+        let source = ReleaseSource::Folder(dir.path().to_owned());
+        let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
+        let answers = Answers { etcd, ..answers(&dir.path().join("new"), "one") };
+        let message = "The folder under \"Release from\" has no etcd-v3.6.17-linux-amd64.tar.gz.";
+        let refused = save(&answers, None, false, &mut None);
+        assert_eq!(refused, Err(SaveError::Other(message.to_owned())));
+        assert!(!dir.path().join("new").exists());
+        fs::write(dir.path().join("etcd-v3.6.17-linux-arm64.tar.gz"), "").unwrap();
+        save(&answers, None, false, &mut None).unwrap();
+    }
+
+    #[test]
+    fn the_wizard_updates_its_own_file_until_it_is_edited_or_used() {
+        let (dir, mut own) = (tempfile::tempdir().unwrap(), None);
+        let mut save = |token| save(&answers(dir.path(), token), None, false, &mut own);
+        save("first").unwrap();
+        let path = save("second").unwrap();
+        let saved = fs::read_to_string(&path).unwrap();
+        assert!(saved.contains("\"second\""), "{saved}");
+        fs::write(&path, format!("{saved}# mine\n")).unwrap();
+        assert!(matches!(save("third"), Err(SaveError::Exists { .. })));
+        fs::write(&path, saved).unwrap();
+        fs::write(cluster_lock::lock_path(&path), "").unwrap();
+        assert!(matches!(save("third"), Err(SaveError::Exists { .. })));
+    }
+}

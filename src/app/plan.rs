@@ -1,0 +1,160 @@
+//! Works out what `up` would do, from a survey of the machines or from the assumption that they are new.
+
+use std::{collections::BTreeMap, io, path::PathBuf, sync::Arc};
+
+use super::{
+    Error, Result,
+    artifacts::{self, ArtifactError},
+    certificates::renewal::{self, Renewal},
+    cluster_file::LoadedCluster,
+    launch::{open_renewed_vault, open_vault, run_config, write_renewals},
+    lock_file,
+};
+use crate::{
+    cluster::{ClusterName, Member, MemberName, Release},
+    event::Intent,
+    logic::{
+        findings::Diagnosis,
+        plan::Rules,
+        reconcile::{Assessment, Inputs},
+        render::{
+            plan_text::{Basis, PlanText},
+            puppet,
+        },
+        steps::{NodeContext, NodeFiles, Request, SurveyedNode, firewall::FirewallPlan},
+        survey::{Facts, records::FileVersion},
+    },
+    runtime::engine::{
+        RunConfig, Vault, VaultError, connector::ssh::SshConnector, evaluate, observe,
+    },
+};
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PlanError {
+    #[error(
+        "{0} already exists, and a Puppet manifest is for a new cluster; to change it: quorate up {0}"
+    )]
+    ClusterExists(ClusterName),
+    #[error("not saved: {0}")]
+    NotSaved(ArtifactError),
+}
+
+/// The certificates and releases that a plan would send to the nodes.
+pub(crate) struct PlanFiles {
+    /// `None` if a file does not exist yet.
+    vault: Option<Arc<Vault>>,
+    /// Certificates with the cluster file's extra names, which are not written yet.
+    pub renewal: Option<Renewal>,
+    pub node_files: BTreeMap<MemberName, NodeFiles>,
+    /// What the first missing file is, and its path. `node_files` then has placeholders.
+    pub missing: Option<(&'static str, PathBuf)>,
+}
+
+impl PlanFiles {
+    /// An exported script refers to the keys on this computer, so it cannot have one that is not
+    /// written yet. Without `may_renew`, the certificates stay as they are.
+    pub(crate) fn open(loaded: &LoadedCluster, may_renew: bool) -> Result<Self> {
+        let mut vault = match open_vault(loaded) {
+            Ok(vault) => vault,
+            Err(error) => return Self::without_vault(loaded, error),
+        };
+        let renewal = may_renew.then(|| renewal::add_extra_names(loaded, &vault)).flatten();
+        if renewal.is_some() {
+            vault = open_renewed_vault(loaded, renewal.as_slice())?;
+        }
+        Ok(Self {
+            node_files: vault.node_files().clone(),
+            vault: Some(vault),
+            renewal,
+            missing: None,
+        })
+    }
+
+    /// Uses placeholders if a file is missing. Any other problem is the `error` of all commands.
+    fn without_vault(loaded: &LoadedCluster, error: Error) -> Result<Self> {
+        let (node_files, missing) = match Vault::open(&loaded.spec) {
+            Ok(vault) => (vault.node_files().clone(), None),
+            Err(VaultError::Unreadable { what, path, error })
+                if error.kind() == io::ErrorKind::NotFound =>
+            {
+                let placeholder = |member: &Member| {
+                    let key = loaded.cluster.tls.key_of(&member.name);
+                    (member.name.clone(), NodeFiles::placeholder(key, Arc::clone(&loaded.etcd)))
+                };
+                (loaded.cluster.members.iter().map(placeholder).collect(), Some((what, path)))
+            }
+            Err(_) => return Err(error),
+        };
+        Ok(Self { vault: None, renewal: None, node_files, missing })
+    }
+
+    /// Writes the plan, and the certificates that its number depends on. Returns the plan's path.
+    pub(crate) fn save(&self, loaded: &LoadedCluster, plan: &PlanText<'_>) -> Result<PathBuf> {
+        write_renewals(self.renewal.as_slice())?;
+        Ok(artifacts::save_plan(loaded, &plan.number(), &plan.ticket())
+            .map_err(PlanError::NotSaved)?)
+    }
+
+    /// What preflight would find on the surveyed machines. Empty while a file is missing.
+    pub(crate) fn preflight(
+        &self,
+        loaded: &LoadedCluster,
+        surveys: BTreeMap<MemberName, SurveyedNode>,
+    ) -> Vec<Diagnosis> {
+        let (Some(vault), Ok(config)) = (self.vault.clone(), run_config(loaded, Intent::Up)) else {
+            return Vec::new();
+        };
+        let config = RunConfig { vault, ..config };
+        evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys)).1
+    }
+}
+
+/// The surveys of new machines with this Debian release.
+pub(crate) fn assumed_surveys(
+    loaded: &LoadedCluster,
+    release: Release,
+) -> BTreeMap<MemberName, SurveyedNode> {
+    let assumed = SurveyedNode::new(Facts::assumed(release), &loaded.etcd);
+    let members = loaded.cluster.members.iter();
+    let mut surveys: BTreeMap<_, _> =
+        members.map(|member| (member.name.clone(), assumed.clone())).collect();
+    FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[]).share(&mut surveys);
+    surveys
+}
+
+pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Result<String> {
+    let cluster = &loaded.cluster;
+    if lock_file::open(loaded)?.and_then(|lock| lock.read()).is_some() {
+        return Err(PlanError::ClusterExists(cluster.name.clone()).into());
+    }
+    let (vault, surveys) = (open_vault(loaded)?, assumed_surveys(loaded, release));
+    let nodes: Vec<_> = NodeContext::all(cluster, vault.node_files(), &surveys).collect();
+    Ok(puppet::manifest(cluster, &nodes, Basis::Assumed(release)))
+}
+
+/// Surveys all nodes, and assesses the cluster that is on them.
+pub(crate) fn survey_nodes(
+    loaded: &LoadedCluster,
+    files: &PlanFiles,
+    connector: &SshConnector,
+) -> Result<(BTreeMap<MemberName, SurveyedNode>, Assessment)> {
+    let (node_files, vault, lock) =
+        (&files.node_files, files.vault.as_deref(), lock_file::open(loaded)?);
+    let known = lock.as_ref().and_then(|lock| lock.read());
+    let surveys =
+        observe::survey_all(&loaded.cluster, node_files, vault, connector, known.as_ref());
+    let summary = "some machines could not be checked";
+    let mut surveys = surveys.map_err(|findings| Error::Findings { summary, findings })?;
+    let inputs = Inputs {
+        cluster: &loaded.cluster,
+        firewall: loaded.firewall.as_ref(),
+        request: &Request::default(),
+        known: known.as_ref(),
+        keeps_lock: lock.is_some(),
+        digest: &FileVersion::digest(&loaded.cluster, loaded.firewall.as_ref(), node_files),
+        now_unix: jiff::Timestamp::now().as_second(),
+        rules: Rules::ALL,
+    };
+    let assessment = Assessment::new(inputs, &mut surveys);
+    Ok((surveys, assessment))
+}

@@ -1,0 +1,184 @@
+//! Finds and opens run logs and their captions, and writes the files that are made from them.
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use super::{FailedTo, Result, artifacts, user_files::read_text};
+use crate::{
+    base::atomic_file,
+    logic::record::Record,
+    runtime::history::{
+        find,
+        narration::Narration,
+        run_log_reader::{RunLogError, RunLogReader},
+        runs,
+    },
+};
+
+/// The unedited log of a real run on practice machines.
+const DEMO: &[u8] = include_bytes!("../../assets/demo/run.ndjson");
+/// The demo's captions.
+const NARRATION: &str = include_str!("../../assets/demo/narration.toml");
+/// Longer pauses are shortened to this by default.
+pub(crate) const MAX_IDLE_MS: u64 = 2000;
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RecordingError {
+    #[error(transparent)]
+    NotFound(find::FindError),
+    #[error("failed to open {}: {error}", path.display())]
+    Unopenable { path: PathBuf, error: io::Error },
+    #[error(transparent)]
+    NotALog(RunLogError),
+    #[error("failed to read {}: {error}", path.display())]
+    Unreadable { path: PathBuf, error: io::Error },
+    #[error("failed to read {}", .0.display())]
+    NoRuns(PathBuf),
+    #[error("{} is not a file with captions: {reason}", path.display())]
+    NotCaptions { path: PathBuf, reason: String },
+    #[error("{} is a folder; add a file name", .0.display())]
+    OutputIsFolder(PathBuf),
+    #[error("no folder {}; nothing was written", .0.display())]
+    NoOutputFolder(PathBuf),
+    #[error("{} already exists; choose another name, or replace it with --force", .0.display())]
+    OutputExists(PathBuf),
+    #[error("failed to write {}: {error}", path.display())]
+    Unwritable { path: PathBuf, error: io::Error },
+    #[error("no free name for it")]
+    NoFreeName,
+}
+
+/// Finds the log that `query` selects: `last`, a date or a path.
+pub(crate) fn find_log(query: &str) -> Result<PathBuf> {
+    Ok(find::log(query).map_err(RecordingError::NotFound)?)
+}
+
+/// Opens the log that `query` selects, which can also be `demo`.
+pub(crate) fn open_log(query: &str) -> Result<RunLogReader> {
+    if query == "demo" {
+        return RunLogReader::from_bytes(DEMO).failed_to("read the recording");
+    }
+    open_file(&find_log(query)?, usize::MAX)
+}
+
+/// Opens a log, and indexes at most `max_events` of its events for now.
+pub(crate) fn open_file(path: &Path, max_events: usize) -> Result<RunLogReader> {
+    let explain = |error| match error {
+        RunLogError::Io(error) => RecordingError::Unopenable { path: path.to_owned(), error },
+        other => RecordingError::NotALog(other),
+    };
+    Ok(RunLogReader::open_partial(path, max_events).map_err(explain)?)
+}
+
+/// Opens the bundled recording and its captions.
+pub(crate) fn open_demo() -> Result<(RunLogReader, Narration)> {
+    Ok((open_log("demo")?, open_narration("demo", None)?))
+}
+
+/// Opens a run log and its captions, if any.
+pub(crate) fn open_with_narration(log: &Path) -> Result<(RunLogReader, Narration)> {
+    Ok((open_file(log, usize::MAX)?, read_narration(log)?))
+}
+
+/// Reads the captions in `file`, or else those of the log that `query` selects.
+pub(crate) fn open_narration(query: &str, file: Option<&Path>) -> Result<Narration> {
+    match file {
+        Some(file) => parse_narration(file, &read_file(file)?),
+        None if query == "demo" => parse_narration(Path::new(query), NARRATION),
+        None => read_narration(&find_log(query)?),
+    }
+}
+
+/// Reads captions or a report that the user has named.
+pub(crate) fn read_file(path: &Path) -> Result<String> {
+    Ok(read_text(path)
+        .map_err(|error| RecordingError::Unreadable { path: path.to_owned(), error })?)
+}
+
+/// Reads captions from the `.toml` file next to a log, if there is one.
+fn read_narration(log: &Path) -> Result<Narration> {
+    let path: PathBuf = log.with_extension("toml");
+    read_text(&path).map_or_else(|_| Ok(Narration::default()), |text| parse_narration(&path, &text))
+}
+
+fn parse_narration(path: &Path, text: &str) -> Result<Narration> {
+    Narration::parse(text).map_err(|error| {
+        RecordingError::NotCaptions { path: path.to_owned(), reason: error.to_string() }.into()
+    })
+}
+
+/// The events of the lab that ends with `log`.
+pub(crate) fn lab_events(log: &Path) -> Vec<Record> {
+    runs::lab(runs::newest_first(log)).into_iter().flat_map(|run| run.events).collect()
+}
+
+/// Saves the lab's report under an unused name. Tries the current directory, the home directory, and
+/// then the log's directory.
+pub(crate) fn save_report(log: &Path, report: fn(&[Record]) -> String) -> Result<PathBuf> {
+    let text = report(&lab_events(log));
+    if text.is_empty() {
+        return Err(RecordingError::NoRuns(log.to_owned()).into());
+    }
+    let home = directories::BaseDirs::new().map(|dirs| dirs.home_dir().to_owned());
+    let candidates =
+        std::env::current_dir().into_iter().chain(home).chain(log.parent().map(Into::into));
+    save_report_in(candidates, log, &text)
+}
+
+/// Writes the report to the first writable directory.
+fn save_report_in(dirs: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -> Result<PathBuf> {
+    let stem = log.file_stem().unwrap_or_default().to_string_lossy();
+    let mut last_error = None;
+    for dir in dirs {
+        let name = |suffix: &str| dir.join(format!("quorate-report-{stem}{suffix}.md"));
+        let Some(path) = artifacts::unused_path(name) else { continue };
+        match write_output(&path, text.as_bytes(), false) {
+            Ok(()) => return Ok(path),
+            Err(error) => last_error = Some(error),
+        }
+    }
+    Err(last_error.unwrap_or_else(|| RecordingError::NoFreeName.into()))
+}
+
+/// Fails before the slow rendering if the path is unusable, or exists without `--force`.
+pub(crate) fn check_output_path(path: &Path, force: bool) -> Result<()> {
+    let missing_folder = path.parent().filter(|p| !p.as_os_str().is_empty() && !p.is_dir());
+    let error = if path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
+        RecordingError::OutputIsFolder(path.to_owned())
+    } else if let Some(folder) = missing_folder {
+        RecordingError::NoOutputFolder(folder.to_owned())
+    } else if !force && fs::symlink_metadata(path).is_ok() {
+        RecordingError::OutputExists(path.to_owned())
+    } else {
+        return Ok(());
+    };
+    Err(error.into())
+}
+
+/// Writes a file atomically, and overwrites only if `force` is set.
+pub(crate) fn write_output(path: &Path, bytes: &[u8], force: bool) -> Result<()> {
+    let write = if force { atomic_file::write } else { atomic_file::write_new };
+    Ok(write(path, bytes)
+        .map_err(|error| RecordingError::Unwritable { path: path.to_owned(), error })?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_report_gets_an_unused_name_in_the_first_writable_directory() {
+        let dir = tempfile::tempdir().unwrap();
+        let dirs = || [dir.path().join("gone"), dir.path().to_owned()].into_iter();
+        let log = Path::new("/runs/20261128T060752Z.ndjson");
+        let first = save_report_in(dirs(), log, "one").unwrap();
+        let second = save_report_in(dirs(), log, "two").unwrap();
+        assert!(first.ends_with("quorate-report-20261128T060752Z.md"), "{}", first.display());
+        assert!(second.ends_with("quorate-report-20261128T060752Z-2.md"), "{}", second.display());
+        assert_eq!(fs::read_to_string(first).unwrap(), "one");
+        assert_eq!(fs::read_to_string(second).unwrap(), "two");
+        assert!(save_report_in(dirs().take(1), log, "three").is_err());
+    }
+}

@@ -1,0 +1,78 @@
+//! A shell on a node through OpenSSH's client, and the step that is left to do there.
+
+use std::{path::Path, process::Command};
+
+use super::{
+    Error, Result,
+    cluster_file::LoadedCluster,
+    connector::network,
+    launch::open_vault,
+    machines::{lab_dir, program},
+};
+use crate::{
+    cluster::Member,
+    event::Finding,
+    runtime::{
+        engine::{
+            connector::ssh::SshConnector,
+            observe::{self, ObservedStep},
+        },
+        ssh::network::Network,
+    },
+};
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ShellError {
+    #[error("the cluster file names no certificate for it")]
+    NoCertificate,
+    #[error("{} {}", .0.says, .0.cause)]
+    Survey(Box<Finding>),
+}
+
+/// The `ssh` command that logs in to a member's node.
+pub(crate) fn ssh_command(loaded: &LoadedCluster, member: &Member) -> Result<Command> {
+    let login = member.login.or(&loaded.cluster.login);
+    let mut ssh = Command::new("ssh");
+    ssh.args(ssh_options(loaded)?);
+    if let Some(file) = &login.known_hosts {
+        ssh.arg("-o").arg(format!("UserKnownHostsFile={}", file.display()));
+    }
+    if let Some(file) = &login.identity {
+        ssh.arg("-i").arg(file);
+    }
+    if let Some(port) = login.port {
+        ssh.arg("-p").arg(port.to_string());
+    }
+    if let Some(user) = &login.user {
+        ssh.arg("-l").arg(user);
+    }
+    ssh.arg("--").arg(member.host());
+    Ok(ssh)
+}
+
+/// Returns the options with which OpenSSH's client reaches the cluster's network.
+fn ssh_options(loaded: &LoadedCluster) -> Result<Vec<String>> {
+    let Some(dir) = lab_dir(loaded).filter(|_| network(loaded) != Network::Host) else {
+        return Ok(Vec::new());
+    };
+    // ssh expands `%`, and then hands the command to a shell.
+    let quote = |path: &Path| {
+        shlex::try_quote(&path.to_string_lossy())
+            .map(|quoted| quoted.replace('%', "%%"))
+            .map_err(Error::other)
+    };
+    let proxy = format!("{} practice connect --dir {} %h %p", quote(&program()?)?, quote(dir)?);
+    Ok(vec![format!("-oProxyCommand={proxy}"), "-oProxyUseFdpass=yes".to_owned()])
+}
+
+/// Probes the node. Returns its first unfinished step, or `None` if all are done.
+pub(crate) fn next_step(
+    loaded: &LoadedCluster,
+    member: &Member,
+    connector: &SshConnector,
+) -> Result<Option<ObservedStep>> {
+    let vault = open_vault(loaded)?;
+    let files = vault.files_for(&member.name).ok_or(ShellError::NoCertificate)?;
+    let step = observe::first_incomplete_step(&loaded.cluster, member, files, connector);
+    Ok(step.map_err(|problem| ShellError::Survey(Box::new(problem.finding())))?)
+}

@@ -1,0 +1,173 @@
+//! Asks a cluster for its current health, and collects what else needs attention.
+
+use std::{sync::Arc, thread, time::Duration};
+
+use super::{
+    Error, Exit, Result, backups,
+    certificates::{client_expiry, expiry_warning},
+    cluster_file::LoadedCluster,
+    connector::status_reader,
+    launch::open_vault,
+    lock_file,
+    machines::{options_if_all_off, switched_off},
+};
+use crate::{
+    cluster::{Identity, Member},
+    logic::{
+        findings::Diagnosis,
+        reconcile::{unfinished_restore, unfinished_upgrade},
+        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+        steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
+        survey::endpoint::{Endpoint, Port},
+    },
+    pki::Bundle,
+    runtime::engine::connector::ssh::SshConnector,
+};
+
+/// The longest wait for a login and a look at etcd's unit, on a node whose member is down.
+const DIAGNOSIS_WAIT: Duration = Duration::from_secs(2);
+
+/// How much to find out. Each level after the first may log in to nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Depth {
+    /// Only what the members answer.
+    Metrics,
+    /// Also whether a restore is unfinished.
+    Verdict,
+    /// Also why a member is down.
+    Causes,
+}
+
+pub(crate) struct StatusReport {
+    pub status: Status,
+    pub backups: BackupStatus,
+    /// The practice machines are switched off, so no member was asked.
+    pub is_switched_off: bool,
+    /// Caveats about how the members were asked, as sentences.
+    pub notes: Vec<&'static str>,
+    /// Unfinished operations, a database near its quota, and client certificates that expire.
+    pub warnings: Vec<Diagnosis>,
+    /// A clause about the members' certificates, if they expire soon or are not valid.
+    pub certificate_warning: Option<String>,
+    pub now_unix: i64,
+}
+
+impl StatusReport {
+    pub(crate) fn exit(&self) -> Exit {
+        let has_warnings = self.certificate_warning.is_some()
+            || !self.warnings.is_empty()
+            || !self.backups.warnings.is_empty();
+        match self.status.health() {
+            Health::Healthy if !has_warnings => Exit::Success,
+            Health::Healthy | Health::Degraded => Exit::NeedsAttention,
+            Health::Unknown if !self.is_switched_off => Exit::Refused,
+            Health::NoWrites | Health::Unknown => Exit::Incomplete,
+        }
+    }
+}
+
+/// Asks the members, and meanwhile lists the backups. `connector` is called for each of the two.
+pub(crate) fn query(
+    loaded: &LoadedCluster,
+    connector: &(dyn Fn() -> SshConnector + Sync),
+    depth: Depth,
+) -> Result<StatusReport> {
+    let is_switched_off = options_if_all_off(loaded).is_some();
+    let (queried, backups) = thread::scope(|scope| {
+        let backups = scope.spawn(|| backups::status(loaded, &connector()));
+        let queried = if is_switched_off {
+            Ok((switched_off_status(loaded), Vec::new(), Vec::new()))
+        } else {
+            query_members(loaded, connector(), depth)
+        };
+        (queried, backups.join())
+    });
+    let (status, notes, mut warnings) = queried?;
+    let backups =
+        backups.map_err(|_| Error::other("internal error in listing backups; report it"))?;
+    let now = jiff::Timestamp::now();
+    let now_unix = now.as_second();
+    let certificate_warning = expiry_warning(loaded, now).map(|(_, message)| message);
+    warnings
+        .extend(status.nearly_full().map(|used| nearly_full_finding(&loaded.cluster.name, used)));
+    warnings.extend(client_expiry::warnings(loaded, now_unix, certificate_warning.is_some()));
+    Ok(StatusReport {
+        status,
+        backups,
+        is_switched_off,
+        notes,
+        warnings,
+        certificate_warning,
+        now_unix,
+    })
+}
+
+/// When the first of the members' certificates expires, in Unix seconds.
+pub(crate) fn certificate_end(loaded: &LoadedCluster) -> Result<Option<i64>> {
+    let vault = open_vault(loaded)?;
+    let ends = loaded.cluster.members.iter().filter_map(|member| {
+        let (files, key) = vault.tls(&member.name)?;
+        Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key).ok()?.ends()
+    });
+    Ok(ends.min())
+}
+
+/// Reports all members as down without contacting them: while the practice network is gone, their
+/// addresses may route to other hosts.
+fn switched_off_status(loaded: &LoadedCluster) -> Status {
+    let member = |member: &Member| MemberStatus {
+        name: member.name.to_string(),
+        address: member.address,
+        response: Err(NoAnswer::new(NoAnswerKind::Other, "the machine is switched off")),
+        quota_bytes: None,
+        cause: None,
+        readings: Readings::default(),
+    };
+    Status { members: loaded.cluster.members.iter().map(member).collect() }
+}
+
+/// Queries the members. Returns their status, any caveats, and the operations that are unfinished.
+fn query_members(
+    loaded: &LoadedCluster,
+    ssh: SshConnector,
+    depth: Depth,
+) -> Result<(Status, Vec<&'static str>, Vec<Diagnosis>)> {
+    let (with_causes, vault) = (depth == Depth::Causes, open_vault(loaded)?);
+    let can_log_in = switched_off(loaded).is_empty();
+    let reader_with = |ssh: SshConnector| {
+        Arc::new(status_reader(loaded, Arc::clone(&vault), can_log_in.then(|| Arc::new(ssh) as _)))
+    };
+    // A cause is not worth a prompt, or the wait for a machine that is off.
+    let (diagnoser, reader) = (reader_with(ssh.non_interactive()), reader_with(ssh));
+    let mut status = reader.poll();
+    let is_refused = |member: &MemberStatus| member.fails_with(NoAnswerKind::NotListening);
+    diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_refused(member));
+    // The lock gets the ID of a restored cluster only once the restore is finished.
+    let lock = lock_file::open(loaded).ok().flatten().and_then(|lock| lock.read());
+    let known =
+        lock.map_or_else(|| Identity::predict(&loaded.cluster).cluster, |lock| lock.cluster);
+    let may_be_restored = |member: &MemberStatus| match &member.response {
+        Ok(report) => report.cluster != known && depth != Depth::Metrics,
+        Err(_) => with_causes && is_refused(member),
+    };
+    let (name, is_healthy) = (&loaded.cluster.name, status.health() == Health::Healthy);
+    let restore = diagnoser.has_unfinished_restore(&status, DIAGNOSIS_WAIT, may_be_restored);
+    let restore = restore.then(|| unfinished_restore(name, is_healthy));
+    let versions = status.members.iter().filter_map(|m| Some(m.response.as_ref().ok()?.version));
+    let unfinished =
+        restore.into_iter().chain(unfinished_upgrade(name, loaded.etcd.version, versions));
+    let unfinished = unfinished.collect();
+    let tunneled = reader.is_tunneled().then_some(
+        "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \
+         `quorate check` tests that port between the nodes.",
+    );
+    let authentication = status.has_authentication().then_some(
+        "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.",
+    );
+    let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
+    let plain = loaded.cluster.members.iter().any(is_plain).then_some(
+        "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
+         authentication is on. `quorate enable-tls` shows the way to TLS.",
+    );
+    Ok((status, [tunneled, authentication, plain].into_iter().flatten().collect(), unfinished))
+}

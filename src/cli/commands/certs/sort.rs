@@ -1,0 +1,91 @@
+//! `quorate certs sort`: finds the right certificates in a folder.
+
+use std::{
+    io::{self, Write},
+    path::Path,
+};
+
+use color_eyre::eyre::{Result, WrapErr};
+
+use super::{print_paths, table::print_checks};
+use crate::{
+    app::{
+        self, Exit,
+        certificates::{
+            self, folder_scan,
+            sorting::{SortedFolder, sort_folder},
+        },
+        user_files::parse_path,
+    },
+    cli::args::{GlobalArgs, Target},
+    pki::{Need, sort::Column},
+    ui::plain::{ask::TerminalPrompter, lines::Paint},
+};
+
+pub(crate) fn sort(
+    global: &GlobalArgs,
+    folder: &Path,
+    target: &Target,
+    into: Option<&Path>,
+) -> Result<Exit> {
+    let loaded = target.find()?;
+    let folder = folder.to_str().map_or_else(|| folder.to_owned(), parse_path);
+    let scan = folder_scan::read(&folder).map_err(|error| app::Error::Certificate(error.into()))?;
+    let members = loaded.cluster.members.iter();
+    let needs: Vec<_> =
+        members.map(|member| Need::member(member.name.clone(), member.address.ip())).collect();
+    let SortedFolder { sorted, assignment, request_keys, problems } =
+        sort_folder(scan, loaded.dir(), &needs, &TerminalPrompter, &mut Vec::new());
+    let now = jiff::Timestamp::now().as_second();
+    let columns = sorted.judge(&assignment, |_| now);
+    let paint = Paint(global.output_options().color);
+    let mut out = io::stdout();
+    let counts = sorted.counts();
+    writeln!(
+        out,
+        "{}: {} root, {} intermediate and {} other certificates, {} {}",
+        folder.display(),
+        counts.roots,
+        counts.between,
+        counts.leaves,
+        counts.keys,
+        if counts.keys == 1 { "key" } else { "keys" }
+    )?;
+    for column in &columns {
+        if column.rows.is_empty() {
+            writeln!(
+                out,
+                "{}\n  {} no certificate for this member",
+                column.member,
+                paint.red("✗")
+            )?;
+        } else {
+            writeln!(out, "{}  ({})", column.member, column.facts.files.join(", "))?;
+            print_checks(&mut out, paint, &column.rows)?;
+        }
+    }
+    for file in request_keys {
+        writeln!(out, "key found with its request: {file}")?;
+    }
+    for (file, message) in problems {
+        writeln!(out, "{} {file} {message}", paint.yellow("!"))?;
+    }
+    if !columns.iter().all(Column::serves) {
+        writeln!(
+            io::stderr(),
+            "quorate: to ask your CA team for what is missing: quorate certs \
+                                request"
+        )?;
+        return Ok(Exit::Incomplete);
+    }
+    if let Some(into) = into {
+        let set = assignment.set().wrap_err("failed to write the certificates as PEM")?;
+        print_paths(&certificates::write_set(&set, into)?)?;
+        let paths = assignment.paths();
+        writeln!(io::stderr(), "quorate: for cluster.toml:\n[tls]")?;
+        for (key, path) in [("ca", paths.ca), ("cert", paths.cert), ("key", paths.key)] {
+            writeln!(io::stderr(), "{key} = \"{}\"", into.join(path).display())?;
+        }
+    }
+    Ok(Exit::Success)
+}

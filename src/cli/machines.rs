@@ -1,0 +1,125 @@
+//! Starts practice machines from the command line, with its questions and its progress bar.
+
+use std::{
+    io::{self, IsTerminal, Write},
+    process::Command,
+};
+
+use color_eyre::eyre::{Result, WrapErr};
+use indicatif::{ProgressBar, ProgressStyle};
+
+use super::{args::GlobalArgs, output::print_note};
+use crate::{
+    app::{
+        self,
+        cluster_file::LoadedCluster,
+        machines::{
+            MachinesError, ensure_startable, options_if_all_off, privileged_command,
+            refuse_if_blocked, sudo_notice, to_args,
+        },
+    },
+    pki::Verdict,
+    runtime::practice::{self, Mode, Options},
+    ui::plain::{ask, lines::Paint},
+};
+
+/// Starts a practice cluster's machines if all of them are switched off.
+pub(crate) fn start_if_off(global: &GlobalArgs, loaded: &LoadedCluster) -> Result<()> {
+    let Some(options) = options_if_all_off(loaded) else { return Ok(()) };
+    print_note(global, "The practice machines are switched off. Starting them.")?;
+    if !practice::needs_root() {
+        return start_with_progress(global, &options).map(drop);
+    }
+    ensure_startable(&options)?;
+    let mut command = explained_root_command(global, &options)?;
+    command.args(["practice", "up", "--quiet"]).args(to_args(&options));
+    let started = command.status().wrap_err_with(|| start_error(&command))?;
+    if started.success() { Ok(()) } else { Err(app::Error::from(MachinesError::NotStarted).into()) }
+}
+
+/// Starts the machines, and shows a progress bar or progress lines.
+pub(crate) fn start_with_progress(
+    global: &GlobalArgs,
+    options: &Options,
+) -> Result<practice::RunningLab> {
+    let bar = progress_bar(global);
+    let mut last_decile = None;
+    let up = start_machines(global, options, &mut |percent, activity| {
+        // Without a progress bar, print a line every 10%.
+        if bar.is_hidden() && last_decile != Some(percent / 10) {
+            // Keep building even if stderr is closed.
+            let _ = print_note(global, &format!("{percent:3} %  {activity}"));
+            last_decile = Some(percent / 10);
+        }
+        bar.set_position(percent.into());
+        bar.set_message(activity);
+    });
+    bar.finish_and_clear();
+    up
+}
+
+/// Checks this computer, offers to install missing packages, and builds and boots the machines.
+pub(crate) fn start_machines(
+    global: &GlobalArgs,
+    options: &Options,
+    on_progress: &mut dyn FnMut(u8, String),
+) -> Result<practice::RunningLab> {
+    let paint = Paint(global.output_options().color);
+    practice::ensure_manageable(options)?;
+    let checks = practice::check(options);
+    refuse_if_blocked(&checks)?;
+    for check in checks {
+        let message = format!("{}: {}", check.label, check.message);
+        match check.verdict {
+            // Missing packages are handled below, and this process is already root.
+            Verdict::Look if !matches!(check.label, "packages" | "root") => {
+                print_note(global, &format!("{} {message}; {}", paint.yellow("!"), check.remedy))?;
+            }
+            Verdict::Ok | Verdict::Look | Verdict::Wrong => {}
+        }
+    }
+    let missing = practice::missing_tools(Mode::of(options));
+    if !missing.is_empty() {
+        for tool in &missing {
+            print_note(global, &format!("missing: {} ({})", tool.name, tool.purpose))?;
+        }
+        let agreed = global.yes
+            || ask::line("Install them with apt-get? (yes or no) ")
+                .is_some_and(|answer| answer.trim() == "yes");
+        if !agreed {
+            return Err(app::Error::from(MachinesError::PackagesDeclined).into());
+        }
+        let names: Vec<_> = missing.iter().map(|tool| tool.name).collect();
+        on_progress(0, format!("installing {} on this computer", names.join(", ")));
+        practice::install(&missing).wrap_err("failed to install the packages")?;
+    }
+    let up =
+        practice::up(options, &mut |progress| on_progress(progress.percent, progress.activity));
+    up.wrap_err("failed to start the machines")
+}
+
+/// The context for a [`privileged_command`] that could not be started.
+pub(crate) fn start_error(command: &Command) -> String {
+    format!("failed to start {}", command.get_program().display())
+}
+
+fn progress_bar(global: &GlobalArgs) -> ProgressBar {
+    if global.quiet || global.json || global.plain || !io::stderr().is_terminal() {
+        return ProgressBar::hidden();
+    }
+    let style = ProgressStyle::with_template("{bar:32} {percent:>3} %  {elapsed}  {msg}");
+    let bar = ProgressBar::new(100);
+    if let Ok(style) = style {
+        bar.set_style(style);
+    }
+    bar
+}
+
+/// Builds the command that runs quorate as root, and explains a use of sudo unless it is `--quiet`.
+pub(crate) fn explained_root_command(global: &GlobalArgs, options: &Options) -> Result<Command> {
+    let command = privileged_command(options)?;
+    if Mode::of(options) == Mode::Sudo && !global.quiet {
+        write!(io::stderr(), "{}", sudo_notice(options))?;
+    }
+    Ok(command)
+}

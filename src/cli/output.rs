@@ -1,0 +1,47 @@
+//! What several commands print: notes, progress bars and the member table.
+
+use std::io::{self, IsTerminal, Write};
+
+use color_eyre::eyre::Result;
+use indicatif::{ProgressBar, ProgressStyle};
+
+use super::args::GlobalArgs;
+use crate::{event::RunState, runtime::backup::Progress, ui::screen::widgets::member_table};
+
+/// The table that fits the terminal. A pipe or a file gets that of `etcdctl`, for scripts.
+pub(crate) fn terminal_table(state: &RunState) -> String {
+    let size = io::stdout().is_terminal().then(crossterm::terminal::size).and_then(Result::ok);
+    // A serial line reports a width of zero.
+    let columns = size.map(|(columns, _)| usize::from(columns)).filter(|columns| *columns > 0);
+    member_table::lines(state, columns.unwrap_or(usize::MAX)).join("\n")
+}
+
+pub(crate) fn print_note(global: &GlobalArgs, text: &str) -> io::Result<()> {
+    if !global.quiet {
+        writeln!(io::stderr(), "{text}")?;
+    }
+    Ok(())
+}
+
+/// Runs a transfer with a progress bar, which appears only on a terminal.
+pub(crate) fn with_progress_bar<T>(
+    global: &GlobalArgs,
+    label: &'static str,
+    transfer: impl FnOnce(Progress<'_>) -> T,
+) -> T {
+    let mut bar =
+        if global.quiet || global.json { ProgressBar::hidden() } else { ProgressBar::no_length() };
+    let template =
+        "{msg} {bar:24} {decimal_bytes} of {decimal_total_bytes}, {decimal_bytes_per_sec}";
+    if let Ok(style) = ProgressStyle::with_template(template) {
+        bar = bar.with_style(style).with_message(label);
+    }
+    let result = transfer(&mut |done, total| {
+        if bar.length() != Some(total) {
+            bar.set_length(total);
+        }
+        bar.set_position(done);
+    });
+    bar.finish_and_clear();
+    result
+}

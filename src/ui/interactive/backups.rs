@@ -1,0 +1,56 @@
+//! Carries out the screen's backup jobs, with the run's login.
+
+use std::sync::Arc;
+
+use crate::{
+    app::{Result, backups, cluster_file::LoadedCluster},
+    event::words::capitalize,
+    logic::steps::backup::status::BackupStatus,
+    runtime::{
+        backup::{self, Progress},
+        engine::connector::ssh::SshConnector,
+    },
+    ui::screen::backups::{BackupJob, BackupReport},
+};
+
+pub(super) fn run(
+    loaded: &LoadedCluster,
+    ssh: &Arc<SshConnector>,
+    job: BackupJob,
+    progress: Progress<'_>,
+) -> BackupReport {
+    try_run(loaded, ssh, job, progress).unwrap_or_else(|error| {
+        BackupReport::Finished(Err(format!("{}.", capitalize(&error.to_string()))))
+    })
+}
+
+fn try_run(
+    loaded: &LoadedCluster,
+    ssh: &Arc<SshConnector>,
+    job: BackupJob,
+    progress: Progress<'_>,
+) -> Result<BackupReport> {
+    let dir = backup::default_dir(&loaded.file);
+    let nodes = || backups::nodes(loaded, Arc::clone(ssh));
+    Ok(match job {
+        BackupJob::Poll => listed(backups::status(loaded, ssh)),
+        BackupJob::List => listed(backup::list(&backups::listing_nodes(loaded, ssh), &dir)),
+        BackupJob::Take => {
+            let backup = backup::take(&nodes()?, &dir, progress)?;
+            let warnings: String = backup.warnings().map(|warning| format!(" {warning}")).collect();
+            BackupReport::Finished(Ok(format!("Saved {}.{warnings}", backup.summary())))
+        }
+        BackupJob::Rehearse(entry) => {
+            let nodes = nodes()?;
+            let snapshot = backups::open_entry(loaded, &nodes, &entry, progress)?;
+            BackupReport::Finished(Ok(backup::rehearse(&nodes, &snapshot, progress)?.summary()))
+        }
+        BackupJob::Open(entry) => {
+            BackupReport::Opened(backups::open_entry(loaded, &nodes()?, &entry, progress)?)
+        }
+    })
+}
+
+fn listed(status: BackupStatus) -> BackupReport {
+    BackupReport::Listed { status, now_unix: jiff::Timestamp::now().as_second() }
+}

@@ -1,0 +1,144 @@
+//! Builds practice machines while the TUI shows the progress. A child process does the work as
+//! root, or in a user namespace. sudo asks for the password in the plain terminal, before the TUI
+//! opens.
+
+use std::{
+    io::{self, BufRead, BufReader, Read, Write},
+    process::Stdio,
+    sync::mpsc::{Receiver, channel},
+    thread,
+};
+
+use crate::{
+    app::{
+        FailedTo, Result,
+        machines::{BuildEvent, ensure_startable, privileged_command, sudo_notice, to_args},
+    },
+    base::sanitize,
+    runtime::practice::{self, Mode, Options, State},
+    ui::{
+        screen::{self, Context, Model},
+        terminal,
+    },
+};
+
+pub(crate) enum BuildOutcome {
+    /// The machines are up, and the user continues.
+    Up,
+    /// The machines are not up, and the user returns to the menu.
+    Back,
+    /// The user quit.
+    Quit,
+}
+
+/// Builds the machines, unless they are already up.
+pub(crate) fn build(
+    terminal: &mut terminal::Session,
+    options: &Options,
+    model: &Model,
+) -> Result<BuildOutcome> {
+    let machines = practice::status(options).unwrap_or_default();
+    let up = machines.iter().filter(|machine| machine.state == State::Running).count();
+    let is_own = options.student.is_none() || options.student == practice::student(&options.dir);
+    let matches_options =
+        options.machines.is_none_or(|wanted| wanted == up) && options.etcd.is_none() && is_own;
+    if up > 0 && up == machines.len() && matches_options {
+        return Ok(BuildOutcome::Up);
+    }
+    let uses_sudo = Mode::of(options) == Mode::Sudo;
+    if let Err(error) = ensure_startable(options) {
+        return show_progress(terminal, model, !machines.is_empty(), move |_| {
+            Err(error.to_string())
+        });
+    }
+    if uses_sudo {
+        terminal.release()?;
+        write!(io::stderr(), "{}", sudo_notice(options))?;
+    }
+    let mut command = privileged_command(options)?;
+    command.args(["practice", "up", "--json", "--yes", "--with-parent"]).args(to_args(options));
+    // The child's stdin carries no data. Closing it cancels the build.
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = command.spawn().failed_to("start building the machines")?;
+    let stdin = child.stdin.take();
+    let stderr_lines = child.stderr.take().map(capture_stderr).transpose()?;
+    let mut lines = child.stdout.take().map(|out| BufReader::new(out).lines());
+    // sudo may wait indefinitely for a password. The first line shows that the child has started.
+    let first = lines.as_mut().and_then(Iterator::next).and_then(Result::ok);
+    let Some(first) = first else {
+        let status = child.wait().failed_to("wait for sudo")?;
+        let stderr_lines = stderr_lines
+            .map(|stderr_lines| stderr_lines.iter().collect::<Vec<_>>().join("\n"))
+            .unwrap_or_default();
+        let reason = if stderr_lines.is_empty() { status.to_string() } else { stderr_lines };
+        let problem = if uses_sudo { "No root access." } else { "The build did not start." };
+        return show_progress(terminal, model, !machines.is_empty(), move |_| {
+            Err(format!("{problem}\n{reason}"))
+        });
+    };
+    let lines = lines.into_iter().flatten();
+    let outcome = show_progress(terminal, model, !machines.is_empty(), move |on_progress| {
+        forward_progress(first, lines, stderr_lines, on_progress)
+    });
+    drop(stdin);
+    // With its stdin closed, the child cleans up and exits.
+    let _ = child.wait();
+    outcome
+}
+
+fn show_progress(
+    terminal: &mut terminal::Session,
+    model: &Model,
+    machines_exist: bool,
+    work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), String> + Send + 'static,
+) -> Result<BuildOutcome> {
+    let mut page = Model::from(Context {
+        appearance: model.appearance,
+        offset: model.offset,
+        ..Context::default()
+    });
+    page.pages.building.exist = machines_exist;
+    let (exit, _) =
+        terminal::show_build_progress(terminal, page, work).failed_to("use the terminal")?;
+    Ok(match exit {
+        screen::Exit::MenuChoice => BuildOutcome::Up,
+        screen::Exit::Back => BuildOutcome::Back,
+        _ => BuildOutcome::Quit,
+    })
+}
+
+/// Forwards the child's progress until the build ends.
+fn forward_progress(
+    first: String,
+    rest: impl Iterator<Item = io::Result<String>>,
+    stderr_lines: Option<Receiver<String>>,
+    on_progress: &mut dyn FnMut(u8, String),
+) -> Result<(), String> {
+    let lines = std::iter::once(first).chain(rest.map_while(Result::ok));
+    for line in lines {
+        match serde_json::from_str(&line) {
+            Ok(BuildEvent::At { percent, doing }) => {
+                on_progress(percent, sanitize::truncated_line(&doing, 80));
+            }
+            Ok(BuildEvent::Up { .. }) => return Ok(()),
+            Ok(BuildEvent::Failed { why: reason }) => return Err(sanitize::text(&reason)),
+            Err(_) => {}
+        }
+    }
+    let stderr_lines: Vec<_> =
+        stderr_lines.map(|stderr_lines| stderr_lines.try_iter().collect()).unwrap_or_default();
+    Err(format!("quorate stopped before the machines were ready.\n{}", stderr_lines.join("\n")))
+}
+
+/// Collects standard error, at most 200 lines, to keep it off the screen.
+fn capture_stderr(stderr: impl Read + Send + 'static) -> io::Result<Receiver<String>> {
+    let (lines, stderr_lines) = channel();
+    thread::Builder::new().name("stderr".to_owned()).spawn(move || {
+        for line in BufReader::new(stderr).lines().map_while(Result::ok).take(200) {
+            if lines.send(sanitize::line(line.as_bytes())).is_err() {
+                return;
+            }
+        }
+    })?;
+    Ok(stderr_lines)
+}

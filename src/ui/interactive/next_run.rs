@@ -1,0 +1,127 @@
+//! Decides what follows a run on the screen: another run, the wizard, or the end. Pure.
+
+use std::{ops::ControlFlow, sync::Arc};
+
+use crate::{
+    app,
+    event::{Ended, Intent},
+    logic::steps::{Consents, Operation, Request},
+    ui::{
+        screen::{Exit, OpenedFrom},
+        terminal::Outcome,
+    },
+};
+
+/// Where the user goes after the last run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum NextAction {
+    Exit(app::Exit),
+    /// Return to the wizard.
+    Back {
+        /// The cluster has been up in this session, and was not reset since.
+        is_up: bool,
+    },
+}
+
+/// The run to show next, and what the earlier runs of this session mean for it.
+#[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
+pub(super) struct NextRun {
+    pub intent: Intent,
+    /// The run starts without waiting at its plan.
+    pub approved: bool,
+    pub request: Arc<Request>,
+    /// The plan that `--plan` names still applies.
+    pub keeps_reviewed_plan: bool,
+    /// The drill opens once the run has found the cluster healthy.
+    pub opens_drill: bool,
+    is_up: bool,
+    /// The run's plan was opened from the Cluster page.
+    is_from_cluster_page: bool,
+    /// The consents of the command that began the session.
+    command_consents: Consents,
+    /// That command was an `up` that was approved in advance.
+    is_approved_setup: bool,
+}
+
+impl NextRun {
+    pub(super) fn new(intent: Intent, approved: bool, request: Arc<Request>) -> Self {
+        Self {
+            intent,
+            approved,
+            keeps_reviewed_plan: true,
+            opens_drill: false,
+            is_up: false,
+            is_from_cluster_page: false,
+            command_consents: request.consents.clone(),
+            is_approved_setup: approved && intent == Intent::Up,
+            request,
+        }
+    }
+
+    /// Where Esc leads. `wizard_page` began the session, unless a command did.
+    pub(super) fn opened_from(&self, wizard_page: Option<OpenedFrom>) -> Option<OpenedFrom> {
+        let cluster_page = OpenedFrom::Cluster { in_wizard: wizard_page.is_some() };
+        self.is_from_cluster_page.then_some(cluster_page).or(wizard_page)
+    }
+
+    /// Takes in how the user has left this run, and becomes the following one, if there is any.
+    pub(super) fn decide(
+        &mut self,
+        Outcome { exit, ended, request }: Outcome,
+    ) -> ControlFlow<NextAction> {
+        let succeeded = matches!(ended, Some(Ended::Well | Ended::WithFindings));
+        let was_reset = self.intent == Intent::Reset;
+        self.opens_drill = exit == Exit::CheckForDrill;
+        self.is_up = (self.is_up || succeeded) && !was_reset;
+        self.is_from_cluster_page &= !was_reset;
+        match exit {
+            // After a reset, review the setup.
+            Exit::Rerun if was_reset && ended == Some(Ended::Well) => {
+                let starts_over =
+                    self.request.operation == Operation::Reset { remove_packages: true };
+                self.approved = self.is_approved_setup && !starts_over;
+                (self.intent, self.request) = (Intent::Up, self.apply_request());
+            }
+            Exit::Rerun => {}
+            Exit::UndoAll | Exit::StartOver => {
+                let operation = Operation::Reset { remove_packages: exit == Exit::StartOver };
+                let consents = self.request.consents.clone();
+                self.request = Arc::new(Request { operation, consents });
+                (self.intent, self.approved, self.keeps_reviewed_plan) =
+                    (Intent::Reset, true, false);
+            }
+            Exit::Check | Exit::CheckForDrill => self.check(),
+            // The Cluster page needs a new verdict.
+            Exit::Back if self.is_from_cluster_page && !succeeded => self.check(),
+            Exit::Repair => self.change(self.apply_request()),
+            Exit::Requested => self.change(request),
+            Exit::Back => return ControlFlow::Break(NextAction::Back { is_up: self.is_up }),
+            Exit::Saved => return ControlFlow::Break(NextAction::Exit(app::Exit::Success)),
+            Exit::Quit | Exit::MenuChoice | Exit::Terminated => {
+                let code = ended.map_or(app::Exit::Stopped, app::Exit::from);
+                return ControlFlow::Break(NextAction::Exit(code));
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// A check compares the cluster with its file, whatever the last run was asked to do.
+    fn check(&mut self) {
+        (self.intent, self.request, self.is_from_cluster_page) =
+            (Intent::Check, Arc::default(), false);
+    }
+
+    fn change(&mut self, request: Arc<Request>) {
+        (self.intent, self.request, self.is_from_cluster_page) = (Intent::Up, request, true);
+        (self.approved, self.keeps_reviewed_plan) = (false, false);
+    }
+
+    /// A repair keeps the command's consents, but must never repeat its operation, such as a restore.
+    fn apply_request(&self) -> Arc<Request> {
+        Arc::new(Request { operation: Operation::Apply, consents: self.command_consents.clone() })
+    }
+}
+
+#[cfg(test)]
+mod tests;

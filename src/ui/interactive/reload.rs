@@ -1,0 +1,66 @@
+//! Reads a cluster's files again between two runs.
+
+use std::{path::Path, sync::Arc};
+
+use crate::{
+    app::{
+        Error, FailedTo, Result,
+        cluster_file::{self, LoadedCluster},
+        edits::PendingEdits,
+        lock_file,
+    },
+    base::sanitize,
+    runtime::engine::RunConfig,
+    ui::{
+        screen::{self, Context, Model, PageId, pages::unreadable::Unreadable},
+        terminal,
+    },
+};
+
+/// Updates `loaded` and `config` from the files and their `edits`. If one is unusable, waits for the user to correct
+/// it, and returns `false` if they quit instead. The members in `gone` are left out.
+pub(super) fn reload(
+    terminal: &mut terminal::Session,
+    loaded: &mut LoadedCluster,
+    config: &mut RunConfig,
+    edits: &PendingEdits,
+    gone: &[String],
+) -> Result<bool> {
+    while let Err(error) = read_files(loaded, config, edits, gone) {
+        let appearance = terminal::detect_appearance(|name| std::env::var(name).ok());
+        let mut model =
+            Model::from(Context { page: PageId::Unreadable, appearance, ..Context::default() });
+        model.pages.unreadable = describe(&error, &loaded.file);
+        let exit = terminal::show_page(terminal, model).failed_to("use the terminal")?;
+        if exit != screen::Exit::Rerun {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+fn describe(error: &Error, path: &Path) -> Unreadable {
+    let text = cluster_file::read_cluster_text(path).ok();
+    let lines =
+        |text: String| text.lines().map(|line| sanitize::line(line.as_bytes()) + "\n").collect();
+    Unreadable {
+        error: sanitize::text(&error.to_string()),
+        file: text.map(lines),
+        line: error.file_line(),
+    }
+}
+
+fn read_files(
+    loaded: &mut LoadedCluster,
+    config: &mut RunConfig,
+    edits: &PendingEdits,
+    gone: &[String],
+) -> Result<()> {
+    *loaded = LoadedCluster { practice: loaded.practice, ..edits.load()? };
+    loaded.leave_out(gone)?;
+    config.cluster = Arc::clone(&loaded.cluster);
+    config.vault = edits.open_vault(loaded)?;
+    edits.add_extra_names(loaded, config)?;
+    config.lock = lock_file::open(loaded)?;
+    Ok(())
+}

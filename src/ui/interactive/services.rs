@@ -1,0 +1,224 @@
+//! Carries out the slow work of a run's screen, with the run's login.
+
+use std::{
+    path::PathBuf,
+    sync::{Arc, mpsc::Sender},
+};
+
+use super::{backups, replay::default_options};
+use crate::{
+    app::{
+        Result, applications, artifacts,
+        certificates::renewal,
+        cluster_file::LoadedCluster,
+        edits::PendingEdits,
+        exercises::{Attempt, ExerciseError, PracticeMachines},
+        launch::run_config,
+        recordings,
+    },
+    base::sanitize,
+    event::Intent,
+    logic::{
+        connect::{Client, outcome::Outcome},
+        run_view::RunView,
+    },
+    runtime::{
+        engine::{
+            self, RunCommand, Vault,
+            connector::ssh::{SilentConnector, SshConnector},
+            status::StatusReader,
+        },
+        history::{connections, run_log_reader::RunLogReader},
+        ssh::Cancel,
+    },
+    ui::{
+        export::report::{self, Detail},
+        screen::{
+            Artifact, Job, JobProgress, JobResult, ReplaySource,
+            live::{
+                exercise::{ExerciseJob, ExerciseReport},
+                outlook::Outlook,
+            },
+        },
+        terminal::{ReplayOptions, Service, Services, ShellOpener},
+    },
+};
+
+pub(super) struct RunServices {
+    loaded: LoadedCluster,
+    connector: Arc<SshConnector>,
+    /// The log of this run.
+    log: PathBuf,
+    edits: PendingEdits,
+    status: Arc<StatusReader>,
+    shell_opener: ShellOpener,
+    /// `None` unless the user may break the machines.
+    exercises: Option<PracticeMachines>,
+}
+
+impl RunServices {
+    pub(super) fn new(
+        loaded: &LoadedCluster,
+        vault: Arc<Vault>,
+        connector: Arc<SshConnector>,
+        log: PathBuf,
+        edits: PendingEdits,
+    ) -> Self {
+        let (cluster, network) = (Arc::clone(&loaded.cluster), connector.network().clone());
+        let shell_opener =
+            ShellOpener { cluster: Arc::clone(&cluster), connector: Arc::clone(&connector) };
+        // A status poll never prompts.
+        let ssh = Arc::new(SilentConnector(Arc::clone(&connector)));
+        let status = Arc::new(StatusReader::new(cluster, vault, network, Some(ssh)));
+        Self {
+            loaded: loaded.clone(),
+            connector,
+            log,
+            edits,
+            status,
+            shell_opener,
+            exercises: None,
+        }
+    }
+
+    /// Lets the user do exercises, which the log of `run` records.
+    pub(super) fn enable_exercises(&mut self, run: Sender<RunCommand>) {
+        self.exercises =
+            Some(PracticeMachines::new(&self.loaded, Arc::clone(&self.connector), run));
+    }
+
+    /// Runs a check that is neither shown nor logged, and never prompts.
+    fn check_repair(&self) -> Result<Outlook> {
+        let config = run_config(&self.loaded, Intent::Check)?;
+        let run = engine::start(config, Arc::new(self.connector.non_interactive()))?;
+        let mut view = RunView::default();
+        run.events.iter().for_each(|record| view.apply(&record));
+        run.join();
+        Ok(Outlook::of(&view))
+    }
+
+    /// A new client's folder goes into the cluster's own.
+    fn connect(&self, client: Client) -> Result<Box<Outcome>> {
+        let request = applications::Request {
+            client,
+            into: None,
+            parent: &artifacts::artifact_dir(&self.loaded)?,
+            install_dir: None,
+            days: renewal::DEFAULT_DAYS,
+            renews: false,
+            ssh: Some(self.connector.non_interactive()),
+        };
+        applications::connect(&self.loaded, request).map(Box::new)
+    }
+
+    /// Returns the artifact's path, which is empty for certificates.
+    fn save_artifact(&self, artifact: &Artifact) -> Result<PathBuf> {
+        Ok(match artifact {
+            Artifact::Plan { number, text } => {
+                self.edits.write()?;
+                artifacts::save_plan(&self.loaded, number, text)?
+            }
+            Artifact::Bundle => artifacts::save_bundle(&self.loaded, &self.log, |records| {
+                report::markdown(records, Detail::Commands)
+            })?,
+            Artifact::Certificates => {
+                self.edits.renew(renewal::DEFAULT_DAYS)?;
+                PathBuf::new()
+            }
+        })
+    }
+}
+
+impl Services for RunServices {
+    fn provides(&self, service: Service) -> bool {
+        match service {
+            Service::Archive
+            | Service::Artifacts
+            | Service::Backups
+            | Service::Edits
+            | Service::Shell
+            | Service::Status => true,
+            Service::Exercises => self.exercises.is_some(),
+            Service::Import => false,
+        }
+    }
+
+    fn run(
+        &self,
+        job: Job,
+        _: &Cancel,
+        progress: &mut dyn FnMut(JobProgress),
+    ) -> Option<JobResult> {
+        Some(match job {
+            Job::SaveArtifact(artifact) => {
+                let result = self.save_artifact(&artifact).map(|path| path.display().to_string());
+                JobResult::ArtifactSaved {
+                    result: result.map_err(|error| error.to_string()),
+                    artifact,
+                }
+            }
+            Job::Exercise(job) => JobResult::Exercise(run_exercise(self.exercises.as_ref()?, &job)),
+            Job::Refresh => JobResult::Refreshed(Box::new(self.status.poll_and_diagnose())),
+            Job::ReadJournal { node, cursor } => {
+                JobResult::JournalRead { tail: self.status.read_journal(&node, &cursor), node }
+            }
+            Job::Observe { node, script } => JobResult::Observed(self.status.read(&node, &script)),
+            Job::CheckRepair => JobResult::RepairChecked(self.check_repair().unwrap_or_default()),
+            Job::Backup(job) => {
+                let mut progress = |bytes, total| progress(JobProgress::Transfer { bytes, total });
+                let report = backups::run(&self.loaded, &self.connector, job, &mut progress);
+                JobResult::Backup(Box::new(report))
+            }
+            Job::Edit(job) => JobResult::Edit(self.edits.run(job)),
+            Job::ListConnections => JobResult::ConnectionsListed(
+                connections::read(&self.loaded.file).map_err(|error| error.to_string()),
+            ),
+            Job::Connect(client) => JobResult::Connected(
+                self.connect(client).map_err(|error| sanitize::text(&error.to_string())),
+            ),
+            Job::Report => JobResult::ReportWritten(
+                recordings::save_report(&self.log, |records| {
+                    report::markdown(records, Detail::Summary)
+                })
+                .map_err(|error| format!("Cannot write the report: {error}.")),
+            ),
+            // Only the wizard starts these jobs.
+            Job::Scan { .. }
+            | Job::TryLogin(_)
+            | Job::Save { .. }
+            | Job::ReadFolder(_)
+            | Job::CompletePath { .. }
+            | Job::WriteCsrs { .. }
+            | Job::Import(_) => return None,
+        })
+    }
+
+    fn shell_opener(&self) -> Option<&ShellOpener> {
+        Some(&self.shell_opener)
+    }
+
+    fn open_log(&self, source: ReplaySource) -> Result<(RunLogReader, ReplayOptions), String> {
+        let (opened, start_chapter) = match source {
+            ReplaySource::CurrentRun => (recordings::open_with_narration(&self.log), None),
+            ReplaySource::Recorded(step) => (recordings::open_demo(), Some(step.id().to_owned())),
+        };
+        let (reader, narration) = opened.map_err(|error| format!("Cannot show it: {error}."))?;
+        Ok((reader, ReplayOptions { start_chapter, ..default_options(narration) }))
+    }
+}
+
+fn run_exercise(machines: &PracticeMachines, job: &ExerciseJob) -> ExerciseReport {
+    let (ExerciseJob::SetUp(own) | ExerciseJob::Check(own, _) | ExerciseJob::CleanUp(own)) = job;
+    let attempt = Attempt { exercise: own.exercise, record: &own.record };
+    let describe = |error: ExerciseError| error.to_string();
+    match job {
+        ExerciseJob::SetUp(_) => ExerciseReport::SetUp(machines.set_up(attempt).map_err(describe)),
+        ExerciseJob::Check(_, node) => {
+            let passed = machines.check(attempt, node);
+            ExerciseReport::Checked { exercise: own.exercise, node: node.clone(), passed }
+        }
+        ExerciseJob::CleanUp(_) => {
+            ExerciseReport::CleanedUp(machines.clean_up(attempt).map_err(describe))
+        }
+    }
+}

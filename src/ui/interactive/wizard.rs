@@ -1,0 +1,221 @@
+//! The wizard's main loop: collects answers, starts a run, and keeps the answers if the user
+//! returns.
+
+mod importer;
+mod services;
+
+use std::{
+    env,
+    io::{self, Write},
+    path::Path,
+    sync::{Arc, atomic::AtomicBool},
+};
+
+use self::{importer::Importer, services::WizardServices};
+use super::{SharedLogin, building, next_run::NextAction, replay::play_demo, run_loop};
+use crate::{
+    app::{
+        Error, Exit, FailedTo, Result,
+        cluster_file::{self, CLUSTER_FILE, find_file},
+        known_clusters,
+        launch::run_config,
+        machines::options_if_all_off,
+        new_cluster::LocalFiles,
+    },
+    cluster::{ClusterName, Login},
+    event::Intent,
+    pki::gitignore,
+    runtime::{
+        engine::connector::ssh::SshConnector, history::draft, practice::Options, ssh::ssh_config,
+    },
+    ui::{
+        screen::{self, Context, MenuItem, Model, OpenedFrom, PageId, answers::draft::Draft},
+        terminal::{self, PrompterSlot},
+    },
+};
+
+/// Opens the wizard, optionally with the practice machines selected.
+pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
+    let mut model = initial_model(options, select_practice);
+    let mut terminal = terminal::Session::default();
+    // The wizard and the run share one login, so that each question is asked only once.
+    let relay = Arc::new(PrompterSlot::default());
+    let connector = SshConnector::new(Login::default(), Arc::clone(&relay) as Arc<_>, false);
+    let login = SharedLogin { connector: Arc::new(connector), relay };
+    let own_file = Arc::default();
+    loop {
+        // Never interrupt typing with a prompt: the Access page signals when it accepts prompts.
+        let (prompter, questions) = terminal::prompter();
+        let accepts_prompts = Arc::new(AtomicBool::new(false));
+        login.relay.set(Some(Arc::new(terminal::GatedPrompter::new(
+            prompter.clone(),
+            Arc::clone(&accepts_prompts),
+        ))));
+        let services = Arc::new(WizardServices {
+            options: options.clone(),
+            connector: Arc::clone(&login.connector),
+            files: LocalFiles::new(Box::new(prompter), Arc::clone(&own_file)),
+            importer: Importer::default(),
+        });
+        let link = terminal::WizardLink { questions, prompts_enabled: accepts_prompts, services };
+        let (exit, updated) =
+            terminal::wizard(&mut terminal, model, link).failed_to("use the terminal")?;
+        model = updated;
+        login.relay.set(None);
+        let choice = model.menu_choice.take().filter(|_| exit == screen::Exit::MenuChoice);
+        let next = match choice {
+            None => return save_draft_and_exit(&mut terminal, &model, exit),
+            Some(MenuItem::Practice) => run_practice(&mut terminal, options, &model)?,
+            Some(MenuItem::KnownCluster(name, resume)) => {
+                let intent = if resume { Intent::Up } else { Intent::Check };
+                run_known_cluster(&mut terminal, &name, intent, &mut model)?
+            }
+            Some(MenuItem::NewCluster(path)) => run_new_cluster(&mut terminal, &path, &login)?,
+            Some(MenuItem::Imported(path)) => open_imported(&mut terminal, &path, &login)?,
+            Some(MenuItem::Watch) => {
+                play_demo(&mut terminal)?;
+                NextAction::Back { is_up: false }
+            }
+            Some(MenuItem::OwnServers | MenuItem::Import | MenuItem::ResumeDraft) => {
+                NextAction::Back { is_up: false }
+            }
+        };
+        match next {
+            NextAction::Exit(exit) => return Ok(exit),
+            NextAction::Back { is_up } => model = reopen(model, is_up),
+        }
+    }
+}
+
+fn initial_model(options: &Options, select_practice: bool) -> Model {
+    let mut model = Model::from(Context {
+        page: PageId::Welcome,
+        capabilities: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
+        appearance: terminal::detect_appearance(|name| env::var(name).ok()),
+        home: Some(ssh_config::home()),
+        ..Context::default()
+    });
+    let saved = draft::load().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
+    model.pages.welcome.unfinished = saved;
+    model.pages.welcome.has_token = options.student.is_some() || options.token.is_some();
+    // The command line asked for practice, so keep it selected.
+    model.pages.welcome.touched = select_practice;
+    if !select_practice {
+        // Cluster status is slow to load. List the names now, so that the menu does not default to
+        // building machines.
+        known_clusters::emit_placeholders(options, &mut |known| {
+            model.pages.welcome.known(&model.cx, known);
+        });
+        model.pages.welcome.select_most_urgent(&model.cx);
+    }
+    model
+}
+
+/// Reopens the wizard where the user left it, or at its first page if the cluster is up.
+fn reopen(mut model: Model, is_up: bool) -> Model {
+    if is_up {
+        model.page = PageId::Welcome;
+        (model.nodes, model.access, model.certificates, model.etcd) = Default::default();
+    }
+    (model.run, model.engine_exited, model.pages.building) = Default::default();
+    model.dialogs.clear();
+    model.overlay = None;
+    model
+}
+
+/// Saves the answers for next time, when the user quits.
+fn save_draft_and_exit(
+    terminal: &mut terminal::Session,
+    model: &Model,
+    exit: screen::Exit,
+) -> Result<Exit> {
+    let draft = Draft::from_context(model).or_else(|| model.pages.welcome.unfinished.clone());
+    if let Some(draft) = draft {
+        let text = serde_json::to_string_pretty(&draft).map_err(Error::other)?;
+        draft::save(&text).failed_to("save your answers")?;
+        let message =
+            format!("Your answers for {} are saved. Run `quorate` to continue.", draft.name());
+        if exit != screen::Exit::Terminated && Draft::from_context(model).is_some() {
+            terminal.release()?;
+            writeln!(io::stderr(), "{message}")?;
+        }
+    }
+    Ok(if exit == screen::Exit::Terminated { Exit::Stopped } else { Exit::Success })
+}
+
+fn run_practice(
+    terminal: &mut terminal::Session,
+    options: &Options,
+    model: &Model,
+) -> Result<NextAction> {
+    let student = model.student.clone().or_else(|| options.student.clone());
+    match building::build(terminal, &Options { student, ..options.clone() }, model)? {
+        building::BuildOutcome::Up => {}
+        building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),
+        building::BuildOutcome::Quit => return Ok(NextAction::Exit(Exit::Stopped)),
+    }
+    let loaded = find_file(&options.dir.join(CLUSTER_FILE))?;
+    let config = run_config(&loaded, Intent::Up)?;
+    run_loop(terminal, &loaded, &config, false, Some((OpenedFrom::Welcome, None)))
+}
+
+fn run_known_cluster(
+    terminal: &mut terminal::Session,
+    name: &ClusterName,
+    intent: Intent,
+    model: &mut Model,
+) -> Result<NextAction> {
+    // Use the file that the page shows: the name `practice` may mean other machines.
+    let known = model.pages.welcome.known.iter().find(|known| known.name == *name);
+    let cluster = known.map_or_else(|| name.to_string(), |known| known.file.clone());
+    let loaded = cluster_file::find(Some(&cluster));
+    if let Some(options) = loaded.as_ref().ok().and_then(options_if_all_off) {
+        match building::build(terminal, &options, model)? {
+            building::BuildOutcome::Up => {}
+            building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),
+            building::BuildOutcome::Quit => return Ok(NextAction::Exit(Exit::Stopped)),
+        }
+    }
+    let opened =
+        loaded.and_then(|loaded| run_config(&loaded, intent).map(|config| (loaded, config)));
+    match opened {
+        Ok((loaded, config)) => {
+            run_loop(terminal, &loaded, &config, false, Some((OpenedFrom::Welcome, None)))
+        }
+        // Show the error on the Welcome page, where the user can choose something else.
+        Err(error) => {
+            model.notice = Some(error.to_string());
+            Ok(NextAction::Back { is_up: false })
+        }
+    }
+}
+
+fn open_imported(
+    terminal: &mut terminal::Session,
+    path: &Path,
+    login: &SharedLogin,
+) -> Result<NextAction> {
+    let loaded = find_file(path)?;
+    let (config, origin) =
+        (run_config(&loaded, Intent::Check)?, (OpenedFrom::Welcome, Some(login)));
+    run_loop(terminal, &loaded, &config, false, Some(origin))
+}
+
+fn run_new_cluster(
+    terminal: &mut terminal::Session,
+    path: &Path,
+    login: &SharedLogin,
+) -> Result<NextAction> {
+    let loaded = find_file(path)?;
+    let config = run_config(&loaded, Intent::Up)?;
+    let next = run_loop(terminal, &loaded, &config, false, Some((OpenedFrom::Pages, Some(login))))?;
+    if matches!(next, NextAction::Exit(_)) && path.with_file_name("ca-key.pem").exists() {
+        terminal.release()?;
+        writeln!(io::stderr(), "{}", gitignore::ADVICE)?;
+    }
+    // The cluster file has all the answers, and the Welcome page lists it from now on.
+    if !matches!(next, NextAction::Back { is_up: false }) {
+        draft::delete().failed_to("delete your saved answers")?;
+    }
+    Ok(next)
+}

@@ -1,0 +1,43 @@
+//! Carries out the wizard's import jobs.
+
+use std::sync::{Mutex, PoisonError};
+
+use crate::{
+    app::{Error, Result, importing::PendingImport, user_files::parse_path},
+    base::sanitize,
+    event::words::capitalize,
+    runtime::{engine::connector::ssh::SshConnector, import::Entry},
+    ui::screen::importing::{ImportJob, ImportReport},
+};
+
+/// Keeps the cluster that was found last, until a job saves it.
+#[derive(Default)]
+pub(super) struct Importer(Mutex<Option<PendingImport>>);
+
+impl Importer {
+    pub(super) fn run(&self, ssh: &SshConnector, job: ImportJob) -> ImportReport {
+        let mut pending = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        try_run(ssh, job, &mut pending).unwrap_or_else(|error| {
+            ImportReport::Failed(format!("{}.", capitalize(&sanitize::text(&error.to_string()))))
+        })
+    }
+}
+
+fn try_run(
+    ssh: &SshConnector,
+    job: ImportJob,
+    pending: &mut Option<PendingImport>,
+) -> Result<ImportReport> {
+    Ok(match job {
+        ImportJob::Discover { login, folder } => {
+            let entry = Entry::parse(&login)?;
+            let import = PendingImport::discover(ssh, &entry, &parse_path(&folder))?;
+            ImportReport::Found(pending.insert(import).summary())
+        }
+        ImportJob::Save { copy_keys } => {
+            let import =
+                pending.as_ref().ok_or_else(|| Error::other("no cluster was found yet"))?;
+            ImportReport::Saved(import.save(copy_keys)?)
+        }
+    })
+}
