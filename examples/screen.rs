@@ -38,11 +38,11 @@ fn main() -> io::Result<ExitCode> {
         .spawn(move || feed(log, &events, &command_rx, &feed_mode))?;
     let appearance = terminal::detect_appearance(|name| std::env::var(name).ok());
     let model = Model::from(Context { mode: run_mode, appearance, ..Context::default() });
-    let link = terminal::RunLink { events: event_rx, commands, questions, services: None };
+    let backend = terminal::RunBackend { events: event_rx, commands, questions, services: None };
     let outcome = terminal::run_screen_with(
         &mut terminal::Session::default(),
         model,
-        link,
+        backend,
         |model, frame| {
             assert!(mode != "draw" || model.run.ended.is_none(), "as the test asked: draw");
             view(model, frame);

@@ -91,12 +91,12 @@ fn main() -> io::Result<()> {
     let appearance = terminal::detect_appearance(|name| std::env::var(name).ok());
     let model = Model::from(Context { page: PageId::Welcome, appearance, ..Context::default() });
     let services = Arc::new(FakeServices::default());
-    let link = terminal::WizardLink {
+    let backend = terminal::WizardBackend {
         questions,
         prompts_enabled: Arc::default(),
         services: Arc::clone(&services) as Arc<_>,
     };
-    let (exit, mut model) = terminal::wizard(&mut terminal::Session::default(), model, link)?;
+    let (exit, mut model) = terminal::wizard(&mut terminal::Session::default(), model, backend)?;
     let text = services.0.lock().unwrap_or_else(PoisonError::into_inner);
     let output = match model.menu_choice.take() {
         Some(MenuItem::NewCluster(_)) => text.clone(),

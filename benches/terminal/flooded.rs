@@ -76,12 +76,13 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         // Sending fails once the screen has closed.
         run.events.iter().map(|record| events.send(record).is_ok()).take_while(|sent| *sent).count()
     });
-    let link = terminal::RunLink { events: arriving, commands: orders, questions, services: None };
+    let backend =
+        terminal::RunBackend { events: arriving, commands: orders, questions, services: None };
     let model = Model::from(Context {
         appearance: terminal::detect_appearance(|name| env::var(name).ok()),
         ..Context::default()
     });
-    terminal::run_screen(&mut terminal::Session::default(), model, link)?;
+    terminal::run_screen(&mut terminal::Session::default(), model, backend)?;
     Ok(())
 }
 

@@ -68,7 +68,8 @@ pub struct Inputs<'a> {
     pub firewall: Option<&'a FirewallPolicy>,
     pub request: &'a Request,
     pub known: Option<&'a KnownCluster>,
-    /// Whether the cluster has a lock at all. Practice clusters have none, and no copies either.
+    /// Whether the cluster has a `cluster.lock` at all. A practice cluster has none. It also has only
+    /// one folder, so its file cannot be an outdated copy.
     pub keeps_lock: bool,
     /// See [`FileVersion::digest`].
     pub digest: &'a Digest,
@@ -104,11 +105,13 @@ pub struct Assessment {
     pub known: Option<KnownCluster>,
     /// The version that a node records once it has been changed with this file.
     pub file: FileVersion,
-    /// The replaced values that a node records with it.
+    /// The old values that runs have replaced. A node records them beside that version, so that an
+    /// outdated copy of the file can be recognized.
     pub replaced: Vec<ReplacedValue>,
     /// The values in which the cluster differs from its file.
     pub differences: Vec<Difference>,
-    /// Those of them that another copy of the file has made, and this one would undo.
+    /// The differences that a run with another copy of the file has caused. Applying this file would
+    /// undo that run.
     pub undone: Vec<Difference>,
     /// The cluster's last restore.
     pub restored: Option<RestoreRecord>,

@@ -37,7 +37,7 @@ pub struct MemberStatus {
     pub readings: Readings,
 }
 
-/// What a poll measures on the side.
+/// The measurements that a poll takes for the charts. They do not affect a member's health.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Readings {
     /// The store's revision, which every write increases by one.
@@ -125,12 +125,6 @@ impl MemberStatus {
     fn has_alarm(&self, kind: &str) -> bool {
         self.response.as_ref().is_ok_and(|seen| seen.has_alarm(kind))
     }
-}
-
-/// The headline for a healthy cluster with this many voters.
-#[must_use]
-pub fn healthy_headline(voters: usize) -> String {
-    healthy_sentences(voters).join(" ")
 }
 
 /// The state of a healthy cluster, and what it means.

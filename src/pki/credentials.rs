@@ -59,7 +59,7 @@ pub(crate) struct Credentials {
     pub is_due: bool,
 }
 
-/// A pair, and what etcd would make of it.
+/// A certificate and its key, and whether etcd would accept them from a client.
 struct Candidate {
     pair: Pair,
     /// The end of its validity, or why etcd would refuse it, as a clause.

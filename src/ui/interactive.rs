@@ -161,13 +161,13 @@ fn run_once(
         capabilities: Capabilities { renew, back, ..Capabilities::for_intent(intent) },
         ..Context::default()
     });
-    let link = terminal::RunLink {
+    let backend = terminal::RunBackend {
         events,
         commands: commands.clone(),
         questions,
         services: Some(Arc::new(services)),
     };
-    let outcome = terminal::run_screen(terminal, model, link).failed_to("use the terminal")?;
+    let outcome = terminal::run_screen(terminal, model, backend).failed_to("use the terminal")?;
     if outcome.ended.is_none() {
         // The run may take a while to stop, unless it only waits at its plan.
         if !matches!(outcome.exit, screen::Exit::Back | screen::Exit::Check) {

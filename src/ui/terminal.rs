@@ -36,7 +36,7 @@ pub use self::{
     replay::{ReplayOptions, replay},
     services::{Service, Services},
     session::Session,
-    wizard::{WizardLink, wizard},
+    wizard::{WizardBackend, wizard},
 };
 use self::{effects::EffectRunner, services::set_capabilities};
 use crate::{
@@ -45,8 +45,8 @@ use crate::{
     ui::screen::{Appearance, Exit, Model, Msg, RunCommand, view, widgets::exit_summary},
 };
 
-/// The screen's connection to a run.
-pub struct RunLink {
+/// The channels to a run, and the services that carry out the jobs of its screen.
+pub struct RunBackend {
     pub events: Receiver<Record>,
     pub commands: Sender<RunCommand>,
     /// The receiver returned by [`prompter()`].
@@ -71,8 +71,8 @@ pub struct Outcome {
 ///
 /// # Errors
 /// If the terminal cannot be set up or written to.
-pub fn run_screen(session: &mut Session, model: Model, link: RunLink) -> io::Result<Outcome> {
-    run_screen_with(session, model, link, view)
+pub fn run_screen(session: &mut Session, model: Model, backend: RunBackend) -> io::Result<Outcome> {
+    run_screen_with(session, model, backend, view)
 }
 
 /// Like [`run_screen`], with another view.
@@ -82,10 +82,10 @@ pub fn run_screen(session: &mut Session, model: Model, link: RunLink) -> io::Res
 pub fn run_screen_with(
     session: &mut Session,
     mut model: Model,
-    link: RunLink,
+    backend: RunBackend,
     view: impl FnMut(&Model, &mut Frame<'_>),
 ) -> io::Result<Outcome> {
-    let RunLink { events, commands, questions, services } = link;
+    let RunBackend { events, commands, questions, services } = backend;
     set_capabilities(&mut model.capabilities, services.as_deref());
     let mut effects =
         EffectRunner { services, commands: Some(commands), ..EffectRunner::default() };

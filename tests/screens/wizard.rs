@@ -18,7 +18,7 @@ use quorate::{
         OpenedFrom, PageId,
         answers::{
             draft::Draft,
-            etcd::{BACKUPS, PURPOSE, VERSION, purpose, version::PACKAGE},
+            etcd::{BACKUPS_FIELD, PURPOSE_FIELD, VERSION_FIELD, purpose, version::PACKAGE},
             nodes::{LoginResult, LoginStage, SshRoute},
         },
         update,
@@ -146,7 +146,7 @@ fn a_machine_without_apt_makes_the_wizard_choose_a_release() {
     let mut model = etcd();
     let release = |model: &Model| model.etcd.etcd().expect("valid answers").version;
     let recommended = release(&model).expect("a release");
-    model.cx.etcd.form.set(VERSION, PACKAGE);
+    model.cx.etcd.form.set(VERSION_FIELD, PACKAGE);
     assert_eq!(release(&model), None);
 
     let mut rocky = facts(0);
@@ -167,11 +167,11 @@ fn without_apt_no_key_chooses_the_package() {
             facts.obstacles.lacks_apt = true;
         }
     }
-    for row in [PURPOSE, VERSION] {
+    for row in [PURPOSE_FIELD, VERSION_FIELD] {
         model.cx.etcd.form.focus = row;
         for _ in 0..5 {
             key(&mut model, KeyCode::Right);
-            assert_ne!(model.etcd.form.text(VERSION), PACKAGE);
+            assert_ne!(model.etcd.form.text(VERSION_FIELD), PACKAGE);
         }
     }
     assert!(ui_text(&model).contains("Type a version"), "{}", ui_text(&model));
@@ -459,7 +459,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
             panic!("{}", ui_text(model))
         };
         assert_eq!(made.used_for, purpose::current(&model.etcd));
-        model.etcd.form.focus = PURPOSE;
+        model.etcd.form.focus = PURPOSE_FIELD;
         let mut etcd = made.etcd.clone();
         assert_eq!(etcd.backup.take(), Some(BackupPolicy::default()), "backups are proposed");
         etcd
@@ -522,7 +522,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
 /// The etcd page, with the cluster's purpose selected.
 fn at_purpose() -> Model {
     let mut model = etcd();
-    (0..PURPOSE).for_each(|_| key(&mut model, KeyCode::Down));
+    (0..PURPOSE_FIELD).for_each(|_| key(&mut model, KeyCode::Down));
     model
 }
 
@@ -695,8 +695,8 @@ fn machines_that_exist_are_started_not_built() {
 #[test]
 fn the_backup_schedule_is_checked_and_can_be_left_out() {
     let mut state = etcd().cx.etcd;
-    state.form.set(BACKUPS, "0 3 * * *");
+    state.form.set(BACKUPS_FIELD, "0 3 * * *");
     assert!(state.etcd().is_err_and(|message| message.contains("not a systemd calendar event")));
-    state.form.set(BACKUPS, "");
+    state.form.set(BACKUPS_FIELD, "");
     assert_eq!(state.etcd().map(|etcd| etcd.backup), Ok(None));
 }

@@ -173,8 +173,8 @@ impl RoundRunner<'_> {
             Action::Defragment => {
                 return others_answer(world, node) && defragment::run(world, node, &operator.file);
             }
-            Action::StartAlone if assignment.salvages => {
-                restore::salvage(world, node, assignment);
+            Action::StartAlone if assignment.recovers_damaged_data => {
+                restore::recover_damaged_data(world, node, assignment);
                 return world.machines[node].is_running();
             }
             Action::StartAlone => {

@@ -201,7 +201,7 @@ pub(crate) fn continue_alone(world: &mut World, node: MachineIndex, assignment: 
 }
 
 /// Restores the database of a member whose log etcd refuses.
-pub(crate) fn salvage(world: &mut World, node: MachineIndex, assignment: &Assignment) {
+pub(crate) fn recover_damaged_data(world: &mut World, node: MachineIndex, assignment: &Assignment) {
     let survivor = world.machines[node];
     let (Some(record), Some(kept)) = (&assignment.restore, survivor.disk) else {
         return world.fail("23: a damaged member continues without a restore");

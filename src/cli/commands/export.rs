@@ -139,7 +139,7 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
     }
     check_output_path(&args.out, args.force)?;
     let mut run = Recording::open(global.quiet, &args.log)?;
-    // A starter has to list the skipped chapters too.
+    // A template for captions has to list the skipped chapters too.
     if kind != Format::Captions {
         run.chapters = open_narration(&args.log, args.captions.as_deref())?.annotate(&run.chapters);
     }
@@ -163,7 +163,7 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
         Format::Html => html::page(&run.events, &run.chapters, &options)?.into_bytes(),
         Format::Svg => render_svg(&run, args, &options)?.into_bytes(),
         Format::Md => transcript::markdown(&run.events, &run.chapters).into_bytes(),
-        Format::Captions => narration::starter(&run.chapters).into_bytes(),
+        Format::Captions => narration::template(&run.chapters).into_bytes(),
     };
     write_and_announce(global, &args.out, &bytes, args.force)
 }

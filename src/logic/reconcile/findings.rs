@@ -405,14 +405,15 @@ fn lost_quorum(
         .copied()
         .filter(|member| data().any(|data| data.member == member.id))
         .collect();
-    let salvages = survivor.is_some_and(|index| restore::is_damaged(assessment, index));
+    let recovers_damaged_data =
+        survivor.is_some_and(|index| restore::is_damaged(assessment, index));
     let request = ResolvedRequest { recover: true, ..assessment.request.clone() };
     let cannot_recover = || {
         let plan = plan::plan(Situation { request: &request, ..assessment.situation() });
         plan.refusal() == Some(Reason::QuorumDataLost)
     };
     let (id, missing) = match survivor {
-        Some(_) if salvages => ("recovery-from-database", &without),
+        Some(_) if recovers_damaged_data => ("recovery-from-database", &without),
         Some(_) => ("newest-data-left", &without),
         None if !unread.is_empty() => ("members-unread", &unread),
         None if damaged.is_empty() && cannot_recover() => ("quorum-data-lost", &without),

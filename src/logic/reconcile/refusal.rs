@@ -14,7 +14,7 @@ use crate::{
 /// A placeholder for values from the surveys. [`super::reason`] reports those reasons itself.
 const UNKNOWN: &str = "…";
 
-/// Diagnoses `reason` from what it contains.
+/// Turns the planner's `reason` for a refusal into a diagnosis, without looking at the surveys.
 pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
     let node_name = |index: NodeIndex| cluster.members.get(index).map(|member| &member.name);
     let name = |index| node_name(index).map_or("a node", MemberName::as_str);

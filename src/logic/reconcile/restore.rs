@@ -37,7 +37,7 @@ fn can_bump_revision(assessment: &Assessment, change: &Change) -> bool {
 }
 
 /// Whether a recovery continues with data that etcd refuses, by restoring its database.
-pub(super) fn salvages(assessment: &Assessment, change: &Change) -> bool {
+pub(super) fn recovers_damaged_data(assessment: &Assessment, change: &Change) -> bool {
     change.kind == ChangeKind::ContinueAlone
         && change.nodes.iter().any(|index| is_damaged(assessment, *index))
 }
@@ -51,7 +51,8 @@ pub(super) fn is_damaged(assessment: &Assessment, index: NodeIndex) -> bool {
 fn restores(assessment: &Assessment, change: &Change) -> bool {
     let bumps = can_bump_revision(assessment, change) && !assessment.v2_api.is_on();
     change.kind == ChangeKind::Restore
-        || change.kind == ChangeKind::ContinueAlone && (bumps || salvages(assessment, change))
+        || change.kind == ChangeKind::ContinueAlone
+            && (bumps || recovers_damaged_data(assessment, change))
 }
 
 /// What a restore or recovery costs the clients.

@@ -49,7 +49,7 @@ pub fn assignments(
         file: records_file.then(|| assessment.file.clone()),
         replaced: assessment.replaced.clone(),
         restore: restore::record(cluster, assessment, surveys, change),
-        salvages: restore::salvages(assessment, change),
+        recovers_damaged_data: restore::recovers_damaged_data(assessment, change),
         run_unix: Some(assessment.now_unix),
         ..Assignment::new(change, actions)
     };

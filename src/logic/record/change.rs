@@ -28,12 +28,14 @@ pub struct PlannedChange {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Difference {
     pub subject: Subject,
-    /// `None`: not set, or not a value.
+    /// The value on the node. `None` if it is not set there, or if the subject has no value to show,
+    /// like a task that has to run.
     pub old: Option<String>,
+    /// The value that the cluster file asks for. `None` if the value is removed, or there is none.
     pub new: Option<String>,
     /// `None` in older logs.
     pub cost: Option<Cost>,
-    /// The nodes that have it, if the change has others, too.
+    /// The nodes with this difference. Empty if all nodes of the change have it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub only_on: Vec<MemberName>,
 }

@@ -43,10 +43,10 @@ impl Pause {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ManualMode {
-    /// quorate's own tasks are checked once, for a preview or to skip what is done.
+    /// quorate runs the probes of its own tasks once, to preview the step or to skip finished tasks.
     Probe,
-    /// The user's tasks are polled.
+    /// The user does the step, and quorate runs its probes repeatedly to tick the checklist.
     Watch,
-    /// quorate also runs the tasks that have no command.
+    /// Like [`Self::Watch`], but quorate does the tasks for which the user has no command to type.
     Assist,
 }

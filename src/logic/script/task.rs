@@ -36,7 +36,8 @@ pub struct Task {
     /// The survey has seen everything that the probe checks, and it passes. Right after that
     /// survey, the probe is skipped.
     pub passed_in_survey: bool,
-    /// A former member, on whose machine the scripts run instead. The run goes on if they cannot.
+    /// A former member, on whose machine the scripts run instead. If that machine is unreachable or a
+    /// script fails there, the run warns and continues.
     pub former_member: Option<Box<Member>>,
 }
 

@@ -29,7 +29,7 @@ pub struct Assignment {
     /// Set if the change restores data.
     pub restore: Option<RestoreRecord>,
     /// etcd refuses the node's data, so a recovery continues with only its database.
-    pub salvages: bool,
+    pub recovers_damaged_data: bool,
     /// When the run started.
     pub run_unix: Option<i64>,
 }
@@ -48,7 +48,7 @@ impl Assignment {
             file: None,
             replaced: Vec::new(),
             restore: None,
-            salvages: false,
+            recovers_damaged_data: false,
             run_unix: None,
         }
     }

@@ -23,7 +23,7 @@ use crate::{
 /// removed. With a restore record, the revision is bumped too. Data that etcd refuses is only
 /// restored.
 pub(crate) fn force_new_cluster(node: &NodeContext<'_>, assignment: &Assignment) -> Task {
-    let (record, can_start) = (assignment.restore.as_ref(), !assignment.salvages);
+    let (record, can_start) = (assignment.restore.as_ref(), !assignment.recovers_damaged_data);
     let read = Query::Read.etcdctl(node.member.address, client_pair(&node.inputs.etcd));
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
     let can_read = Script::builder().line(format!(

@@ -33,7 +33,7 @@ pub fn path(cluster_file: &Path) -> PathBuf {
 pub fn read(cluster_file: &Path) -> io::Result<Vec<Connection>> {
     let known = load(cluster_file)?.clients.into_iter().filter_map(|entry| parse(&entry));
     Ok(known
-        .map(|known| Connection { folder: base(cluster_file).join(&known.folder), ..known })
+        .map(|known| Connection { folder: cluster_dir(cluster_file).join(&known.folder), ..known })
         .collect())
 }
 
@@ -43,7 +43,8 @@ pub fn read(cluster_file: &Path) -> io::Result<Vec<Connection>> {
 /// If the file cannot be read or written. The message names it.
 pub fn remember(cluster_file: &Path, connection: &Connection) -> io::Result<()> {
     // A relative folder is still right in another copy of the cluster's folder.
-    let folder = connection.folder.strip_prefix(base(cluster_file)).unwrap_or(&connection.folder);
+    let folder =
+        connection.folder.strip_prefix(cluster_dir(cluster_file)).unwrap_or(&connection.folder);
     let entry =
         toml::Value::try_from(Connection { folder: folder.to_owned(), ..connection.clone() });
     let entry = entry.map_err(|error| describe(cluster_file, &error))?;
@@ -75,7 +76,7 @@ fn is_of(entry: &toml::Value, client: &Client) -> bool {
     parse(entry).is_some_and(|known| known.client == *client)
 }
 
-fn base(cluster_file: &Path) -> &Path {
+fn cluster_dir(cluster_file: &Path) -> &Path {
     cluster_file.parent().unwrap_or(Path::new("/"))
 }
 

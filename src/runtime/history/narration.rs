@@ -69,7 +69,7 @@ impl Narration {
 
 /// A narration file with an entry for each chapter, for a presenter to fill in.
 #[must_use]
-pub fn starter(chapters: &[Chapter]) -> String {
+pub fn template(chapters: &[Chapter]) -> String {
     let mut text =
         "# Captions for a recorded run. To leave a chapter out, add: skip = true\n".to_owned();
     for Chapter { key, title, caption, .. } in chapters {
@@ -112,6 +112,6 @@ mod tests {
     #[test]
     fn a_starter_changes_nothing_until_it_is_filled_in() {
         let chapters = ["ready", "Jo's \"mark\"", "ready"].map(chapter);
-        assert_eq!(Narration::parse(&starter(&chapters)).unwrap().annotate(&chapters), chapters);
+        assert_eq!(Narration::parse(&template(&chapters)).unwrap().annotate(&chapters), chapters);
     }
 }

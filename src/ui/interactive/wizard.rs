@@ -57,9 +57,10 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
             files: LocalFiles::new(Box::new(prompter), Arc::clone(&own_file)),
             importer: Importer::default(),
         });
-        let link = terminal::WizardLink { questions, prompts_enabled: accepts_prompts, services };
+        let backend =
+            terminal::WizardBackend { questions, prompts_enabled: accepts_prompts, services };
         let (exit, updated) =
-            terminal::wizard(&mut terminal, model, link).failed_to("use the terminal")?;
+            terminal::wizard(&mut terminal, model, backend).failed_to("use the terminal")?;
         model = updated;
         login.relay.set(None);
         let choice = model.menu_choice.take().filter(|_| exit == screen::Exit::MenuChoice);

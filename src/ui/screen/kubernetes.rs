@@ -8,7 +8,7 @@ use crate::{
 
 /// Whether the cluster may be for kubeadm: its file names no other application.
 #[must_use]
-pub(crate) fn may_be_used(cx: &Context) -> bool {
+pub(crate) fn may_be_for_kubeadm(cx: &Context) -> bool {
     cx.used_for.is_none_or(|application| application == Application::Kubernetes)
 }
 

@@ -28,7 +28,7 @@ enum Inquiry {
 #[derive(Clone)]
 pub struct ScreenPrompter(Sender<Question>);
 
-/// A prompter, and the receiver for [`super::RunLink`].
+/// A prompter, and the receiver for [`super::RunBackend`].
 #[must_use]
 pub fn prompter() -> (ScreenPrompter, Receiver<Question>) {
     let (sender, receiver) = channel();

@@ -10,8 +10,8 @@ use super::{
 };
 use crate::ui::screen::{Exit, Job, Model, view};
 
-/// The wizard's connection to its services, and to their prompts.
-pub struct WizardLink {
+/// The services that carry out the wizard's jobs, and the SSH prompts that those jobs raise.
+pub struct WizardBackend {
     /// The receiver returned by [`super::prompter()`].
     pub questions: Receiver<Question>,
     /// Whether the screen accepts questions; if not, they stay unanswered.
@@ -27,9 +27,9 @@ pub struct WizardLink {
 pub fn wizard(
     session: &mut Session,
     mut model: Model,
-    link: WizardLink,
+    backend: WizardBackend,
 ) -> io::Result<(Exit, Model)> {
-    let WizardLink { questions, prompts_enabled, services } = link;
+    let WizardBackend { questions, prompts_enabled, services } = backend;
     // The services can add entries to the menu, whose selection is an index.
     let selected = model.pages.welcome.selected(&model.cx);
     set_capabilities(&mut model.capabilities, Some(services.as_ref()));

@@ -45,7 +45,7 @@ fn sections<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<(String, String)> {
         let is_blank_row =
             cells(line).is_some_and(|row| row.first().is_some_and(|c| c == BLANK_ROW));
         if let Some((_, content)) = sections.last_mut().filter(|_| !is_blank_row) {
-            content.push_str(&essence(line));
+            content.push_str(&significant_text(line));
         }
     }
     let sum =
@@ -53,8 +53,9 @@ fn sections<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<(String, String)> {
     sections.into_iter().map(|(title, content)| (title, sum(content))).collect()
 }
 
-/// The ASCII letters and digits of a line, and the punctuation inside numbers such as `1.2`.
-fn essence(line: &str) -> String {
+/// The ASCII letters and digits of a line, and the punctuation inside numbers such as `1.2`. A
+/// checksum covers only these, so that it survives an editor that reformats the report.
+fn significant_text(line: &str) -> String {
     let words = line.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | ':'));
     words.map(|word| word.trim_matches(['.', ':'])).collect()
 }

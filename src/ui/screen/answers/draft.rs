@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     certificates,
-    etcd::{PURPOSE, VERSION, purpose, version},
+    etcd::{PURPOSE_FIELD, VERSION_FIELD, purpose, version},
     nodes::COLUMNS,
 };
 use crate::{
@@ -67,9 +67,10 @@ impl Draft {
         });
         // Fields that 0.1 did not have are saved only if they were changed.
         let mut defaults = cx.etcd.defaults().form;
-        defaults.set(PURPOSE, implied_purpose(&cx.etcd.form));
-        let is_saved =
-            |index: usize, field: &Field| index < PURPOSE || field.text() != defaults.text(index);
+        defaults.set(PURPOSE_FIELD, implied_purpose(&cx.etcd.form));
+        let is_saved = |index: usize, field: &Field| {
+            index < PURPOSE_FIELD || field.text() != defaults.text(index)
+        };
         let fields = cx.etcd.form.fields.iter().enumerate();
         let etcd =
             ETCD_KEYS.iter().zip(fields).filter(|(_, (index, field))| is_saved(*index, field));
@@ -103,9 +104,9 @@ impl Draft {
                 field.set(text);
             }
         }
-        if self.etcd_field(PURPOSE).is_none() {
+        if self.etcd_field(PURPOSE_FIELD).is_none() {
             let purpose = implied_purpose(&cx.etcd.form);
-            cx.etcd.form.set(PURPOSE, purpose);
+            cx.etcd.form.set(PURPOSE_FIELD, purpose);
         }
         let fields = self
             .rows
@@ -132,7 +133,7 @@ impl Draft {
 
 /// The purpose of a draft that names none: older wizards offered only Kubernetes or a version.
 fn implied_purpose(form: &Form) -> &'static str {
-    if form.text(VERSION) == version::RECOMMENDED {
+    if form.text(VERSION_FIELD) == version::RECOMMENDED {
         Application::Kubernetes.id()
     } else {
         purpose::OTHER
@@ -168,11 +169,11 @@ mod tests {
         for purpose in ["kubernetes", "patroni", purpose::OTHER] {
             for version in [version::RECOMMENDED, version::PACKAGE, "3.5.36"] {
                 let (mut model, mut restored) = (Model::default(), Model::default());
-                model.etcd.form.set(PURPOSE, purpose);
-                model.etcd.form.set(VERSION, version);
+                model.etcd.form.set(PURPOSE_FIELD, purpose);
+                model.etcd.form.set(VERSION_FIELD, version);
                 Draft::capture(&model, 0).restore(&mut restored);
                 assert_eq!(
-                    [PURPOSE, VERSION].map(|field| restored.etcd.form.text(field)),
+                    [PURPOSE_FIELD, VERSION_FIELD].map(|field| restored.etcd.form.text(field)),
                     [purpose, version]
                 );
             }

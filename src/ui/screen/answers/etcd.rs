@@ -26,22 +26,23 @@ use crate::{
     },
 };
 
-/// The cluster's name. This constant and the next seven are indexes into [`State::form`].
-pub const NAME: usize = 0;
+// The index of each field in `State::form`.
+/// The cluster's name.
+pub const NAME_FIELD: usize = 0;
 /// The folder for the cluster file.
-pub const FOLDER: usize = 1;
+pub const FOLDER_FIELD: usize = 1;
 /// The initial cluster token.
-pub const TOKEN: usize = 2;
+pub const TOKEN_FIELD: usize = 2;
 /// The data directory on the nodes.
-pub const DATA: usize = 3;
+pub const DATA_FIELD: usize = 3;
 /// The application that the cluster is for.
-pub const PURPOSE: usize = 4;
+pub const PURPOSE_FIELD: usize = 4;
 /// The [`VersionChoice`].
-pub const VERSION: usize = 5;
+pub const VERSION_FIELD: usize = 5;
 /// The mirror URL or local folder of the etcd release.
-pub const SOURCE: usize = 6;
+pub const SOURCE_FIELD: usize = 6;
 /// The backup schedule; empty for none.
-pub const BACKUPS: usize = 7;
+pub const BACKUPS_FIELD: usize = 7;
 
 #[derive(Clone, Debug)]
 pub struct State {
@@ -71,13 +72,13 @@ impl State {
     /// The folder for the cluster file, as typed.
     #[must_use]
     pub fn folder(&self) -> &str {
-        self.form.text(FOLDER)
+        self.form.text(FOLDER_FIELD)
     }
 
     /// The data directory on the nodes, as typed.
     #[must_use]
     pub fn data_dir(&self) -> &str {
-        self.form.text(DATA)
+        self.form.text(DATA_FIELD)
     }
 
     /// The etcd version, its source and the backup schedule. A source folder stays as typed.
@@ -85,7 +86,7 @@ impl State {
     /// # Errors
     /// Returns the first validation error, as a message for the user.
     pub fn etcd(&self) -> Result<cluster::Etcd, String> {
-        let backup = match self.form.text(BACKUPS) {
+        let backup = match self.form.text(BACKUPS_FIELD) {
             "" => None,
             schedule => {
                 check_schedule(schedule).map_err(|why| format!("The schedule {why}."))?;
@@ -108,13 +109,13 @@ impl State {
         state
     }
 
-    /// Sets the token to `NAME-YEAR`, unless the user has typed another one.
+    /// Sets the token to `NAME_FIELD-YEAR`, unless the user has typed another one.
     pub fn propose_token(&mut self, year: Option<i16>) {
-        let name = self.form.text(NAME).to_owned();
-        let is_default = self.form.text(TOKEN) == proposed_token(&name, self.year);
+        let name = self.form.text(NAME_FIELD).to_owned();
+        let is_default = self.form.text(TOKEN_FIELD) == proposed_token(&name, self.year);
         self.year = year;
         if is_default {
-            self.form.set(TOKEN, &proposed_token(&name, year));
+            self.form.set(TOKEN_FIELD, &proposed_token(&name, year));
         }
     }
 }
@@ -130,15 +131,15 @@ pub(crate) fn proposed_token(name: &str, year: Option<i16>) -> String {
 pub fn cluster(cx: &Context) -> Result<Cluster, String> {
     let form = &cx.etcd.form;
     let members = nodes::members(&cx.nodes.form)?;
-    let name = form.text(NAME).parse().map_err(|error| format!("The name {error}."))?;
-    let token = form.text(TOKEN).parse().map_err(|error| format!("The token {error}."))?;
+    let name = form.text(NAME_FIELD).parse().map_err(|error| format!("The name {error}."))?;
+    let token = form.text(TOKEN_FIELD).parse().map_err(|error| format!("The token {error}."))?;
     let login = Login::of(cx.access.user()).map_err(|error| format!("The user {error}."))?;
-    let data_dir = PathBuf::from(form.text(DATA));
+    let data_dir = PathBuf::from(form.text(DATA_FIELD));
     if !data_dir.is_absolute() || data_dir.parent().is_none() {
-        let text = form.text(DATA);
+        let text = form.text(DATA_FIELD);
         return Err(format!("The data directory must start with /, and {text:?} does not."));
     }
-    if form.text(FOLDER).is_empty() {
+    if form.text(FOLDER_FIELD).is_empty() {
         return Err("Name a folder to save the cluster file in.".to_owned());
     }
     // The Certificates page reports what is wrong with its folder.
@@ -162,7 +163,7 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
 /// The cluster's name, or "a cluster" if it has none yet.
 #[must_use]
 pub fn name(cx: &Context) -> &str {
-    match cx.etcd.form.text(NAME) {
+    match cx.etcd.form.text(NAME_FIELD) {
         "" => "a cluster",
         name => name,
     }
@@ -220,19 +221,19 @@ pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> V
     let State { form, year } = &mut cx.etcd;
     match index {
         // Folder and token follow the name until the user changes them.
-        NAME => {
-            let (before, name) = (before.trim(), form.text(NAME).to_owned());
-            if form.text(FOLDER) == format!("./{before}") {
-                form.set(FOLDER, &format!("./{name}"));
+        NAME_FIELD => {
+            let (before, name) = (before.trim(), form.text(NAME_FIELD).to_owned());
+            if form.text(FOLDER_FIELD) == format!("./{before}") {
+                form.set(FOLDER_FIELD, &format!("./{name}"));
             }
-            if form.text(TOKEN) == proposed_token(before, *year) {
-                form.set(TOKEN, &proposed_token(&name, *year));
+            if form.text(TOKEN_FIELD) == proposed_token(before, *year) {
+                form.set(TOKEN_FIELD, &proposed_token(&name, *year));
             }
             Vec::new()
         }
         // The survey looks for existing data in this directory, so it has to run again.
-        DATA => nodes::retry_logins(cx),
-        VERSION => {
+        DATA_FIELD => nodes::retry_logins(cx),
+        VERSION_FIELD => {
             version::restore_if_empty(&mut cx.etcd, before);
             Vec::new()
         }

@@ -11,8 +11,8 @@ use crate::{
         BottomPane, Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
             etcd::{
-                BACKUPS, FOLDER, PURPOSE, VERSION, VersionChoice, cluster, on_field_edited,
-                purpose, save_moving_aside, version,
+                BACKUPS_FIELD, FOLDER_FIELD, PURPOSE_FIELD, VERSION_FIELD, VersionChoice, cluster,
+                on_field_edited, purpose, save_moving_aside, version,
             },
             nodes,
         },
@@ -68,21 +68,23 @@ impl Page for Etcd {
 
     fn status_line(&self, cx: &Context) -> String {
         let form = &cx.etcd.form;
-        if form.editing() && form.focus == VERSION {
+        if form.editing() && form.focus == VERSION_FIELD {
             return "Type a version, such as 3.6.17.".to_owned();
         }
         let answers = cluster(cx).and_then(|cluster| Ok((cluster, cx.etcd.etcd()?)));
         match answers {
             Ok(_) if form.on_button() => {
-                let folder = form.text(FOLDER).trim_end_matches('/');
+                let folder = form.text(FOLDER_FIELD).trim_end_matches('/');
                 format!("Enter saves {folder}/cluster.toml, then checks the machines.")
             }
-            Ok((_, etcd)) if form.focus == BACKUPS => etcd.backup.map_or_else(
+            Ok((_, etcd)) if form.focus == BACKUPS_FIELD => etcd.backup.map_or_else(
                 || "No scheduled backups. `quorate backup` saves one on request.".to_owned(),
                 |policy| format!("Each node keeps its last {} in {}.", policy.keep, policy.dir),
             ),
-            Ok((_, etcd)) if form.focus == PURPOSE => purpose::describe(&cx.etcd, etcd.version),
-            Ok((_, etcd)) if form.focus >= VERSION => version::describe(&cx.etcd, &etcd),
+            Ok((_, etcd)) if form.focus == PURPOSE_FIELD => {
+                purpose::describe(&cx.etcd, etcd.version)
+            }
+            Ok((_, etcd)) if form.focus >= VERSION_FIELD => version::describe(&cx.etcd, &etcd),
             Ok((cluster, _)) => {
                 let id = Identity::predict(&cluster).cluster;
                 format!("The cluster ID will be {id}. Change the token, and it changes.")
@@ -158,7 +160,7 @@ impl Page for Etcd {
         if choice == Choice::MoveAside {
             return save_moving_aside(cx);
         }
-        cx.etcd.form.focus = FOLDER;
+        cx.etcd.form.focus = FOLDER_FIELD;
         Vec::new()
     }
 }

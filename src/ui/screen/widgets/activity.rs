@@ -48,7 +48,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     writer.lines(lines.into_iter().skip(hidden).chain(pending).take(rows));
 }
 
-/// Before its first task, one node has too little to fill a tall panel.
+/// Draws the selected node's tasks. Until that node has a task, the panel would be almost empty, so it
+/// shows all nodes instead.
 pub(crate) fn draw_selected_or_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     if cx.selected().is_some_and(|node| node.tasks.is_empty()) {
         draw_all(cx, theme, area, buf);

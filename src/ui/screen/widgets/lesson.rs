@@ -15,13 +15,14 @@ use crate::{
     ui::screen::{Context, Overlay, live::repair_shell},
 };
 
-/// The lesson for `step`, without the parts about a lab that the user does not follow.
+/// The lesson for `step`. Its sections about the course's lab are left out for an operator, who does
+/// not follow that lab.
 pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
-    for_user(cx, lesson_for(step, cx.run.installs_release))
+    drop_lab_unless_followed(cx, lesson_for(step, cx.run.installs_release))
 }
 
-/// The lesson for what the run is doing. A rejoin and a restore go through the steps of a setup, but
-/// for other reasons.
+/// The lesson for the run's current work. A member that rejoins, and a restore, go through the same
+/// steps as a setup. The setup's lessons would give the wrong reasons there, so both have their own.
 pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
     let pause = cx.run.guidance.last_pause.as_ref().filter(|_| cx.running());
     let change = pause.and_then(|pause| behind_change(pause.change()?.kind));
@@ -31,14 +32,14 @@ pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
         Some(Repair::Restore) => Some(backups()),
         None => of_run.filter(|_| step != Step::Verify),
     };
-    lesson.map_or_else(|| of(cx, step), |own| for_user(cx, own))
+    lesson.map_or_else(|| of(cx, step), |own| drop_lab_unless_followed(cx, own))
 }
 
 pub(crate) fn is_rebuild(cx: &Context) -> bool {
     matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover)
 }
 
-fn for_user(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
+fn drop_lab_unless_followed(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
     if !cx.follows_lab() {
         (lesson.lab, lesson.rationale, lesson.question) = Default::default();
     }

@@ -1,6 +1,6 @@
 //! What the cluster is for. That proposes the etcd version, and decides who compacts the history.
 
-use super::{PURPOSE, State, VERSION, version};
+use super::{PURPOSE_FIELD, State, VERSION_FIELD, version};
 use crate::{
     cluster::{EtcdVersion, kubeadm},
     logic::spec::Application,
@@ -17,11 +17,16 @@ pub(crate) fn choices() -> Vec<Option<Application>> {
 
 #[must_use]
 pub fn current(state: &State) -> Option<Application> {
-    state.form.text(PURPOSE).parse().ok().filter(|known| Application::WITH_DATA.contains(known))
+    state
+        .form
+        .text(PURPOSE_FIELD)
+        .parse()
+        .ok()
+        .filter(|known| Application::WITH_DATA.contains(known))
 }
 
 pub(crate) fn is_choosing(cx: &Context) -> bool {
-    cx.page == PageId::Etcd && cx.etcd.form.focus == PURPOSE
+    cx.page == PageId::Etcd && cx.etcd.form.focus == PURPOSE_FIELD
 }
 
 /// Handles Left and Right on the purpose row; returns whether the command was used. The version
@@ -35,9 +40,9 @@ pub(crate) fn choose(state: &mut State, command: Command) -> bool {
         _ => return false,
     };
     let chosen = choices.get(index).copied().unwrap_or(before);
-    state.form.set(PURPOSE, chosen.map_or(OTHER, Application::id));
-    if state.form.text(VERSION) == proposed_version(before) {
-        state.form.set(VERSION, proposed_version(chosen));
+    state.form.set(PURPOSE_FIELD, chosen.map_or(OTHER, Application::id));
+    if state.form.text(VERSION_FIELD) == proposed_version(before) {
+        state.form.set(VERSION_FIELD, proposed_version(chosen));
     }
     true
 }
@@ -91,10 +96,10 @@ mod tests {
     #[test]
     fn a_chosen_version_outlives_a_change_of_purpose() {
         let mut state = State::default();
-        state.form.set(VERSION, "3.5.36");
+        state.form.set(VERSION_FIELD, "3.5.36");
         for _ in choices() {
             choose(&mut state, Command::Right);
         }
-        assert_eq!(state.form.text(VERSION), "3.5.36");
+        assert_eq!(state.form.text(VERSION_FIELD), "3.5.36");
     }
 }

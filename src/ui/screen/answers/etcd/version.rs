@@ -2,7 +2,7 @@
 
 use tui_input::InputRequest;
 
-use super::{SOURCE, State, VERSION, machines};
+use super::{SOURCE_FIELD, State, VERSION_FIELD, machines};
 use crate::{
     cluster::{
         Etcd, EtcdVersion,
@@ -55,7 +55,7 @@ impl VersionChoice {
 /// # Errors
 /// If the field contains an invalid etcd version.
 pub fn current(state: &State) -> Result<VersionChoice, String> {
-    match state.form.text(VERSION) {
+    match state.form.text(VERSION_FIELD) {
         RECOMMENDED => Ok(VersionChoice::Recommended),
         PACKAGE => Ok(VersionChoice::Package),
         text => match release(text) {
@@ -78,7 +78,7 @@ pub fn etcd(state: &State) -> Result<Etcd, String> {
 }
 
 fn source(state: &State) -> Result<Source, String> {
-    match state.form.text(SOURCE) {
+    match state.form.text(SOURCE_FIELD) {
         "" => Ok(Source::Upstream),
         text => text.parse().map_err(|error| format!("{error}.")),
     }
@@ -86,16 +86,16 @@ fn source(state: &State) -> Result<Source, String> {
 
 /// Whether the version row is selected and no version is being typed.
 pub(crate) fn is_choosing(cx: &Context) -> bool {
-    cx.page == PageId::Etcd && cx.etcd.form.focus == VERSION && !cx.etcd.form.editing()
+    cx.page == PageId::Etcd && cx.etcd.form.focus == VERSION_FIELD && !cx.etcd.form.editing()
 }
 
 /// Handles Left, Right and Enter on the version row; returns whether the command was used.
 pub(crate) fn choose(state: &mut State, command: Command) -> bool {
-    let is_version = !matches!(state.form.text(VERSION), RECOMMENDED | PACKAGE);
-    match (command, state.form.text(VERSION)) {
-        (Command::Left, PACKAGE) => state.form.set(VERSION, RECOMMENDED),
-        (Command::Left, _) if is_version => state.form.set(VERSION, PACKAGE),
-        (Command::Right, RECOMMENDED) => state.form.set(VERSION, PACKAGE),
+    let is_version = !matches!(state.form.text(VERSION_FIELD), RECOMMENDED | PACKAGE);
+    match (command, state.form.text(VERSION_FIELD)) {
+        (Command::Left, PACKAGE) => state.form.set(VERSION_FIELD, RECOMMENDED),
+        (Command::Left, _) if is_version => state.form.set(VERSION_FIELD, PACKAGE),
+        (Command::Right, RECOMMENDED) => state.form.set(VERSION_FIELD, PACKAGE),
         // The third choice is a version, which has to be typed.
         (Command::Right, _) => begin_version(state),
         (Command::Enter, _) if is_version => state.form.begin(),
@@ -107,19 +107,19 @@ pub(crate) fn choose(state: &mut State, command: Command) -> bool {
 
 /// Replaces the package with the recommended release if a machine has no apt. Returns whether it did.
 pub(crate) fn avoid_package(cx: &mut Context) -> bool {
-    let is_replaced = cx.etcd.form.text(VERSION) == PACKAGE && machines::any_lacks_apt(cx);
+    let is_replaced = cx.etcd.form.text(VERSION_FIELD) == PACKAGE && machines::any_lacks_apt(cx);
     if is_replaced {
-        cx.etcd.form.set(VERSION, RECOMMENDED);
+        cx.etcd.form.set(VERSION_FIELD, RECOMMENDED);
     }
     is_replaced
 }
 
 /// Starts typing a version in place of the choice; Esc restores the choice.
 pub(crate) fn begin_version(state: &mut State) {
-    let is_version = !matches!(state.form.text(VERSION), RECOMMENDED | PACKAGE);
+    let is_version = !matches!(state.form.text(VERSION_FIELD), RECOMMENDED | PACKAGE);
     state.form.begin();
     if !is_version {
-        state.form.set(VERSION, "");
+        state.form.set(VERSION_FIELD, "");
     }
 }
 
@@ -128,7 +128,7 @@ pub(crate) fn begin_typing(state: &mut State, request: InputRequest) -> bool {
     let digit = matches!(request, InputRequest::InsertChar(ch) if ch.is_ascii_digit());
     if digit {
         state.form.begin();
-        state.form.set(VERSION, "");
+        state.form.set(VERSION_FIELD, "");
         state.form.edit(request);
     }
     digit
@@ -136,8 +136,8 @@ pub(crate) fn begin_typing(state: &mut State, request: InputRequest) -> bool {
 
 /// Restores the earlier choice if the field was left empty.
 pub(crate) fn restore_if_empty(state: &mut State, before: &str) {
-    if state.form.text(VERSION).is_empty() {
-        state.form.set(VERSION, before);
+    if state.form.text(VERSION_FIELD).is_empty() {
+        state.form.set(VERSION_FIELD, before);
     }
 }
 
@@ -147,7 +147,7 @@ pub(crate) fn describe(state: &State, etcd: &Etcd) -> String {
         return "The distribution's own etcd package, with its updates.".to_owned();
     };
     match &etcd.source {
-        _ if state.form.focus == VERSION => {
+        _ if state.form.focus == VERSION_FIELD => {
             format!("etcd {version} from upstream. To upgrade later, change `version` in the file.")
         }
         Source::Upstream => {

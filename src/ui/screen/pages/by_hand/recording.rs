@@ -71,7 +71,7 @@ impl Emulator {
         let is_base64 = |word: &str| {
             !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "+/=".contains(c))
         };
-        // Checksums are long too, but have only one case.
+        // A checksum is as long as a key, but it is no secret, and has no upper-case letters.
         let is_secret = |word: &str| {
             word.len() >= MIN_SECRET_LENGTH && is_base64(word) && word != word.to_lowercase()
         };

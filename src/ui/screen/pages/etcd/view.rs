@@ -11,8 +11,8 @@ use crate::{
         Context,
         answers::{
             etcd::{
-                Machine, PURPOSE, SOURCE, SurveyState, VERSION, VersionChoice, machines, notes,
-                predict_ids, purpose, version,
+                Machine, PURPOSE_FIELD, SOURCE_FIELD, SurveyState, VERSION_FIELD, VersionChoice,
+                machines, notes, predict_ids, purpose, version,
             },
             nodes,
         },
@@ -64,8 +64,8 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
         let (pointer, _) = theme.pointer(form.focus == index);
         let mut line = Line::from(vec![pointer, text::pad_to_width(label, 16).into()]);
-        if matches!(index, PURPOSE | VERSION) {
-            line.extend(if index == PURPOSE {
+        if matches!(index, PURPOSE_FIELD | VERSION_FIELD) {
+            line.extend(if index == PURPOSE_FIELD {
                 purpose_spans(cx, theme)
             } else {
                 version_spans(cx, theme)
@@ -75,7 +75,8 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         }
         let available = FIELD_WIDTH + writer.width().saturating_sub(76) / 2;
         line.extend(field::spans(form, index, available, theme));
-        let package = index == SOURCE && version::current(&cx.etcd) == Ok(VersionChoice::Package);
+        let package =
+            index == SOURCE_FIELD && version::current(&cx.etcd) == Ok(VersionChoice::Package);
         line.push_span(theme.muted(if package {
             "not needed for the package"
         } else {
@@ -86,7 +87,7 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
-    let (chosen, is_selected) = (purpose::current(&cx.etcd), cx.etcd.form.focus == PURPOSE);
+    let (chosen, is_selected) = (purpose::current(&cx.etcd), cx.etcd.form.focus == PURPOSE_FIELD);
     let spans = purpose::choices().into_iter().flat_map(|choice| {
         let title =
             choice.map_or_else(|| "Other".to_owned(), |application| application.to_string());
@@ -97,7 +98,7 @@ fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
 
 fn version_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.etcd.form;
-    let selected = form.focus == VERSION;
+    let selected = form.focus == VERSION_FIELD;
     let chosen = version::current(&cx.etcd);
     let mut spans = Vec::new();
     for choice in VersionChoice::ALL {
@@ -109,7 +110,7 @@ fn version_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
         };
         if is_current && is_version {
             spans.push("[".into());
-            spans.extend(field::spans(form, VERSION, VERSION_WIDTH, theme));
+            spans.extend(field::spans(form, VERSION_FIELD, VERSION_WIDTH, theme));
             spans.push("]".into());
         } else {
             spans.extend(choice_spans(choice.title(), is_current, selected, theme));
@@ -192,7 +193,7 @@ fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line
 
 /// Whether the selected field is about the release rather than the cluster.
 pub(super) fn is_release_field(cx: &Context) -> bool {
-    matches!(cx.etcd.form.focus, PURPOSE | VERSION | SOURCE)
+    matches!(cx.etcd.form.focus, PURPOSE_FIELD | VERSION_FIELD | SOURCE_FIELD)
 }
 
 /// Sidebar text on why Kubernetes needs a newer etcd than Debian's, and where to get it.

@@ -215,7 +215,7 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
         ("Verify", "checks every member; writes through one, reads from another".to_owned()),
     ];
     let accepted =
-        version.filter(|version| kubeadm::accepts(*version) && kubernetes::may_be_used(cx));
+        version.filter(|version| kubeadm::accepts(*version) && kubernetes::may_be_for_kubeadm(cx));
     changes.extend(accepted.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));
     changes.extend(
         cx.run.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))),
@@ -339,7 +339,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
         lines.push(String::new());
     }
     lines.extend(kubernetes::refusal(
-        cx.version().filter(|_| !cx.practice() && kubernetes::may_be_used(cx)),
+        cx.version().filter(|_| !cx.practice() && kubernetes::may_be_for_kubeadm(cx)),
     ));
     if cx.can_save_plan() && !cx.run.has_nothing_to_do() {
         lines.extend([
