@@ -50,7 +50,7 @@ pub(crate) enum ApplicationError {
     UnreadableList(io::Error),
     #[error("failed to update {0}")]
     UnwritableList(io::Error),
-    #[error("{client} is not connected; connected applications: {}", if others.is_empty() { "none".to_owned() } else { others.join(", ") })]
+    #[error("{client} is not connected; connected applications: {}", list_or_none(others))]
     NotConnected { client: Client, others: Vec<String> },
     #[error(
         "{member} serves clients without TLS, so a certificate is of no use; to change that: \
@@ -101,6 +101,10 @@ impl ApplicationError {
             _ => Exit::Refused,
         }
     }
+}
+
+fn list_or_none(names: &[String]) -> String {
+    if names.is_empty() { "none".to_owned() } else { names.join(", ") }
 }
 
 fn key_advice(client: &Client, folder: &Path, error: &BadAuthority) -> String {

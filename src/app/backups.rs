@@ -1,4 +1,4 @@
-//! Saves, finds, rehearses and opens a cluster's backups.
+//! Saves, finds and opens a cluster's backups.
 
 use std::{
     path::{Path, PathBuf},

@@ -29,7 +29,7 @@ use crate::{
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CertificateError {
-    #[error("failed to issue the certificates: {0}{advice}", advice = if matches!(.0, BadAuthority::NoKey { .. }) { "; to ask its CA team: quorate certs request" } else { "" })]
+    #[error("failed to issue the certificates: {0}{advice}", advice = issue_advice(.0))]
     Issue(BadAuthority),
     #[error("failed to renew the certificates: {0}; nothing was changed")]
     Renew(RenewalError),
@@ -52,6 +52,13 @@ impl CertificateError {
     }
 }
 
+fn issue_advice(error: &BadAuthority) -> &'static str {
+    match error {
+        BadAuthority::NoKey { .. } => "; to ask its CA team: quorate certs request",
+        _ => "",
+    }
+}
+
 pub(crate) struct IssuedFiles {
     pub written: Vec<PathBuf>,
     /// The file names of the new CA keys, which the user has to keep safe.
@@ -69,7 +76,7 @@ pub(crate) fn issue(
 ) -> Result<IssuedFiles> {
     fs::create_dir_all(into).failed_to(format!("create {}", into.display()))?;
     let folder = fs::canonicalize(into).unwrap_or_else(|_| into.to_owned());
-    let now = jiff::Timestamp::now().as_second();
+    let now = Timestamp::now().as_second();
     let ca = &loaded.cluster.tls.ca;
     // A company CA also signs unrelated certificates, so give clients a dedicated CA.
     let is_company_ca = loaded.etcd.client_ca.is_none()

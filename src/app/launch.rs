@@ -27,8 +27,10 @@ use crate::{
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum LaunchError {
-    #[error("failed to read the {}: {}", if matches!(.0, VaultError::Archive(_)) { "release" } else { "certificates" }, .0)]
-    Vault(VaultError),
+    #[error("failed to read the release: {0}")]
+    Release(VaultError),
+    #[error("failed to read the certificates: {0}")]
+    Certificates(VaultError),
     #[error(transparent)]
     Locked(LockError),
     #[error("failed to write the certificates: {0}")]
@@ -38,7 +40,7 @@ pub(crate) enum LaunchError {
 impl LaunchError {
     pub(super) fn exit(&self) -> Exit {
         match self {
-            Self::Vault(_) => Exit::Usage,
+            Self::Release(_) | Self::Certificates(_) => Exit::Usage,
             Self::Locked(_) | Self::Renewal(_) => Exit::Refused,
         }
     }
@@ -58,7 +60,11 @@ pub(crate) fn open_renewed_vault(
         let renewed = renewals.iter().rev().find_map(|renewal| renewal.content(path));
         renewed.map_or_else(|| files::read_pem(path), |content| Ok(content.to_vec()))
     });
-    Ok(Arc::new(vault.map_err(LaunchError::Vault)?))
+    let explain = |error| match error {
+        VaultError::Archive(_) => LaunchError::Release(error),
+        _ => LaunchError::Certificates(error),
+    };
+    Ok(Arc::new(vault.map_err(explain)?))
 }
 
 pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunConfig> {

@@ -22,7 +22,7 @@ use crate::{
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MachinesError {
-    #[error("these machines belong to {}; for your own, run `quorate practice`", if *.uid == 0 { "root".to_owned() } else { format!("user {uid}") })]
+    #[error("these machines belong to {}; for your own, run `quorate practice`", describe_user(*uid))]
     OtherOwner { uid: u32 },
     /// Lists every failed check, so that one request to an administrator is enough.
     #[error("{}To watch a recorded run meanwhile: quorate demo", .0.iter().map(describe_check).collect::<String>())]
@@ -31,6 +31,10 @@ pub(crate) enum MachinesError {
     PackagesDeclined,
     #[error("the practice machines did not start")]
     NotStarted,
+}
+
+fn describe_user(uid: u32) -> String {
+    if uid == 0 { "root".to_owned() } else { format!("user {uid}") }
 }
 
 fn describe_check(check: &Check) -> String {

@@ -11,11 +11,11 @@ use std::{
 };
 
 use super::{
-    Result,
+    Error, Result,
     artifacts::move_aside,
     certificates::{
         self,
-        folder_scan::{self, FolderScan, next_request_dir},
+        folder_scan::{self, FolderScan, UnreadableFolder, next_request_dir},
         renewal::DEFAULT_DAYS,
         sorting::{FolderContents, FolderRequest, SortedFolder, sort_folder},
     },
@@ -28,7 +28,7 @@ use crate::{
     cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths},
     event::words::capitalize,
     logic::spec::{Application, Spec},
-    pki::{Need, Pairs, Set, gitignore, issue_for, request::request_for},
+    pki::{IssueError, Need, Pairs, Set, gitignore, issue_for, request::request_for},
     runtime::{history::cluster_lock, ssh::prompt::Prompter},
 };
 
@@ -64,6 +64,15 @@ pub enum SaveError {
     Other(String),
 }
 
+/// Why a folder of certificates cannot be used. The message is a sentence for the wizard's page.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FolderError {
+    #[error(transparent)]
+    Unreadable(#[from] UnreadableFolder),
+    #[error("Cannot use the files in {}: {error}.", folder.display())]
+    Unusable { folder: PathBuf, error: IssueError },
+}
+
 /// The wizard's state between its jobs on files.
 pub(crate) struct LocalFiles {
     prompter: Box<dyn Prompter>,
@@ -91,14 +100,13 @@ impl LocalFiles {
     }
 
     /// Reads and classifies a folder of certificates. Returns `None` if a newer request has
-    /// superseded this one. The error is a sentence.
+    /// superseded this one.
     pub(crate) fn read_folder(
         &self,
         wanted: &FolderRequest,
-    ) -> Option<Result<FolderContents, String>> {
+    ) -> Option<Result<FolderContents, FolderError>> {
         let generation = self.generation.fetch_add(1, SeqCst) + 1;
-        let scan =
-            folder_scan::read(&parse_path(&wanted.folder)).map_err(|error| error.to_string());
+        let scan = folder_scan::read(&parse_path(&wanted.folder)).map_err(FolderError::from);
         // The read may have blocked for minutes, while the user chose another folder.
         let is_current = || self.generation.load(SeqCst) == generation;
         if !is_current() {
@@ -115,23 +123,18 @@ impl LocalFiles {
     }
 
     /// Writes keys and signing requests for these members, or for all if there are none; returns
-    /// the folder. The error is a sentence.
+    /// the folder.
     pub(crate) fn write_csrs(
         cluster: &Cluster,
         cluster_dir: &str,
         members: &[MemberName],
         problems: &[String],
-    ) -> Result<PathBuf, String> {
-        let describe =
-            |error: &dyn std::fmt::Display| format!("Cannot write the requests: {error}.");
-        let into = next_request_dir(&parse_path(cluster_dir)).map_err(|error| describe(&error))?;
+    ) -> Result<PathBuf> {
+        let into = next_request_dir(&parse_path(cluster_dir))?;
         let wanted = |member: &&Member| members.is_empty() || members.contains(&member.name);
         let members: Vec<_> = cluster.members.iter().filter(wanted).collect();
         let set = request_for(cluster.name.as_str(), &members, problems);
-        let set = set.map_err(|error| describe(&error))?;
-        fs::create_dir_all(&into).map_err(|error| describe(&error))?;
-        set.write_set(&into).map_err(|error| describe(&error))?;
-        gitignore::name_keys(&into, set.keys()).map_err(|error| describe(&error))?;
+        certificates::write_set(&set.map_err(Error::other)?, &into)?;
         Ok(into)
     }
 
@@ -150,7 +153,7 @@ impl LocalFiles {
         &self,
         wanted: &FolderRequest,
         scan: FolderScan,
-    ) -> Result<(FolderContents, Set), String> {
+    ) -> Result<(FolderContents, Set), FolderError> {
         let (folder, cluster_dir) = (scan.folder.clone(), parse_path(&wanted.cluster_dir));
         let needs: Vec<Need> = wanted.needs.iter().map(|(need, _)| need.clone()).collect();
         let mut passphrases = self.passphrases.lock().unwrap_or_else(PoisonError::into_inner);
@@ -165,7 +168,7 @@ impl LocalFiles {
         let now = jiff::Timestamp::now().as_second();
         let set = assignment
             .set()
-            .map_err(|error| format!("Cannot use the files in {}: {error}.", folder.display()))?;
+            .map_err(|error| FolderError::Unusable { folder: folder.clone(), error })?;
         let contents = FolderContents {
             csr_keys: request_keys.iter().map(display_path).collect(),
             problems,

@@ -50,14 +50,19 @@ impl Services for WizardServices {
                 JobResult::Saved(self.files.save(&answers, move_aside))
             }
             Job::ReadFolder(request) => {
-                let result = self.files.read_folder(&request)?.map(Box::new);
+                let result = self
+                    .files
+                    .read_folder(&request)?
+                    .map(Box::new)
+                    .map_err(|error| error.to_string());
                 JobResult::FolderRead { request, result }
             }
             Job::CompletePath { prefix } => {
                 JobResult::PathCompleted { completion: complete(&prefix), prefix }
             }
             Job::WriteCsrs { cluster, folder, members, problems } => JobResult::CsrsWritten(
-                LocalFiles::write_csrs(&cluster, &folder, &members, &problems),
+                LocalFiles::write_csrs(&cluster, &folder, &members, &problems)
+                    .map_err(|error| format!("Cannot write the requests: {error}.")),
             ),
             Job::Import(job) => JobResult::Import(self.importer.run(&self.connector, job)),
             // Only a run's screen starts these jobs.
