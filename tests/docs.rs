@@ -264,6 +264,33 @@ fn practice_machines_need_the_same_packages_everywhere() {
     assert_eq!(list("rootless"), needed(practice::Mode::Rootless));
 }
 
+/// A stand-in for `scripts/test-install`, which is too slow for the gate.
+#[test]
+fn the_crate_has_every_file_that_the_build_embeds() {
+    let args = ["package", "--list", "--allow-dirty", "--offline"];
+    let listed = Command::new(env!("CARGO")).args(args).current_dir(root()).output().unwrap();
+    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
+    let listed = String::from_utf8(listed.stdout).unwrap();
+    let packaged: BTreeSet<_> =
+        listed.lines().filter_map(|name| root().join(name).canonicalize().ok()).collect();
+    let mut needed = vec![root().join("build.rs")];
+    for (path, code) in product_files(&root().join("src")) {
+        let path = root().join(path);
+        let calls = ["include_str!(\"", "include_bytes!(\""].map(|call| code.split(call).skip(1));
+        let names = calls.into_iter().flatten().map(|rest| rest.split('"').next().unwrap());
+        needed.extend(names.map(|name| path.with_file_name(name)));
+        needed.push(path);
+    }
+    for exercise in fs::read_dir(root().join("assets/exercises")).unwrap().flatten() {
+        needed.extend(
+            fs::read_dir(exercise.path()).into_iter().flatten().flatten().map(|file| file.path()),
+        );
+    }
+    assert!(needed.len() > 500, "only {} files were found", needed.len());
+    needed.retain(|path| !packaged.contains(&path.canonicalize().unwrap()));
+    assert!(needed.is_empty(), "{needed:?}");
+}
+
 /// A path of somebody's computer helps nobody else.
 #[test]
 fn no_file_names_the_place_where_it_was_written() {
@@ -466,6 +493,18 @@ fn tasks_are_named_by_constants() {
         assert!(!patterns.any(is_literal), "{path}");
     }
     assert!(constructors > 50, "only {constructors} tasks were found");
+}
+
+/// The screen calls `app` too, and owns the terminal meanwhile.
+#[test]
+fn the_app_prints_nothing_and_its_errors_have_types() {
+    let files = product_files(&root().join("src/app"));
+    assert!(files.len() > 20);
+    for (path, code) in files {
+        for forbidden in ["stdout", "stderr()", "eyre", "clap", "indicatif"] {
+            assert!(!code.contains(forbidden), "{path} has {forbidden}");
+        }
+    }
 }
 
 #[test]
