@@ -423,7 +423,7 @@ impl Coordinator {
                 self.compare(node, resolves);
             }
             Message::Measured(node, measurement) => {
-                self.run.measurements.insert(node, measurement);
+                self.run.measurements.entry(node).or_default().replace(measurement);
             }
             Message::JobFinished(node, result, took_ms) => {
                 if let JobResult::Surveyed(surveyed) = &result {

@@ -39,6 +39,15 @@ pub struct Measurement {
     pub path_faults: BTreeMap<MemberName, PathFault>,
 }
 
+impl Measurement {
+    /// Takes a later measurement. A failed test write sends one too, and has not tried the paths.
+    pub fn replace(&mut self, later: Self) {
+        let mut path_faults = std::mem::take(&mut self.path_faults);
+        path_faults.extend(later.path_faults);
+        *self = Self { path_faults, ..later };
+    }
+}
+
 pub type Measurements = BTreeMap<MemberName, Measurement>;
 
 /// A request that a member did not answer.
