@@ -54,7 +54,7 @@ pub(crate) enum ApplicationError {
     NotConnected { client: Client, others: Vec<String> },
     #[error(
         "{member} serves clients without TLS, so a certificate is of no use; to change that: \
-             quorate enable-tls {cluster}"
+         quorate enable-tls {cluster}"
     )]
     NoTls { member: MemberName, cluster: String },
     #[error("the folder's path has a control character, or is not UTF-8; choose another one")]
@@ -70,7 +70,7 @@ pub(crate) enum ApplicationError {
     NoCertificate { client: Client, folder: PathBuf, error: Box<BadAuthority> },
     #[error(
         "nothing was written: APISIX needs one DNS name that all members' certificates have; \
-             add one to extra_names in [tls], and run `quorate up`"
+         add one to extra_names in [tls], and run `quorate up`"
     )]
     NoSharedName,
     #[error("nothing was written: the practice machines are switched off; start them with {start}")]

@@ -25,7 +25,7 @@ pub(crate) enum ClusterFileError {
     NoPracticeMachines,
     #[error(
         "no ./{CLUSTER_FILE} and no practice machines; name a cluster, or create practice \
-             machines with `quorate practice up`"
+         machines with `quorate practice up`"
     )]
     NoDefault,
     #[error("no ./{CLUSTER_FILE}{}", rename_hint(.0))]

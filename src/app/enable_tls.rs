@@ -48,17 +48,17 @@ pub(crate) enum EnableTlsError {
     Unprepared(SwitchError),
     #[error(
         "the move to TLS failed: {cause}\nThe old cluster serves again, with all its data. To try \
-             again: quorate enable-tls {name}"
+         again: quorate enable-tls {name}"
     )]
     RolledBack { name: ClusterName, cause: String },
     #[error(
         "the move to TLS failed: {cause}\nThe old units and data are back, but not all members \
-             serve. To see why: quorate check {name}"
+         serve. To see why: quorate check {name}"
     )]
     NotServing { name: ClusterName, cause: String },
     #[error(
         "the move to TLS failed ({cause}), and so did its rollback {error}; once all machines are \
-             up, run `quorate enable-tls {name}` again"
+         up, run `quorate enable-tls {name}` again"
     )]
     RollbackFailed { name: ClusterName, cause: String, error: Box<NodeError> },
     #[error("failed to finish {error}; run `quorate enable-tls {name}` again")]
@@ -123,12 +123,8 @@ pub(crate) fn move_to_tls(
         require_none(before_tls_switch(&config, &overview))?;
         if config.vault.lacks_certificates() {
             operator.note("Creating a CA and the members' certificates:")?;
-            operator.show_certificates(&certificates::issue(
-                loaded,
-                loaded.dir(),
-                DEFAULT_DAYS,
-                false,
-            )?)?;
+            let issued = certificates::issue(loaded, loaded.dir(), DEFAULT_DAYS, false)?;
+            operator.show_certificates(&issued)?;
             config = run_config(loaded, Intent::Up)?;
             require_none(before_tls_switch(&config, &overview))?;
         }
@@ -207,11 +203,10 @@ fn run(
     signal_hook::low_level::unregister(second);
     let Ok(last) = result else { return Ok(()) };
     let (revision, path) = (last.metadata.content.revision, last.path.display());
-    operator.note(&format!(
-            "The cluster serves with TLS after {outage:.0} s. Its data at revision {revision} is also in {path}.\n"
-        ),
-    )?;
-    Ok(())
+    Ok(operator.note(&format!(
+        "The cluster serves with TLS after {outage:.0} s. Its data at revision {revision} is also \
+         in {path}.\n"
+    ))?)
 }
 
 /// Fails once the old cluster is back. Returns if the new one has to stay.

@@ -1,4 +1,5 @@
-//! Works out what `up` would do, from a survey of the machines or from the assumption that they are new.
+//! Works out what `up` would do, from a survey of the machines or on the assumption that they
+//! are new.
 
 use std::{collections::BTreeMap, io, path::PathBuf, sync::Arc};
 

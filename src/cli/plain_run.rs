@@ -1,4 +1,5 @@
-//! Carries out a run in lines: connects it to the log, signals, standard output and the user's answers.
+//! Carries out a run without the screen: connects it to the log, signals, standard output and the
+//! user's answers.
 
 use std::{
     io::{self, IsTerminal, Write},

@@ -1,6 +1,7 @@
 //! Draws the screen: [`view`] puts a [`Model`] into a frame of any size.
 //!
-//! Drawing never changes state. Symbols and colors only repeat what the text conveys.
+//! Drawing changes no state, except that a scroll position learns its limit. Symbols and colors only
+//! repeat what the text conveys.
 
 use ratatui::{Frame, layout::Rect};
 
