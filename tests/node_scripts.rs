@@ -59,8 +59,15 @@ use quorate::{
 };
 
 /// The modules whose `.sh` files are parts of node scripts. `.ci/shellcheck` checks all others.
-const MODULES: [&str; 7] =
-    ["diagnose", "engine", "reconcile", "render", "steps", "survey", "training"];
+const MODULES: [&str; 7] = [
+    "logic/diagnose",
+    "logic/reconcile",
+    "logic/render",
+    "logic/steps",
+    "logic/survey",
+    "logic/training",
+    "runtime/engine",
+];
 
 /// These predate the check and do not pass it. Do not add to the list.
 const LEGACY: [&str; 3] = [
