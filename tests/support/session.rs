@@ -237,9 +237,12 @@ impl Session {
     }
 
     /// Returns the exit code and the final screen.
+    #[track_caller]
     pub(crate) fn wait_for_exit(&mut self) -> (u32, String) {
-        let status = self.exit.recv_timeout(self.timeout).expect("the program ends");
-        while self.read(Duration::from_millis(200)) {}
+        let status = self.exit.recv_timeout(self.timeout);
+        let deadline = Instant::now() + self.timeout;
+        while self.read(Duration::from_millis(200)) && Instant::now() < deadline {}
+        let status = status.unwrap_or_else(|_| panic!("the program still runs:\n{}", self.text()));
         (status.exit_code(), self.text())
     }
 
