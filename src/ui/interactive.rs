@@ -138,7 +138,8 @@ fn run_once(
     let log_path = log.path().to_owned();
     let mut services =
         RunServices::new(loaded, vault, Arc::clone(&connector), log_path, edits.clone());
-    let (intent, request) = (config.intent, Arc::clone(&config.request));
+    let (intent, is_approved) = (config.intent, config.approved);
+    let request = Arc::clone(&config.request);
     let run = engine::start(config, connector).failed_to("start")?;
     if has_exercises {
         services.enable_exercises(run.commands.clone());
@@ -151,6 +152,7 @@ fn run_once(
         signer,
         used_for: loaded.used_for,
         opens_drill,
+        is_approved,
         mode,
         request,
         live: live::State::resume(earlier_exercises.unwrap_or_default()),

@@ -202,6 +202,8 @@ pub struct Context {
     pub student: Option<Student>,
     /// The drill opens once this run has found the cluster healthy.
     pub opens_drill: bool,
+    /// The run starts without waiting at its plan.
+    pub is_approved: bool,
     /// The application that the cluster file names.
     pub used_for: Option<Application>,
     /// The issuer of the members' certificates.
@@ -257,7 +259,8 @@ impl Context {
     /// Whether this run changes machines, and the user has not started it yet.
     pub(crate) fn needs_review(&self) -> bool {
         let changes = |intent| matches!(intent, Intent::Up | Intent::Reset);
-        !self.run.went && self.run.started.as_ref().is_some_and(|started| changes(started.intent))
+        let waits = !self.is_approved && !self.run.went;
+        waits && self.run.started.as_ref().is_some_and(|started| changes(started.intent))
     }
 
     /// Whether these are practice machines, even in a replay.

@@ -28,7 +28,11 @@ fn ctrl_c(model: &mut Model) -> Vec<Effect> {
 
 /// A run of two nodes, checked and ready to start.
 fn ready_model(mode: RunMode) -> Model {
-    let mut model = Model::from(Context { mode, ..Context::default() });
+    ready_model_in(Context { mode, ..Context::default() })
+}
+
+fn ready_model_in(context: Context) -> Model {
+    let mut model = Model::from(context);
     let members = ["n1", "n2"].map(|name| MemberPlan {
         name: name.parse().unwrap(),
         address: format!("192.0.2.{}", &name[1..]).parse().unwrap(),
@@ -70,6 +74,12 @@ fn running_model() -> Model {
     model.page = PageId::Run;
     send_event(&mut model, 3, RunEvent::Went);
     model
+}
+
+#[test]
+fn an_approved_run_shows_no_review_between_its_preflight_and_its_start() {
+    let model = ready_model_in(Context { is_approved: true, ..Context::default() });
+    assert_eq!(model.page, PageId::Run);
 }
 
 #[test]
