@@ -242,8 +242,8 @@ impl Session {
         let status = self.exit.recv_timeout(self.timeout);
         let deadline = Instant::now() + self.timeout;
         while self.read(Duration::from_millis(200)) && Instant::now() < deadline {}
-        let status = status.unwrap_or_else(|_| panic!("the program still runs:\n{}", self.text()));
-        (status.exit_code(), self.text())
+        assert!(status.is_ok(), "the program still runs:\n{}", self.text());
+        (status.expect("checked above").exit_code(), self.text())
     }
 
     /// Asserts cooked mode, the main screen, a visible cursor, and that quorate's modes are off.
