@@ -100,6 +100,7 @@ fn spec(dir: &Path, (name, address): &(MemberName, std::net::Ipv4Addr)) -> HostS
         known_hosts: Some(dir.join("known_hosts")),
         accept_new_host_keys: false,
         replaced: false,
+        jump: None,
         network: quorate::runtime::ssh::network::Network::Host,
     }
 }

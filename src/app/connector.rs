@@ -25,6 +25,7 @@ pub(crate) fn ssh_connector(
 ) -> SshConnector {
     let connector = SshConnector::new(loaded.cluster.login.clone(), prompter, accept_new);
     connector
+        .with_jump(loaded.jump.clone())
         .with_network(network(loaded))
         .with_powered_off(switched_off(loaded), restart_command(loaded))
 }

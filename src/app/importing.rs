@@ -53,6 +53,7 @@ impl PendingImport {
         let name = dir.file_name().unwrap_or_default().to_string_lossy();
         let ssh = ssh.for_another_cluster();
         let found = import::discover(&ssh, entry, &name)?;
+        let ssh = ssh.with_login(entry.login.clone()).with_jump(found.jump.clone());
         Ok(Self { found, file: dir.join(CLUSTER_FILE), ssh })
     }
 

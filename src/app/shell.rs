@@ -12,6 +12,7 @@ use super::{
 use crate::{
     cluster::Member,
     event::Finding,
+    logic::render::ssh_arguments::ssh_arguments,
     runtime::{
         engine::{
             connector::ssh::SshConnector,
@@ -31,22 +32,9 @@ pub(crate) enum ShellError {
 
 /// The `ssh` command that logs in to a member's node.
 pub(crate) fn ssh_command(loaded: &LoadedCluster, member: &Member) -> Result<Command> {
-    let login = member.login.or(&loaded.cluster.login);
+    let options = ssh_options(loaded)?;
     let mut ssh = Command::new("ssh");
-    ssh.args(ssh_options(loaded)?);
-    if let Some(file) = &login.known_hosts {
-        ssh.arg("-o").arg(format!("UserKnownHostsFile={}", file.display()));
-    }
-    if let Some(file) = &login.identity {
-        ssh.arg("-i").arg(file);
-    }
-    if let Some(port) = login.port {
-        ssh.arg("-p").arg(port.to_string());
-    }
-    if let Some(user) = &login.user {
-        ssh.arg("-l").arg(user);
-    }
-    ssh.arg("--").arg(member.host());
+    ssh.args(ssh_arguments(&loaded.cluster, loaded.jump.as_deref(), member, &options));
     Ok(ssh)
 }
 

@@ -109,13 +109,19 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         etcd: Arc::new(etcd),
         used_for: clients::used_for(&root)?,
         extra_names: clients::extra_names(&root)?,
+        jump: jump(&root)?,
     })
 }
 
 fn ssh(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Login, FileError> {
     let Some(ssh) = root.table("ssh", "in [ssh]")? else { return Ok(Login::default()) };
-    ssh.reject_unknown_keys(&["user", "port", "identity", "known_hosts"])?;
+    ssh.reject_unknown_keys(&["user", "port", "identity", "known_hosts", "jump"])?;
     login(&ssh, places, ["user", "port", "identity", "known_hosts"])
+}
+
+fn jump(root: &Table<'_>) -> Result<Option<String>, FileError> {
+    let Some(ssh) = root.table("ssh", "in [ssh]")? else { return Ok(None) };
+    ssh.ssh_name("jump", "the host", check_host)
 }
 
 /// Parses the four SSH settings, given their key names in `table`.

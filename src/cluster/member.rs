@@ -26,6 +26,11 @@ impl Member {
     pub fn host(&self) -> String {
         self.ssh_host.clone().unwrap_or_else(|| self.address.to_string())
     }
+
+    /// The cluster file's `jump`, if this member is reached through it.
+    pub(crate) fn jump_host<'a>(&self, jump: Option<&'a str>) -> Option<&'a str> {
+        jump.filter(|jump| self.ssh_host.is_none() && *jump != self.host())
+    }
 }
 
 /// SSH settings. Unset fields fall back to `~/.ssh/config`, the agent and ssh's defaults.

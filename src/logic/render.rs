@@ -3,3 +3,4 @@
 pub mod plan_text;
 pub mod puppet;
 pub mod shell_script;
+pub(crate) mod ssh_arguments;

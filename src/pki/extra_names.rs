@@ -32,6 +32,18 @@ pub(crate) fn missing_in<'a>(cert_pem: &[u8], names: &'a [ExtraName]) -> Vec<&'a
     names.iter().filter(|name| !is_covered(name)).collect()
 }
 
+/// The names and addresses of the `old` certificate that the `new` one is not valid for.
+pub(crate) fn lost(old_pem: &[u8], new_pem: &[u8]) -> Vec<String> {
+    let names = |cert_pem| {
+        let leaf = pem::certificates(cert_pem).into_iter().flatten().next();
+        leaf.as_ref().map(describe::names).unwrap_or_default()
+    };
+    let (old, new) = (names(old_pem), names(new_pem));
+    let dns = old.dns.into_iter().filter(|dns| !new.dns.iter().any(|own| covers(own, dns)));
+    let ips = old.ips.iter().filter(|ip| !new.ips.contains(ip));
+    dns.chain(ips.map(ToString::to_string)).collect()
+}
+
 /// Turns a passed check of the member's names into a warning, if its certificate lacks extra names.
 pub(crate) fn require(checks: &mut [Requirement], cert_pem: &[u8], names: &[ExtraName]) {
     let missing: Vec<_> = missing_in(cert_pem, names).iter().map(ToString::to_string).collect();

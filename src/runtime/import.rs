@@ -6,6 +6,8 @@ mod discover;
 mod error;
 mod members;
 mod save;
+#[warn(clippy::disallowed_methods)] // pure
+mod server_certificate;
 #[cfg(test)]
 mod tests;
 
@@ -19,7 +21,10 @@ pub use self::{
 use crate::{
     cluster::{Cluster, Etcd, Member},
     event::observation::KnownMember,
-    logic::survey::{Facts, facts::RunningEtcd, records::FileVersion},
+    logic::{
+        spec::ExtraName,
+        survey::{Facts, facts::RunningEtcd, records::FileVersion},
+    },
 };
 
 /// A running cluster, described as its cluster file.
@@ -27,6 +32,10 @@ pub struct Discovery {
     /// The certificates' paths are relative to the cluster file.
     pub cluster: Cluster,
     pub etcd: Etcd,
+    /// The first machine, if some members can be reached only through it.
+    pub jump: Option<String>,
+    /// The names that only the members' server certificates have.
+    extra_names: Vec<ExtraName>,
     /// The member list. Without a quorum, it comes from the members' settings and data.
     pub running: RunningEtcd,
     /// Why quorate cannot take the cluster over, as a clause.
@@ -60,6 +69,8 @@ pub struct RemoteKey {
 struct Node {
     listed: KnownMember,
     member: Member,
+    /// The machine through which the login succeeded, after a direct connection had failed.
+    jump: Option<String>,
     /// The error is a clause.
     survey: Result<NodeSurvey, String>,
 }

@@ -30,6 +30,7 @@ fn spec(server: &Hostile, folder: &tempfile::TempDir) -> HostSpec {
         known_hosts: Some(folder.path().join("known_hosts")),
         accept_new_host_keys: true,
         replaced: false,
+        jump: None,
         network: quorate::runtime::ssh::network::Network::Host,
     }
 }

@@ -126,6 +126,7 @@ impl Server {
             known_hosts: Some(self.file("known_hosts")),
             accept_new_host_keys: false,
             replaced: false,
+            jump: None,
             network: quorate::runtime::ssh::network::Network::Host,
         }
     }

@@ -44,6 +44,7 @@ pub(crate) fn spec(user: &str) -> HostSpec {
         known_hosts: Some(format!("{folder}/known_hosts").into()),
         accept_new_host_keys: false,
         replaced: false,
+        jump: None,
         network: quorate::runtime::ssh::network::Network::Host,
     }
 }

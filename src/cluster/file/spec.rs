@@ -20,6 +20,8 @@ pub struct Spec {
     pub used_for: Option<Application>,
     /// Every member's certificate has these names, besides its own.
     pub extra_names: Vec<ExtraName>,
+    /// The SSH destination through which members without an `ssh_host` are reached.
+    pub jump: Option<String>,
 }
 
 impl Spec {
@@ -32,6 +34,7 @@ impl Spec {
             firewall: None,
             used_for: None,
             extra_names: Vec::new(),
+            jump: None,
         }
     }
 
@@ -64,7 +67,7 @@ mod tests {
 
     #[test]
     fn a_file_with_every_table_is_written_without_loss() {
-        let text = "version = 1\nname = 'a'\ntoken = 't'\nssh = { user = 'ops' }\n\
+        let text = "version = 1\nname = 'a'\ntoken = 't'\nssh = { user = 'ops', jump = 'gate' }\n\
                     tls = { ca = 'ca', cert = 'cert', key = 'key', client_ca = 'clients', \
                     extra_names = ['etcd.test', '::2'] }\nused_for = 'patroni'\n\
                     etcd = { version = '3.6.17', settings = { max-wals = 7 } }\n\
@@ -73,6 +76,9 @@ mod tests {
         let spec = Spec::parse(text, Path::new("/lab"), None).unwrap();
         assert_eq!(spec.etcd.client_ca.as_deref(), Some(Path::new("/lab/clients")));
         assert_eq!((spec.used_for, spec.extra_names.len()), (Some(Application::Patroni), 2));
+        assert_eq!(spec.jump.as_deref(), Some("gate"));
+        let hostile = text.replace("'gate'", "'-oProxyCommand=x'");
+        assert!(Spec::parse(&hostile, Path::new("/lab"), None).is_err());
         assert_eq!(Spec::parse(&spec.to_toml(), Path::new("/other"), None), Ok(spec));
     }
 }

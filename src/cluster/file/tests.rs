@@ -76,7 +76,7 @@ fn says_the_line_what_is_wrong_and_what_would_be_right() {
         (
             "user = \"root\"",
             "banana = 1",
-            "line 9: unknown key \"banana\" in [ssh]; use one of user, port, identity, known_hosts",
+            "line 9: unknown key \"banana\" in [ssh]; use one of user, port, identity, known_hosts, jump",
         ),
         (
             "user = \"root\"",

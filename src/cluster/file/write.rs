@@ -24,7 +24,7 @@ pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
 
 pub(super) fn write_spec(spec: &Spec) -> String {
     // Without `..`, a new field does not compile until it is written too.
-    let Spec { cluster, etcd, firewall, used_for, extra_names } = spec;
+    let Spec { cluster, etcd, firewall, used_for, extra_names, jump } = spec;
     let mut lines = vec![
         "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
             .to_owned(),
@@ -42,6 +42,10 @@ pub(super) fn write_spec(spec: &Spec) -> String {
         "[ssh]".to_owned(),
     ]);
     lines.extend(login(&cluster.login, ""));
+    lines.extend(jump.iter().flat_map(|host| {
+        let comment = "# Members without an ssh_host are reached through this machine.";
+        [comment.to_owned(), line("jump", host)]
+    }));
     lines.extend([
         String::new(),
         "# Certificate files on this computer. cert and key can contain {member}.".to_owned(),

@@ -8,7 +8,7 @@ mod preflight;
 mod tests;
 mod verify;
 
-use std::{collections::BTreeMap, path::Path};
+use std::collections::BTreeMap;
 
 use super::plan_text::Basis;
 use crate::{
@@ -37,6 +37,18 @@ pub fn as_sh(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     basis: Basis,
 ) -> String {
+    as_sh_through(None, cluster, node_files, surveys, basis)
+}
+
+/// Like [`as_sh`], for a cluster file that may have a `jump` host.
+#[must_use]
+pub fn as_sh_through(
+    jump: Option<&str>,
+    cluster: &Cluster,
+    node_files: &BTreeMap<MemberName, NodeFiles>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    basis: Basis,
+) -> String {
     // The script itself checks the state of apt and dpkg when it runs.
     let mut surveys = surveys.clone();
     for node in surveys.values_mut() {
@@ -49,7 +61,7 @@ pub fn as_sh(
         function(name, nodes.iter().map(|node| (node.member.name.as_str(), text(node))))
     };
 
-    let mut script = preamble(cluster, basis, &names);
+    let mut script = preamble(cluster, jump, basis, &names);
     script += &for_all("preflight", &|node| print_checks(&preflight::checks(node)));
     for step in [Step::Certificates, Step::Install, Step::Configure, Step::Start] {
         script +=
@@ -76,7 +88,7 @@ fn waits_for_quorum(task: &Task) -> bool {
         && [task_name::READY, task_name::JOINED].contains(&task.id.name.as_str())
 }
 
-fn preamble(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
+fn preamble(cluster: &Cluster, jump: Option<&str>, basis: Basis, names: &[&str]) -> String {
     let identity = Identity::predict(cluster);
     let id =
         |m: &Member| identity.members.get(&m.name).map(ToString::to_string).unwrap_or_default();
@@ -88,7 +100,7 @@ fn preamble(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
     let logins: Vec<_> = cluster
         .members
         .iter()
-        .map(|m| format!("    {}) {} \"$sh\" ;;", m.name, ssh_command(cluster, m)))
+        .map(|m| format!("    {}) {} \"$sh\" ;;", m.name, ssh_command(cluster, jump, m)))
         .collect();
     fill(
         WORKSTATION,
@@ -103,27 +115,11 @@ fn preamble(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
     )
 }
 
-/// The `ssh` command with the cluster file's login options. `~/.ssh/config` supplies the rest.
-fn ssh_command(cluster: &Cluster, member: &Member) -> String {
-    let login = member.login.or(&cluster.login);
-    let mut args = vec!["-o".to_owned(), "BatchMode=yes".to_owned()];
-    args.extend(["-o".to_owned(), "ConnectTimeout=10".to_owned()]);
-    args.extend(login.port.into_iter().flat_map(|port| ["-p".to_owned(), port.to_string()]));
-    args.extend(login.user.into_iter().flat_map(|user| ["-l".to_owned(), user]));
-    let files = [("IdentityFile", login.identity), ("UserKnownHostsFile", login.known_hosts)];
-    for (option, path) in files {
-        let setting = |path: &Path| format!("{option}={}", ssh_config_path(path));
-        args.extend(path.iter().flat_map(|path| ["-o".to_owned(), setting(path)]));
-    }
-    args.extend(["--".to_owned(), member.host()]);
+fn ssh_command(cluster: &Cluster, jump: Option<&str>, member: &Member) -> String {
+    let options = ["-o", "BatchMode=yes", "-o", "ConnectTimeout=10"].map(str::to_owned);
+    let args = super::ssh_arguments::ssh_arguments(cluster, jump, member, &options);
     let args: Vec<_> = args.iter().map(|arg| quote(arg)).collect();
     format!("ssh {}", args.join(" "))
-}
-
-/// A path as a value in `ssh_config(5)`: `%` begins a token, and blanks end a word outside quotes.
-fn ssh_config_path(path: &Path) -> String {
-    let path = path.to_string_lossy().replace('%', "%%");
-    format!("\"{}\"", path.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
 /// Defines a shell function that prints the script for node `$1`. Identical scripts share a case.

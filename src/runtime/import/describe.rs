@@ -7,7 +7,7 @@ use std::{
 
 use super::{
     CLIENT_CA, CLIENT_PAIR, Discovery, ImportError, Node, NodeSurvey, PEER_CA, PEER_PAIR,
-    PairSettings, RemoteKey, SERVER_PAIR,
+    PairSettings, RemoteKey, SERVER_PAIR, server_certificate,
 };
 use crate::{
     cluster::{
@@ -17,6 +17,7 @@ use crate::{
     event::observation::KnownMember,
     logic::{
         reconcile,
+        spec::Spec,
         survey::{Facts, facts::RunningEtcd, settings},
     },
     pki::client::Client,
@@ -47,6 +48,13 @@ pub(super) fn describe(
     mut nodes: Vec<Node>,
 ) -> Result<Discovery, ImportError> {
     nodes.sort_by(|a, b| a.member.name.cmp(&b.member.name));
+    let jump = nodes.iter().find_map(|node| node.jump.clone());
+    // An `ssh_host` keeps the members that were reached directly independent of the jump host.
+    for Node { member, .. } in nodes.iter_mut().filter(|n| n.jump.is_none() && n.survey.is_ok()) {
+        if member.jump_host(jump.as_deref()).is_some() {
+            member.ssh_host = Some(member.host());
+        }
+    }
     let surveyed: Vec<_> =
         nodes.iter().filter_map(|node| Some((node, node.survey.as_ref().ok()?))).collect();
     let all_facts = || surveyed.iter().map(|(_, survey)| &survey.facts);
@@ -78,6 +86,8 @@ pub(super) fn describe(
         needs_takeover: all_facts().any(Facts::is_foreign),
         notes: member_notes(&running, &nodes),
         running,
+        jump,
+        extra_names: Vec::new(),
         applied: all_facts()
             .filter_map(|facts| facts.applied.clone())
             .max_by_key(|file| file.serial),
@@ -109,7 +119,7 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
     let mut notes: Vec<_> = unstarted
         .map(|listed| format!("Member {} has never started, so it is not in the file.", listed.id))
         .collect();
-    for Node { listed, member, survey } in members {
+    for Node { listed, member, jump, survey } in members {
         let name = &member.name;
         if listed.name != name.as_str() {
             notes.push(format!(
@@ -117,6 +127,9 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
                 listed.name
             ));
         }
+        notes.extend(jump.iter().map(|host| {
+            format!("{name} is reached through {host}, because SSH to it fails from this computer.")
+        }));
         notes.extend(match survey {
             Ok(survey) => {
                 survey.problem.as_ref().map(|why| format!("{name} does not serve: {why}."))
@@ -130,7 +143,8 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
 impl Discovery {
     /// The content of `cluster.toml`.
     pub(crate) fn text(&self) -> String {
-        file::write_all(&self.cluster, &self.etcd)
+        let (jump, extra_names) = (self.jump.clone(), self.extra_names.clone());
+        Spec { extra_names, jump, ..Spec::new(self.cluster.clone(), self.etcd.clone()) }.to_toml()
     }
 
     /// The values come from the nodes, so the file's own parser has to accept them.
@@ -203,7 +217,7 @@ impl Discovery {
         let has_two_cas = peer_ca.zip(client_ca).is_some_and(|(peers, clients)| peers != clients);
         let has_client_pair = has_two_cas && pem(CLIENT_PAIR[0]).is_some();
         let has_peer_pair = peer_ca.and(pem(PEER_PAIR[0])).is_some();
-        let (ca, pair) = if has_peer_pair && (!has_two_cas || has_client_pair) {
+        let (ca, mut pair) = if has_peer_pair && (!has_two_cas || has_client_pair) {
             (peer_ca, PEER_PAIR)
         } else {
             (client_ca.or(peer_ca), SERVER_PAIR)
@@ -214,6 +228,10 @@ impl Discovery {
         };
         if pair == SERVER_PAIR {
             self.obstacle.get_or_insert_with(|| "its peers and clients share no CA".to_owned());
+        } else {
+            let choice = server_certificate::keep_names(surveyed, nodes.len());
+            (pair, self.extra_names) = (choice.pair, choice.extra_names);
+            self.notes.extend(choice.notes);
         }
         self.certificates.insert("ca.pem".to_owned(), ca.clone());
         let distinct: BTreeSet<_> =

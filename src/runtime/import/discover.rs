@@ -24,7 +24,10 @@ use crate::{
     },
     pki::pem,
     runtime::{
-        engine::{self, Connector, etcd::discover::query_on_node, exec::run_one, observe},
+        engine::{
+            Connector, connector::ssh::SshConnector, etcd::discover::query_on_node, exec::run_one,
+            observe,
+        },
         ssh::{Cancel, Host, ssh_config::Settings},
     },
 };
@@ -62,7 +65,7 @@ impl Entry {
 /// # Errors
 /// If that etcd does not list its members, or a cluster file cannot describe them.
 pub fn discover(
-    connector: &dyn Connector,
+    connector: &SshConnector,
     entry: &Entry,
     folder_name: &str,
 ) -> Result<Discovery, ImportError> {
@@ -118,13 +121,14 @@ pub fn discover(
         .into_iter()
         .map(|(listed, member)| (listed, member, own_survey.take_if(|_| listed.id == running.id)));
     let nodes = in_parallel(logins, |(listed, member, known)| {
-        let survey = known.map_or_else(|| log_in_and_survey(connector, entry, &member), Ok);
+        let (jump, survey) = known
+            .map_or_else(|| log_in_and_survey(connector, entry, &member), |own| (None, Ok(own)));
         let survey = survey.and_then(|survey| match &survey.facts.process {
             None => Err("its etcd is not running".to_owned()),
             Some(_) if members::matches(listed, running.cluster, &survey.facts) => Ok(survey),
             Some(_) => Err("its machine runs another member".to_owned()),
         });
-        Node { listed: listed.clone(), member, survey }
+        Node { listed: listed.clone(), member, jump, survey }
     });
     let nodes: Result<Vec<_>, _> = nodes.into_iter().collect();
     let mut nodes = nodes.map_err(|_| failed("internal error; report it".to_owned()))?;
@@ -132,14 +136,37 @@ pub fn discover(
     describe(name, entry.login.clone(), running, nodes)
 }
 
+/// The member's address may be on a private network, so the first machine is tried as a jump host.
+/// Also returns that host, if it was needed.
 fn log_in_and_survey(
-    connector: &dyn Connector,
+    connector: &SshConnector,
     entry: &Entry,
     member: &Member,
-) -> Result<NodeSurvey, String> {
-    let member = Member { login: member.login.or(&entry.login), ..member.clone() };
-    let node = engine::Node::connect(connector, &member);
-    survey_node(node.map_err(|error| error.failure.to_string())?.host())
+) -> (Option<String>, Result<NodeSurvey, String>) {
+    let connect = |jump| {
+        let connector = connector.with_login(entry.login.clone()).with_jump(jump);
+        connector.connect(member, &Cancel::default())
+    };
+    match connect(None) {
+        Ok(mut connection) => return (None, survey_node(connection.host.as_mut())),
+        Err(failure) if failure.retryable && member.ssh_host.is_none() => {}
+        Err(failure) => return (None, Err(failure.reason)),
+    }
+    let jump = Some(entry.host.clone());
+    match connect(jump.clone()) {
+        Ok(mut connection) => (jump, survey_node(connection.host.as_mut())),
+        Err(failure) if failure.retryable => {
+            let Member { name, address, .. } = member;
+            let reason = format!(
+                "SSH to {address} fails from this computer, and through the first machine ({}); if \
+                 {name} is up, add `Host {name}` with a reachable `HostName` to your SSH config, and \
+                 import again",
+                failure.reason
+            );
+            (None, Err(reason))
+        }
+        Err(failure) => (None, Err(failure.reason)),
+    }
 }
 
 fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {

@@ -5,7 +5,8 @@ use std::{fs, path::Path};
 use super::{describe::*, *};
 use crate::{
     cluster::{ClusterId, EtcdVersion, Login, MemberId, file},
-    logic::{plan::Access, survey::process::Process},
+    logic::{plan::Access, spec::Spec, survey::process::Process},
+    pki::{Authority, Subject},
     runtime::history::cluster_lock,
 };
 
@@ -68,6 +69,7 @@ fn node(n: u64) -> Node {
             client_urls: vec![],
             learner: false,
         },
+        jump: None,
         survey: Ok(NodeSurvey { facts, certificates, problem: None }),
     }
 }
@@ -278,4 +280,63 @@ fn settings_for_discovery_and_those_that_etcd_rejects_are_left_out() {
     assert!(found.notes.concat().ends_with("not in the file: proxy."), "{:?}", found.notes);
     // A takeover keeps no managed setting.
     assert!(crate::logic::survey::settings::is_managed("ETCD_DISCOVERY_ENDPOINTS"));
+}
+
+fn spec(found: &Discovery) -> Spec {
+    Spec::parse(&found.text(), Path::new("/prod"), None).unwrap()
+}
+
+#[test]
+fn only_the_members_that_need_the_jump_host_go_through_it() {
+    let found = import(|n, node| node.jump = (n == 3).then(|| "10.0.0.1".to_owned())).unwrap();
+    let Spec { cluster, jump, .. } = spec(&found);
+    let routes: Vec<_> = cluster.members.iter().map(|m| m.jump_host(jump.as_deref())).collect();
+    assert_eq!(routes, [None, None, Some("10.0.0.1")]);
+    assert!(found.notes.concat().starts_with("n3 is reached through 10.0.0.1"));
+}
+
+/// Imports members whose certificates have their address and these names. `edit` comes last.
+fn import_with_names(
+    peer: &[&str],
+    server: &[&str],
+    edit: impl Fn(&Authority, &mut Node),
+) -> Discovery {
+    let ca = Authority::new("CA", 0, 1).unwrap();
+    let found = import(|_, node| {
+        let pem = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
+        for (setting, dns) in [(PEER_PAIR[0], peer), (SERVER_PAIR[0], server)] {
+            let (dns, ips) =
+                (dns.iter().map(|&name| name.to_owned()).collect(), vec![node.member.address.ip()]);
+            let pair = ca.issue(&Subject { common_name: setting.to_owned(), dns, ips }, 0, 1);
+            set_pem(node, setting, &pem(pair.unwrap().cert_pem));
+        }
+        for setting in [PEER_CA, CLIENT_CA] {
+            set_pem(node, setting, &pem(ca.cert_pem().unwrap()));
+        }
+        edit(&ca, node);
+    });
+    found.unwrap()
+}
+
+#[test]
+fn no_name_of_a_server_certificate_is_lost() {
+    type Edit = fn(&Authority, &mut Node);
+    type Names = &'static [&'static str];
+    let unchanged: Edit = |_, _| {};
+    let checks_name: Edit = |_, node| set(node, "ETCD_PEER_CERT_ALLOWED_CN", PEER_PAIR[0]);
+    let cases: [(Names, Names, Edit, &str, Names, &str); 5] = [
+        (&["lb.test", "peer.test"], &["lb.test"], unchanged, "peer", &[], ""),
+        (&[], &["lb.test"], unchanged, "server", &[], "peer certificates lack lb.test."),
+        (&["peer.test"], &["lb.test"], unchanged, "peer", &["lb.test"], "in extra_names"),
+        (&[], &["lb.test"], checks_name, "peer", &["lb.test"], "in extra_names"),
+        (&["peer.test"], &["l_b"], unchanged, "peer", &[], "cannot issue: l_b."),
+    ];
+    for (peer, server, edit, pair, extra_names, note) in cases {
+        let found = import_with_names(peer, server, edit);
+        assert_eq!(keys(&found)[0], format!("n1:/tls/{pair}.key n1.key"), "{peer:?} {server:?}");
+        let kept: Vec<_> = spec(&found).extra_names.iter().map(ToString::to_string).collect();
+        assert_eq!(kept, extra_names);
+        let notes = found.notes.concat();
+        assert!(notes.contains(note) && notes.is_empty() == note.is_empty(), "{notes}");
+    }
 }

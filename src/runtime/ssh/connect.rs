@@ -24,6 +24,8 @@ pub struct HostSpec {
     /// The machine was replaced, so a changed key counts as a new one.
     pub replaced: bool,
     pub network: Network,
+    /// The cluster file's jump host. It replaces any route from `~/.ssh/config`.
+    pub jump: Option<Box<Self>>,
 }
 
 impl HostSpec {
@@ -42,6 +44,7 @@ impl HostSpec {
             accept_new_host_keys: false,
             replaced: false,
             network: Network::Host,
+            jump: None,
         }
     }
 }
@@ -227,6 +230,9 @@ pub enum ConnectError {
     Cancelled,
     #[error("the connection was lost while logging in: {reason}")]
     Lost { reason: String },
+    /// A jump host cannot connect onward, or its sshd does not allow that.
+    #[error("no connection from there to {to} ({reason})")]
+    NotForwarded { to: String, reason: String },
     /// A jump host failed.
     #[error("at the jump host {hop}: {error}")]
     Jump { hop: String, error: Box<Self> },
@@ -247,6 +253,7 @@ impl ConnectError {
             Self::Refused { .. }
             | Self::TimedOut { .. }
             | Self::Unreachable { .. }
+            | Self::NotForwarded { .. }
             | Self::Busy { .. }
             | Self::Handshake { .. }
             | Self::Lost { .. } => true,

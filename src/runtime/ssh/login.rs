@@ -57,8 +57,9 @@ pub(super) fn log_in(
 ) -> Result<AuthenticatedSession, ConnectError> {
     let known_hosts = spec.known_hosts.as_deref();
     let (accept_new, replaced) = (spec.accept_new_host_keys, spec.replaced);
-    let network = &spec.network;
-    let route = SshRoute { keys, prompter, cancel, network, known_hosts, accept_new, replaced };
+    let (network, jump) = (&spec.network, spec.jump.as_deref());
+    let route =
+        SshRoute { keys, prompter, cancel, network, known_hosts, accept_new, replaced, jump };
     route.log_in(&resolve_settings(spec, cancel)?, spec.identity.as_deref(), 0)
 }
 
@@ -99,6 +100,8 @@ struct SshRoute<'a> {
     accept_new: bool,
     /// The node's machine was replaced. This does not apply to jump hosts.
     replaced: bool,
+    /// The cluster file's jump host, which is the last one before the node.
+    jump: Option<&'a HostSpec>,
 }
 
 /// Records whether the user was prompted, since the server may time out during a prompt.
@@ -206,6 +209,14 @@ impl SshRoute<'_> {
         settings: &Settings,
         depth: usize,
     ) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
+        if let Some(jump) = self.jump {
+            let route = self.for_jump_host();
+            let transport = resolve_settings(jump, self.cancel)
+                .and_then(|hop| route.log_in(&hop, jump.identity.as_deref(), depth + 1))
+                .and_then(|session| forward(session, &jump.host, settings));
+            let hop = jump.host.clone();
+            return transport.map_err(|error| ConnectError::Jump { hop, error: Box::new(error) });
+        }
         if let Some(hop) = settings.jump.last() {
             let jump_error =
                 |error| ConnectError::Jump { hop: hop.clone(), error: Box::new(error) };
@@ -219,6 +230,10 @@ impl SshRoute<'_> {
         let (socket, address) =
             socket::connect_host(self.network, &settings.host, settings.port, self.cancel)?;
         Ok((socket, Some(address), None))
+    }
+
+    fn for_jump_host(&self) -> Self {
+        Self { replaced: false, jump: None, ..*self }
     }
 
     fn jump(
@@ -241,23 +256,7 @@ impl SshRoute<'_> {
         // A jump host has its own settings, independent of the destination's (ssh_config(5),
         // ProxyJump). The cluster's `known_hosts` file applies in addition.
         hop_settings.known_hosts.splice(0..0, self.known_hosts.map(Path::to_owned));
-        let jump_host =
-            SshRoute { replaced: false, ..*self }.log_in(&hop_settings, None, depth + 1)?;
-        let to = (settings.host.as_str(), settings.port);
-        let channel = tunnel::open(&jump_host.session, to.0, to.1, REQUEST_TIMEOUT).map_err(
-            |stop| match stop {
-                WaitError::Cancelled => ConnectError::Cancelled,
-                WaitError::TimedOut(after) => {
-                    ConnectError::TimedOut { endpoint: to.0.to_owned(), after }
-                }
-                WaitError::Flooded => ConnectError::Flooded { endpoint: hop.to_owned() },
-                WaitError::Failed(e) => {
-                    ConnectError::Lost { reason: format!("no way to {}: {}", to.0, reason(&e)) }
-                }
-            },
-        )?;
-        let local = |e: std::io::Error| ConnectError::Local(e.to_string());
-        Ok((tunnel::relay(jump_host.session, channel).map_err(local)?, None, jump_host.proxy))
+        forward(self.for_jump_host().log_in(&hop_settings, None, depth + 1)?, hop, settings)
     }
 
     fn handshake(
@@ -386,6 +385,25 @@ impl SshRoute<'_> {
             reason: format!("{} cannot be written: {e}", file.display()),
         })
     }
+}
+
+/// Opens a tunnel from the jump host `hop` to the sshd of `to`.
+fn forward(
+    jump_host: AuthenticatedSession,
+    hop: &str,
+    to: &Settings,
+) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
+    let opened = tunnel::open(&jump_host.session, &to.host, to.port, REQUEST_TIMEOUT);
+    let channel = opened.map_err(|stop| match stop {
+        WaitError::Cancelled => ConnectError::Cancelled,
+        WaitError::TimedOut(after) => ConnectError::TimedOut { endpoint: to.host.clone(), after },
+        WaitError::Flooded => ConnectError::Flooded { endpoint: hop.to_owned() },
+        WaitError::Failed(e) => {
+            ConnectError::NotForwarded { to: to.host.clone(), reason: reason(&e) }
+        }
+    })?;
+    let local = |e: std::io::Error| ConnectError::Local(e.to_string());
+    Ok((tunnel::relay(jump_host.session, channel).map_err(local)?, None, jump_host.proxy))
 }
 
 /// Parses a `ProxyJump` hop, `[user@]host[:port]`. An IPv6 address with a port is in brackets.

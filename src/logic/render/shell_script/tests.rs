@@ -1,12 +1,14 @@
 use std::{
     collections::BTreeSet,
     io::Write,
+    path::Path,
     process::{Command, Stdio},
 };
 
 use super::*;
 use crate::{
     cluster::{ClusterId, Digest, Release, file::tests::lab},
+    logic::render::ssh_arguments::ssh_config_path,
     logic::{script::LocalFile, steps::NodeInputs, survey::Facts},
 };
 

@@ -40,6 +40,8 @@ pub struct SshConnector {
     /// Machines that are known to be switched off, and the command that starts them.
     powered_off: (Vec<MemberName>, String),
     network: Network,
+    /// The cluster file's jump host.
+    jump: Option<String>,
 }
 
 impl SshConnector {
@@ -58,6 +60,7 @@ impl SshConnector {
             replaced,
             powered_off: off,
             network: Network::Host,
+            jump: None,
         }
     }
 
@@ -80,6 +83,12 @@ impl SshConnector {
         Self { network, ..self }
     }
 
+    /// Reaches the members without an `ssh_host` through `jump`.
+    #[must_use]
+    pub fn with_jump(self, jump: Option<String>) -> Self {
+        Self { jump, ..self }
+    }
+
     #[must_use]
     pub fn network(&self) -> &Network {
         &self.network
@@ -97,13 +106,14 @@ impl SshConnector {
             replaced: None,
             powered_off: (Vec::new(), String::new()),
             network: self.network.clone(),
+            jump: self.jump.clone(),
         }
     }
 
     /// Returns a connector that shares the SSH credentials, but not the login for etcd.
     #[must_use]
     pub fn for_another_cluster(&self) -> Self {
-        Self { etcd_login: Arc::default(), ..self.with_login(self.login.clone()) }
+        Self { etcd_login: Arc::default(), jump: None, ..self.with_login(self.login.clone()) }
     }
 
     /// Returns a connector that uses the cached credentials and never prompts.
@@ -141,6 +151,13 @@ impl SshConnector {
         spec.accept_new_host_keys = self.accept_new_host_keys;
         spec.replaced = self.replaced.as_ref() == Some(&member.name);
         spec.network = self.network.clone();
+        spec.jump = member.jump_host(self.jump.as_deref()).map(|host| {
+            // A member's own SSH settings do not apply to the jump host.
+            let (login, ssh_host) = (Login::default(), Some(host.to_owned()));
+            let jump =
+                HostSpec::for_member(&self.login, &Member { login, ssh_host, ..member.clone() });
+            Box::new(HostSpec { network: self.network.clone(), ..jump })
+        });
         let prompter = LoginPrompter { cache: &self.prompter, cancel };
         let ssh = SshHost::connect(&spec, &self.keys, &prompter, cancel);
         self.prompter.finish_login(ssh.is_ok());

@@ -19,26 +19,25 @@ pub(crate) fn peer_copy_failed(node: &MemberName, source: &MemberName, reason: &
 
 /// Connecting or logging in to the node failed.
 pub(crate) fn connect_failed(node: &MemberName, error: &ConnectError) -> ConnectFailure {
-    hop_failure(node, error, false)
+    let reason = error.to_string();
+    let finding =
+        found(login_key(error, false), Some(node), &[("reason", &reason.trim_end_matches('?'))]);
+    ConnectFailure { reason, retryable: error.is_transient(), finding }
 }
 
-fn hop_failure(node: &MemberName, error: &ConnectError, is_jump_host: bool) -> ConnectFailure {
-    let again = error.is_transient();
-    let key = match error {
+fn login_key(error: &ConnectError, is_jump_host: bool) -> &'static str {
+    match error {
         ConnectError::HostKeyUnknown { .. } => "host-key-unknown",
         ConnectError::HostKeyChanged { .. } if is_jump_host => "host-key-changed/jump-host",
         ConnectError::HostKeyChanged { .. } => "host-key-changed",
         ConnectError::HostKeyRevoked { .. } => "host-key-revoked",
         ConnectError::KnownHosts { .. } => "known-hosts",
         ConnectError::LoginRefused { .. } | ConnectError::Key { .. } => "login-refused",
-        ConnectError::Sudo(_) if !again => "no-root",
-        ConnectError::Jump { error, .. } => return hop_failure(node, error, true),
+        ConnectError::Sudo(_) if !error.is_transient() => "no-root",
+        ConnectError::Jump { error, .. } => login_key(error, true),
         ConnectError::Busy { .. } => "no-way-in/busy",
         _ => "no-way-in",
-    };
-    let reason = error.to_string();
-    let finding = found(key, Some(node), &[("reason", &reason.trim_end_matches('?'))]);
-    ConnectFailure { reason, retryable: again, finding }
+    }
 }
 
 /// The node is a practice machine that is not running.
