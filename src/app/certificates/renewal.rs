@@ -11,7 +11,7 @@ use crate::{
     pki::{
         Authority, BadAuthority, Bundle, Set, WriteError,
         client::Client,
-        extra_names, gitignore,
+        extra_names, files, gitignore,
         missing::{OldCertificates, Wanted},
     },
     runtime::engine::Vault,
@@ -102,6 +102,15 @@ impl RenewedFiles {
     }
 }
 
+/// A year, or the days that the members' certificates have left: a renewal must not shorten their
+/// life unasked.
+pub(crate) fn default_days(loaded: &LoadedCluster) -> u32 {
+    let (tls, now) = (&loaded.cluster.tls, jiff::Timestamp::now().as_second());
+    let bundles = loaded.cluster.members.iter().filter_map(|m| files::read_bundle(tls, m).ok());
+    let days_left = |bundle: Bundle| u32::try_from((bundle.ends()? - now) / DAY_SECS + 1).ok();
+    bundles.filter_map(days_left).fold(DEFAULT_DAYS, u32::max)
+}
+
 /// Issues new certificates for all members and clients.
 pub(crate) fn issue_all(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
     reissue(loaded, days, |_| true)
@@ -110,27 +119,23 @@ pub(crate) fn issue_all(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
 /// Issues a member's own certificate, or a new one for all that share it.
 pub(crate) fn issue_for(loaded: &LoadedCluster, member: &MemberName) -> Result<Renewal> {
     let certificate = loaded.cluster.tls.cert_of(member);
-    reissue(loaded, DEFAULT_DAYS, |path| path == certificate)
+    reissue(loaded, default_days(loaded), |path| path == certificate)
 }
 
 /// Reissues the members' certificates that lack one of the cluster file's extra names. `None` if
 /// none does, or if they cannot be issued on this computer; preflight then reports the names.
 pub(crate) fn add_extra_names(loaded: &LoadedCluster, vault: &Vault) -> Option<Renewal> {
-    let now = jiff::Timestamp::now().as_second();
-    let (mut lacking, mut days) = (Vec::new(), DEFAULT_DAYS);
+    let mut lacking = Vec::new();
     for member in &loaded.cluster.members {
-        let (files, key) = vault.tls(&member.name)?;
+        let (files, _) = vault.tls(&member.name)?;
         if !extra_names::missing_in(files.cert.as_bytes(), &loaded.extra_names).is_empty() {
             lacking.push(loaded.cluster.tls.cert_of(&member.name));
-            // A new name must not shorten a certificate's life.
-            let end = Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key).ok()?.ends()?;
-            days = days.max(u32::try_from((end - now) / DAY_SECS + 1).unwrap_or(0));
         }
     }
     if lacking.is_empty() {
         return None;
     }
-    reissue(loaded, days, |path| lacking.iter().any(|own| own == path)).ok()
+    reissue(loaded, default_days(loaded), |path| lacking.iter().any(|own| own == path)).ok()
 }
 
 fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) -> Result<Renewal> {
@@ -149,4 +154,21 @@ fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) 
     let set =
         wanted.reissue(&OldCertificates::read(&certificates), &loaded.extra_names, now, days)?.set;
     Ok(Renewal { folder: folder.to_owned(), set })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::app::{certificates::issue, cluster_file};
+
+    #[test]
+    fn by_default_a_renewal_never_expires_before_the_old_certificates() {
+        for (old_days, expected) in [(40, 365..=365), (500, 500..=501)] {
+            let dir = tempfile::tempdir().unwrap();
+            let text = include_str!("../../../assets/cluster.toml");
+            let loaded = cluster_file::parse(&dir.path().join("cluster.toml"), text).unwrap();
+            issue(&loaded, dir.path(), old_days, false).unwrap();
+            assert!(expected.contains(&default_days(&loaded)), "{old_days}");
+        }
+    }
 }

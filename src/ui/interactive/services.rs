@@ -122,7 +122,7 @@ impl RunServices {
                 report::markdown(records, Detail::Commands)
             })?,
             Artifact::Certificates => {
-                self.edits.renew(renewal::DEFAULT_DAYS)?;
+                self.edits.renew(renewal::default_days(&self.loaded))?;
                 PathBuf::new()
             }
         })

@@ -4,11 +4,11 @@ case $sums in
   *"$profile_sha256  $profile"*) ;;
   *)
     profile_is_managed || { echo "$profile has other content"; exit 1; }
-    echo "$profile is from an older quorate"; exit "$outdated" ;;
+    echo "$profile is out of date"; exit "$outdated" ;;
 esac
 mode=$(stat -c %a "$profile")
 case $mode in *[4567]) ;; *) echo "$profile cannot be read by etcd: mode $mode"; exit 1 ;; esac
 case $sums in *"$wrapper_sha256  $wrapper"*) [ ! -x "$wrapper" ] || exit 0 ;; esac
 # An etcdctl of your own stays.
 [ ! -e "$wrapper" ] || wrapper_is_managed || exit 0
-echo "$wrapper is missing, or from an older quorate"; exit "$outdated"
+echo "$wrapper is missing, or out of date"; exit "$outdated"

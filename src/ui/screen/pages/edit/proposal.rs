@@ -67,7 +67,11 @@ pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Que
             Questions::new([("Version", version.as_str()), ("Release from", source.as_str())])
         }
         EditKind::Setting => Questions::new([("Setting", ""), ("Value", "")]),
-        EditKind::Renew => Questions::new([("Days valid", "365")]),
+        EditKind::Renew => {
+            // The suggestion must not shorten the certificates' life.
+            let days = cx.certificate_expiry().map_or(0, |(_, days_left)| days_left + 1).max(365);
+            Questions::new([("Days valid", days.to_string().as_str())])
+        }
     }
 }
 
