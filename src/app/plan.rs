@@ -97,17 +97,24 @@ impl PlanFiles {
     }
 
     /// What preflight would find on the surveyed machines. Empty while a file is missing.
+    /// The remedies name the cluster by `argument`.
     pub(crate) fn preflight(
         &self,
         loaded: &LoadedCluster,
         surveys: BTreeMap<MemberName, SurveyedNode>,
+        argument: &str,
     ) -> Vec<Diagnosis> {
         let (Some(vault), Ok(config)) = (self.vault.clone(), run_config(loaded, Intent::Up)) else {
             return Vec::new();
         };
         let config = RunConfig { vault, ..config };
-        evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys)).1
+        let (_, found) = evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys));
+        for_cluster(found, argument)
     }
+}
+
+fn for_cluster(findings: Vec<Diagnosis>, argument: &str) -> Vec<Diagnosis> {
+    findings.into_iter().map(|finding| finding.for_cluster(argument)).collect()
 }
 
 /// The surveys of new machines with this Debian release.
@@ -133,11 +140,12 @@ pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Resul
     Ok(puppet::manifest(cluster, &nodes, Basis::Assumed(release)))
 }
 
-/// Surveys all nodes, and assesses the cluster that is on them.
+/// Surveys all nodes, and assesses the cluster that is on them. Remedies name it by `argument`.
 pub(crate) fn survey_nodes(
     loaded: &LoadedCluster,
     files: &PlanFiles,
     connector: &SshConnector,
+    argument: &str,
 ) -> Result<(BTreeMap<MemberName, SurveyedNode>, Assessment)> {
     let (node_files, vault, lock) =
         (&files.node_files, files.vault.as_deref(), lock_file::open(loaded)?);
@@ -145,7 +153,10 @@ pub(crate) fn survey_nodes(
     let surveys =
         observe::survey_all(&loaded.cluster, node_files, vault, connector, known.as_ref());
     let summary = "some machines could not be checked";
-    let mut surveys = surveys.map_err(|findings| Error::Findings { summary, findings })?;
+    let mut surveys = surveys.map_err(|findings| Error::Findings {
+        summary,
+        findings: for_cluster(findings, argument),
+    })?;
     let inputs = Inputs {
         cluster: &loaded.cluster,
         firewall: loaded.firewall.as_ref(),

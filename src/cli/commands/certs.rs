@@ -45,9 +45,9 @@ pub(crate) enum CertsCommand {
     Renew {
         #[command(flatten)]
         target: Target,
-        /// How many days they are valid
-        #[arg(long, default_value_t = renewal::DEFAULT_DAYS)]
-        days: u32,
+        /// How many days they are valid [default: 365, or as long as the old ones if that is longer]
+        #[arg(long)]
+        days: Option<u32>,
     },
     /// Check a cluster's certificates
     Inspect {
@@ -84,10 +84,11 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
         }
         CertsCommand::Renew { target, days } => {
             let loaded = target.find()?;
-            print_paths(&certificates::renew(&loaded, *days)?)?;
+            let days = days.unwrap_or_else(|| renewal::default_days(&loaded));
+            print_paths(&certificates::renew(&loaded, days)?)?;
             if !global.quiet {
                 let message =
-                    format!("to copy them to the nodes: quorate up {}", loaded.cluster.name);
+                    format!("to copy them to the nodes: quorate up {}", target.argument(&loaded));
                 writeln!(io::stderr(), "quorate: {message}")?;
             }
             Ok(Exit::Success)

@@ -62,7 +62,7 @@ pub(crate) enum PlanFormat {
 
 pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
-    let cluster = &loaded.cluster;
+    let (cluster, argument) = (&loaded.cluster, args.target.argument(&loaded));
     if args.form == Some(PlanFormat::Puppet) {
         return print_manifest(&loaded, args);
     }
@@ -75,13 +75,13 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let (surveys, assessment, basis) = if args.live {
         let connector =
             ssh_connector(&loaded, Arc::new(ask::TerminalPrompter), args.accept_new_host_keys);
-        let (surveys, assessment) = survey_nodes(&loaded, &files, &connector)?;
+        let (surveys, assessment) = survey_nodes(&loaded, &files, &connector, &argument)?;
         (surveys, Some(assessment), Basis::Surveyed)
     } else {
         (assumed_surveys(&loaded, args.release), None, Basis::Assumed(args.release))
     };
     let text = if args.form == Some(PlanFormat::Sh) {
-        shell_script::as_sh(cluster, node_files, &surveys, basis)
+        shell_script::as_sh_through(loaded.jump.as_deref(), cluster, node_files, &surveys, basis)
     } else {
         let mut plan = PlanText::new(cluster, node_files, &surveys, basis);
         if let Some(assessment) = &assessment {
@@ -90,9 +90,8 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
         if args.save {
             let (file, plan_id) = (files.save(&loaded, &plan)?, plan.number());
             let message = format!(
-                "quorate: saved as {}; to run it: quorate up {} --plan {plan_id}\n",
-                file.display(),
-                cluster.name
+                "quorate: saved as {}; to run it: quorate up {argument} --plan {plan_id}\n",
+                file.display()
             );
             io::stderr().write_all(message.as_bytes())?;
         }
@@ -104,7 +103,11 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
                     to keep one, use --live --save";
         writeln!(io::stderr(), "quorate: {note}")?;
     }
-    if args.live { report_preflight(&files.preflight(&loaded, surveys)) } else { Ok(Exit::Success) }
+    if args.live {
+        report_preflight(&files.preflight(&loaded, surveys, &argument))
+    } else {
+        Ok(Exit::Success)
+    }
 }
 
 fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {

@@ -14,7 +14,7 @@ use crate::{
     event::{Finding, Severity},
 };
 
-/// The value that names the cluster in a fix's command, if the entry has no `{name}` for it.
+/// The value that names the cluster in a command. In a remedy, it takes the place of `{name}`.
 pub const CLUSTER_VALUE: &str = "cluster_name";
 /// The value with the command that continues the run. It defaults to `quorate up`.
 pub const AGAIN_VALUE: &str = "again";
@@ -155,6 +155,14 @@ impl Diagnosis {
         Self { named_fixes: vec![fix], ..self }
     }
 
+    /// Makes the remedy's commands name the cluster by `argument`, which is quoted for a shell.
+    #[must_use]
+    pub fn for_cluster(mut self, argument: &str) -> Self {
+        self.values.retain(|(name, _)| name != CLUSTER_VALUE);
+        self.values.push((CLUSTER_VALUE.to_owned(), argument.to_owned()));
+        self
+    }
+
     /// Takes the remedy and the fixes from the entry `key`.
     #[must_use]
     pub fn with_remedy_of(self, key: &str) -> Self {
@@ -176,11 +184,14 @@ impl Diagnosis {
             pattern::fill(template, values)
         };
         let values = self.placeholders();
+        let mut in_remedy = values.clone();
+        let cluster = self.value(CLUSTER_VALUE).filter(|_| self.wording != Wording::LogLine);
+        in_remedy.splice(0..0, cluster.map(|cluster| ("name".to_owned(), cluster.to_owned())));
         let (mut says, mut cause, mut remedy) =
             (self.id().to_owned(), String::new(), String::new());
         if let Some(own) = self.templates() {
             (says, cause, remedy) =
-                (fill(own.says, &values), fill(own.cause, &values), fill(own.remedy, &values));
+                (fill(own.says, &values), fill(own.cause, &values), fill(own.remedy, &in_remedy));
             if self.wording == Wording::LogLine {
                 cause = format!("{cause} {}", fill(&own.entry.means, &values));
             }
@@ -190,7 +201,7 @@ impl Diagnosis {
             Finding { cause, remedy, .. } = found("node-differs", Some(node), &values).finding();
         }
         if let Some(other) = self.remedy_key.as_ref().and_then(|key| catalog::lookup(key, true)) {
-            remedy = fill(other.remedy, &values);
+            remedy = fill(other.remedy, &in_remedy);
         }
         says.extend((self.wording != Wording::Correction).then_some('.'));
         if let Some(effect) = &self.effect {
@@ -226,6 +237,7 @@ impl Diagnosis {
         let name = self.value("name").filter(|_| self.wording != Wording::LogLine);
         let cluster = self.value(CLUSTER_VALUE).or(name);
         let mut values = self.values.clone();
+        values.push((CLUSTER_VALUE.to_owned(), cluster.unwrap_or("CLUSTER").to_owned()));
         values.extend(self.node.as_ref().map(|node| ("node".to_owned(), node.to_string())));
         for name in [AGAIN_VALUE, CONSENTING_VALUE].into_iter().filter(|n| self.value(n).is_none())
         {

@@ -24,7 +24,8 @@ impl Advice<'_> {
     }
 
     #[must_use]
-    pub fn adapt(&self, mut diagnosis: Diagnosis) -> Diagnosis {
+    pub fn adapt(&self, diagnosis: Diagnosis) -> Diagnosis {
+        let mut diagnosis = diagnosis.for_cluster(self.cluster.as_str());
         // The catalog's own commands are those of a plain `up`.
         if *self.request == Request::default() {
             return diagnosis;
@@ -55,5 +56,21 @@ impl Advice<'_> {
             request.operation = Operation::Apply;
         }
         request
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logic::findings::found;
+
+    #[test]
+    fn a_remedy_names_the_cluster() {
+        let (cluster, request) = ("pg".parse().unwrap(), Request::default());
+        let advice = Advice { cluster: &cluster, request: &request, finished: Vec::new() };
+        let remedy = |diagnosis: Diagnosis| diagnosis.finding().remedy;
+        assert!(remedy(advice.adapt(found("older-file", None, &[]))).contains("quorate up pg --"));
+        let by_path = found("older-file", None, &[("name", &cluster)]).for_cluster("../c2");
+        assert!(remedy(by_path).contains("quorate up ../c2 --"));
     }
 }

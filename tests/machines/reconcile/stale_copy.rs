@@ -17,6 +17,10 @@ pub(crate) fn an_unedited_copy_does_not_undo_a_change(lab: &Lab) {
     cluster.run(&["up"]).assert_exit(0);
 
     copy.refuses(&["up"]).assert_prints(ACCEPT_OLDER_FILE);
+    // The cluster's name leads to the folder of the latest run.
+    cluster.run(&["check"]);
+    let advice = format!("quorate up {} {ACCEPT_OLDER_FILE}", copy.save());
+    copy.run(&["plan", "--live"]).assert_exit(3).assert_prints(&advice);
     cluster.settings = "snapshot-count = 7777";
     let plan = cluster.run_sparing(&cluster.nodes, &["plan", "--live"]);
     plan.assert_exit(0).assert_prints("snapshot-count 5000 → 7777");
