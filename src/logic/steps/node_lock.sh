@@ -38,6 +38,8 @@ until [ "$login" -le 1 ]; do
   read -r name <"/proc/$login/comm"
   case $name in sshd* | dropbear*) break ;; esac
   login=$(sed -n 's/^PPid:[[:space:]]*//p' "/proc/$login/status")
+  # A parent that has just ended has no status.
+  login=${login:-1}
 done
 [ "$login" -gt 1 ] || login=$$
 

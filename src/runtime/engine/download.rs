@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     sync::{Mutex, PoisonError},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use directories::ProjectDirs;
@@ -28,6 +28,8 @@ const DOWNLOADERS: [(&str, &[&str]); 2] = [
     ),
     ("wget", &["-nv", "-t", "1", "-T", "30", "-O"]),
 ];
+/// The downloaders give up only on silence, so a trickle would never end.
+const TIMEOUT: Duration = Duration::from_mins(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The nodes' threads take turns, so all but the first find the archive in the cache.
@@ -67,6 +69,11 @@ fn archive_in(cache: &Path, url: &str, cancel: &Cancel) -> Result<LocalFile, Str
 }
 
 fn fetch(url: &str, cancel: &Cancel) -> Result<Vec<u8>, String> {
+    fetch_within(TIMEOUT, url, cancel)
+}
+
+fn fetch_within(timeout: Duration, url: &str, cancel: &Cancel) -> Result<Vec<u8>, String> {
+    let started_at = Instant::now();
     let describe = |error: io::Error| error.to_string();
     let folder = tempfile::tempdir().map_err(describe)?;
     let file: PathBuf = folder.path().join("download");
@@ -74,6 +81,10 @@ fn fetch(url: &str, cancel: &Cancel) -> Result<Vec<u8>, String> {
     let status = loop {
         if let Some(status) = child.try_wait().map_err(describe)? {
             break status;
+        }
+        if started_at.elapsed() >= timeout {
+            child.kill().and_then(|()| child.wait()).map_err(describe)?;
+            return Err(format!("the download was not finished after {} s", timeout.as_secs()));
         }
         if cancel.sleep(POLL_INTERVAL) {
             child.kill().map_err(describe)?;
@@ -128,5 +139,13 @@ mod tests {
         assert_eq!(fs::read(get().unwrap().path).unwrap(), b"good");
         fs::remove_file(&archive).unwrap();
         assert_eq!(get(), Ok(file));
+    }
+
+    #[test]
+    fn a_download_that_does_not_finish_times_out() {
+        let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}/etcd.tar.gz", silent.local_addr().unwrap());
+        let error = fetch_within(Duration::ZERO, &url, &Cancel::default()).unwrap_err();
+        assert_eq!(error, "the download was not finished after 0 s");
     }
 }

@@ -24,6 +24,8 @@ use crate::cluster::Secret;
 const MAX_BODY_BYTES: usize = 4 * 1024 * 1024;
 const MAX_LINE_BYTES: u64 = 16 * 1024;
 const MAX_HEADERS: usize = 100;
+/// The limit on responses with a 1xx status before the final one.
+const MAX_INTERIM_RESPONSES: usize = 8;
 
 /// A client with a certificate from the cluster's CA, built once and shared by all connections.
 #[derive(Clone)]
@@ -346,7 +348,7 @@ impl<W: ByteStream> Connection<W> {
 
 /// Reads exactly one response, leaving later bytes in `reader`.
 fn read_response(reader: &mut impl BufRead) -> Result<Response, HttpsError> {
-    loop {
+    for _ in 0..=MAX_INTERIM_RESPONSES {
         let status = parse_status(&read_line(reader)?)?;
         let headers = read_headers(reader)?;
         let header = |name: &str| {
@@ -373,6 +375,7 @@ fn read_response(reader: &mut impl BufRead) -> Result<Response, HttpsError> {
         };
         return Ok(Response { status, body });
     }
+    Err(HttpsError::Http(format!("more than {MAX_INTERIM_RESPONSES} interim responses")))
 }
 
 fn parse_status(line: &str) -> Result<u16, HttpsError> {
@@ -488,6 +491,12 @@ mod tests {
         // Deliver one byte at a time, like a slow network.
         let mut bytes = BufReader::with_capacity(1, text.as_bytes());
         read_response(&mut bytes).map(|r| (r.status, String::from_utf8(r.body).unwrap()))
+    }
+
+    #[test]
+    fn interim_responses_have_a_limit() {
+        let text = "HTTP/1.1 100 Continue\r\n\r\n".repeat(99) + "HTTP/1.1 204 No Content\r\n\r\n";
+        assert_eq!(parse(&text), Err(HttpsError::Http("more than 8 interim responses".to_owned())));
     }
 
     #[test]

@@ -25,6 +25,9 @@ tool timeout "$seconds" unshare --net sh -c '
   done
   ctl endpoint hashkv >hash || grep -q "user name" hash || { cat hash >>log; exit 1; }
   ctl get "" --from-key --keys-only --limit 1 -w fields >read || grep -q "user name" read || { cat read >>log; exit 1; }
-' || fail "$(fatal <log | grep . || tail -n 1 log)"
+' || {
+  [ $? != 124 ] || fail "the scratch etcd was not checked within $seconds s: $(tail -n 1 log)"
+  fail "$(fatal <log | grep . || tail -n 1 log)"
+}
 # With authentication, the scratch etcd answers no reads. The integrity check has read every key.
 sed -n 's/^"Revision" : /revision /p; s/^"Count" : /keys /p' read | grep . || echo "revision $stored"
