@@ -19,7 +19,7 @@ use self::{
     prediction::PredictionEvent,
 };
 use crate::{
-    cluster::{MemberId, MemberName},
+    cluster::{EtcdVersion, MemberId, MemberName},
     event::{RunEvent, TaskId},
     logic::{findings::Diagnosis, status::Status, steps::OperationKind},
 };
@@ -94,6 +94,9 @@ pub enum Detail {
         id: MemberId,
         /// The leader according to this member.
         leader: Option<MemberId>,
+        /// The version that the member runs. `None` in older logs.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        version: Option<EtcdVersion>,
     },
     /// The text in a shell that the user has chosen to record; empty once that ends.
     ShellScreen {

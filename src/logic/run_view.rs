@@ -21,7 +21,7 @@ use self::{
     history::History, predictions::Predictions, sightings::Sightings,
 };
 use crate::{
-    cluster::MemberName,
+    cluster::{EtcdVersion, MemberName},
     event::{
         Ended, Finding, Intent, Observation, RunEvent, RunState, Severity, Step, StepOutcome,
         TaskId, drill::Drilled, observation::NodeSeen, state::TaskState,
@@ -71,6 +71,8 @@ pub struct RunView {
     pub exercise_events: Vec<(u64, ExerciseEvent)>,
     /// The node and the rows of a shell that is being recorded.
     pub shell_screen: Option<(MemberName, Vec<String>)>,
+    /// The version that each member ran at its latest survey, by name.
+    pub versions: BTreeMap<String, EtcdVersion>,
     sightings: Sightings,
     /// The source of each finding in `state`.
     diagnoses: Vec<(Finding, Diagnosis)>,
@@ -188,10 +190,11 @@ impl RunView {
                 self.local_headlines.insert(finding.says.clone(), local_headline.clone());
             }
             (
-                Detail::Leadership { id, leader },
+                Detail::Leadership { id, leader, version },
                 RunEvent::Seen { what: Observation::Node(seen) },
             ) => {
                 self.sightings.set_leader(&seen.node, *id, *leader);
+                self.versions.extend(version.map(|version| (seen.node.to_string(), version)));
             }
             (
                 Detail::Diagnosis(_)

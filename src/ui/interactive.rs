@@ -32,12 +32,12 @@ use crate::{
         edits::{PendingEdits, start_gate},
         launch::{claim_cluster, create_log, set_start_time},
     },
-    event::Intent,
+    event::{Ended, Intent, RunEvent},
     logic::record::Record,
     pki::{Authority, describe::issuer},
     runtime::{
         engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
-        history::{self, run_log::RunLog, runs},
+        history::{self, lock::RunLock, run_log::RunLog, runs},
         ssh::network::Network,
     },
     ui::{
@@ -114,7 +114,7 @@ fn run_once(
 ) -> Result<terminal::Outcome> {
     let now = jiff::Timestamp::now();
     set_start_time(&mut config, now);
-    let _lock = claim_cluster(loaded, &config)?;
+    let lock = claim_cluster(loaded, &config)?;
     let log = shared_log.take().map_or_else(|| create_log(&config), Ok)?;
     let has_exercises = config.practice && config.intent != Intent::Reset;
     let earlier_exercises = has_exercises.then(|| {
@@ -125,7 +125,7 @@ fn run_once(
     let (prompter, questions) = terminal::prompter();
     let connector = if let Some(login) = login {
         login.relay.set(Some(Arc::new(prompter)));
-        login.connector.with_login(loaded.cluster.login.clone())
+        login.connector.with_login(loaded.cluster.login.clone()).with_jump(loaded.jump.clone())
     } else {
         ssh_connector(loaded, Arc::new(prompter), accept_new)
     };
@@ -145,7 +145,7 @@ fn run_once(
         services.enable_exercises(run.commands.clone());
     }
     let commands = start_gate::spawn(run.commands.clone(), edits.clone())?;
-    let (events, log_thread) = spawn_log_writer(run, log)?;
+    let (events, log_thread) = spawn_log_writer(run, log, lock)?;
     let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok();
     let zone = jiff::tz::TimeZone::system();
     let model = Model::from(Context {
@@ -189,9 +189,11 @@ fn run_once(
 }
 
 /// Writes every event to the log, even after the screen is closed, and passes it on to the screen.
+/// Releases the cluster's `lock` once the run cannot continue, because the screen may stay open.
 fn spawn_log_writer(
     run: Run,
     mut log: RunLog,
+    mut lock: Option<RunLock>,
 ) -> io::Result<(Receiver<Record>, JoinHandle<Result<RunLog>>)> {
     let (events, receiver) = channel();
     let log_thread = thread::Builder::new().name("log".to_owned()).spawn(move || {
@@ -199,6 +201,9 @@ fn spawn_log_writer(
         for record in &run.events {
             if written.is_ok() {
                 written = log.write(&record);
+            }
+            if matches!(record.event, RunEvent::Judged { ended } if ended != Ended::Incomplete) {
+                drop(lock.take());
             }
             // The send fails once the screen is closed.
             let _ = events.send(record);

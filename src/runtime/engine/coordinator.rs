@@ -11,7 +11,7 @@ mod stop;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    io,
+    io, mem,
     sync::{
         Arc,
         mpsc::{self, Receiver, RecvTimeoutError, Sender, SyncSender},
@@ -75,6 +75,8 @@ pub(super) struct Coordinator {
     verdict: Option<Ended>,
     /// The user has left the run.
     leaving: bool,
+    /// The nodes have not been unlocked since the run or a drill last needed them.
+    may_hold_locks: bool,
     stop: StopRequest,
     /// Nodes that are being changed. A run that stops waits only for these.
     changing: BTreeSet<MemberName>,
@@ -102,6 +104,7 @@ impl Coordinator {
     pub(super) fn new(config: RunConfig, events: Sender<Record>) -> Self {
         Self {
             run: RunProgress::new(&config),
+            may_hold_locks: config.is_mutating(),
             config,
             surveyed: BTreeMap::new(),
             state: RunView::default(),
@@ -180,7 +183,7 @@ impl Coordinator {
         }
         let ended = self.verdict.unwrap_or(Ended::Incomplete);
         self.emit(self.with_continuation(RunEvent::RunEnded { ended }, ended));
-        for (jobs, thread) in std::mem::take(&mut self.workers).into_values() {
+        for (jobs, thread) in mem::take(&mut self.workers).into_values() {
             drop(jobs);
             let _ = thread.join();
         }
@@ -196,7 +199,23 @@ impl Coordinator {
                 self.emit(self.with_continuation(RunEvent::Judged { ended }, ended));
             }
         }
+        if self.config.keep_open && !self.leaving {
+            self.unlock_idle_nodes();
+        }
         !self.config.keep_open || (self.leaving && self.drill.is_none())
+    }
+
+    /// The screen can stay open for hours, and must not keep other runs out meanwhile. An incomplete
+    /// run keeps its locks, because a retry continues from its surveys.
+    fn unlock_idle_nodes(&mut self) {
+        if self.drill.is_some() {
+            self.may_hold_locks = true;
+        } else if self.verdict != Some(Ended::Incomplete) && mem::take(&mut self.may_hold_locks) {
+            for (jobs, _) in self.workers.values() {
+                // A worker that has ended holds no lock.
+                let _ = jobs.send(Job::Unlock);
+            }
+        }
     }
 
     fn start_workers(
@@ -368,6 +387,8 @@ impl Coordinator {
         }
         let is_up = self.config.intent == Intent::Up;
         stop |= is_up && overview.plan.refusal().is_some();
+        // A machine that the user does not trust must not get into firewalls and certificates.
+        stop |= self.state.findings.iter().any(|finding| finding.id == "host-key-unknown");
         let reconciles = is_up && !overview.plan.has(ChangeKind::SetUp);
         if reconciles {
             // The planner has already accounted for unreachable nodes.

@@ -119,6 +119,25 @@ fn a_node_reconnects_and_repeats_its_step() {
 }
 
 #[test]
+fn a_task_that_always_loses_its_connection_is_given_up_and_named() {
+    let dir = tempfile::tempdir().unwrap();
+    let config = config(dir.path());
+    let (world, attempts) = (Arc::new(FakeCluster::new(&config)), Mutex::new(0));
+    let behavior: Behavior = Arc::new(move |node, script| {
+        let is_target = node.as_str() == "icc-etcd-2" && script.contains("apt-get install");
+        let mut attempts = attempts.lock().unwrap();
+        *attempts += u32::from(is_target);
+        // Without a limit, the test must fail, and not hang.
+        (is_target && *attempts < 20).then(|| Err(HostError::Lost { reason: "reset".to_owned() }))
+    });
+    let (state, _) = run(config, &world, behavior, |_, _| {});
+    let node = state.node(&"icc-etcd-2".parse().unwrap()).unwrap();
+    assert_eq!(node.outcome(Step::Install), Some(StepOutcome::Failed));
+    let crate::event::state::Link::Lost(reason) = &node.link else { panic!("{:?}", node.link) };
+    assert!(reason.starts_with("the task \"Install") && reason.ends_with("reset"), "{reason}");
+}
+
+#[test]
 fn a_node_stopped_in_mid_job_ends_as_stopped() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());

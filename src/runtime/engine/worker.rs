@@ -2,6 +2,7 @@
 //! fails only that node.
 
 mod former_member;
+mod interruptions;
 mod node_lock;
 mod output;
 mod peer_copy;
@@ -76,6 +77,7 @@ pub struct Worker {
     ever_connected: bool,
     /// Connections lost since the last job that ended.
     disconnects: u32,
+    interruptions: interruptions::Interruptions,
     /// When the current job started, excluding the time spent connecting.
     job_started_at: Instant,
     tried_release: bool,
@@ -113,6 +115,7 @@ impl Worker {
             foreign_pid: None,
             ever_connected: false,
             disconnects: 0,
+            interruptions: interruptions::Interruptions::default(),
             job_started_at: Instant::now(),
             tried_release: false,
             relayed_archive: None,
@@ -123,12 +126,14 @@ impl Worker {
         thread::Builder::new().name(format!("node-{}", worker.member.name)).spawn(move || {
             while let Some(job) = worker.next_job(&jobs) {
                 worker.job_started_at = Instant::now();
+                let work = interruptions::describe(&job);
                 let result = catch_unwind(AssertUnwindSafe(|| worker.run_job(job)));
                 let result =
                     worker
                         .track_disconnects(result.unwrap_or_else(|panic| {
                             connection_lost(panic_message(panic.as_ref()))
                         }));
+                let result = worker.interruptions.limit(work, result);
                 let node = worker.member.name.clone();
                 // A closed channel means that the program is ending.
                 let took_ms = millis(worker.job_started_at.elapsed());
@@ -186,7 +191,7 @@ impl Worker {
                 self.survey(&unreachable, hash_revision)
             }
             Job::Lock => self.lock_node(),
-            Job::Unlock => self.unlock_node(),
+            Job::Unlock => Ok(self.unlock_node()),
             Job::Probe(tasks) => self.probe(&tasks),
             Job::Apply(task) => self.apply(&task),
             Job::CheckManualStep(step, tasks) => self.check_manual_step(step, &tasks),
@@ -324,7 +329,11 @@ impl Worker {
             let node = NodeContext::new(cluster, member, files, &surveyed);
             let what = Observation::Node(steps::preflight::summarize(&node));
             let running = surveyed.facts.running.as_ref();
-            let detail = running.map(|own| Detail::Leadership { id: own.id, leader: own.leader });
+            let detail = running.map(|own| Detail::Leadership {
+                id: own.id,
+                leader: own.leader,
+                version: own.version,
+            });
             self.emit(Entry { event: RunEvent::Seen { what }, detail: detail.map(Box::new) });
         }
         if let Some((count, ms)) =

@@ -154,7 +154,7 @@ fn collect_other_ids(replacer: &mut Replacer, events: &[Record]) {
             }
             _ => {}
         }
-        if let Some(Detail::Leadership { id, leader }) = record.detail.as_deref() {
+        if let Some(Detail::Leadership { id, leader, .. }) = record.detail.as_deref() {
             ids.extend(leader.iter().chain([id]).map(ToString::to_string));
         }
     }

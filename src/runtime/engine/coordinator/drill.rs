@@ -198,6 +198,13 @@ impl Coordinator {
             return false;
         };
         match result {
+            JobResult::Unlocked => return false,
+            JobResult::LockConflict(conflict) if !is_start => {
+                if let Some(drill) = &mut self.drill {
+                    drill.in_flight.remove(node);
+                }
+                self.emit_drill_event(Drilled::Failed { says: conflict.finding().says });
+            }
             JobResult::Surveyed(_) => {
                 self.send_drill(node, Job::Apply(Box::new(drill::start())));
                 return true;

@@ -70,13 +70,13 @@ impl Worker {
         Ok(self.ensure_locked()?.unwrap_or(JobResult::Locked))
     }
 
-    pub(super) fn unlock_node(&mut self) -> Result<JobResult, HostError> {
-        // The lock ends with the connection.
-        if self.host.is_some() {
-            self.run(&[&self.lock.lock.release()], &mut |_, _, _| {})?;
+    pub(super) fn unlock_node(&mut self) -> JobResult {
+        if self.lock.held && self.run(&[&self.lock.lock.release()], &mut |_, _, _| {}).is_err() {
+            // The lock ends with the connection.
+            self.host = None;
         }
         self.lock.held = false;
-        Ok(JobResult::Unlocked)
+        JobResult::Unlocked
     }
 
     /// Locks the node unless this connection holds the lock. Returns `Some` if locking failed.
