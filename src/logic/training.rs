@@ -1,5 +1,6 @@
 //! Teaching material: lessons, checklists, the drill, and exercises.
 
+pub mod change_lesson;
 pub mod checklist;
 pub mod drill;
 pub mod exercise;

@@ -2,7 +2,7 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
-    event::{RunEvent, Step},
+    event::{Observation, RunEvent, Step},
     logic::{
         plan::ChangeKind,
         record::{
@@ -13,7 +13,7 @@ use quorate::{
     ui::screen::{Effect, Model, Msg, PageId, RunCommand, update},
 };
 
-use super::{draw, key, progress::REPAIR, snapshot, ui_text};
+use super::{draw, key, progress::REPAIR, snapshot, ui_text, words};
 
 /// The serial number of the first change.
 fn first(model: &Model) -> usize {
@@ -86,4 +86,35 @@ fn by_hand_opens_the_shell_on_the_node_that_the_engine_names() {
     let effects = pause(&mut model, Some(part));
     assert!(matches!(&effects[0], Effect::OpenShell { node, .. } if *node == host));
     assert_eq!(approvals(effects), []);
+}
+
+#[test]
+fn an_upgrade_shows_the_running_versions_and_its_own_lesson() {
+    let mut model = Model::default();
+    let mut lines = include_str!("../stored-by-1932aa7a/operator/upgrade.ndjson").lines();
+    while model.page != PageId::Review {
+        let mut record: Record =
+            serde_json::from_str(lines.next().expect("a review")).expect("an event");
+        if let (
+            RunEvent::Seen { what: Observation::Node(_) },
+            Some(Detail::Leadership { version, .. }),
+        ) = (&record.event, record.detail.as_deref_mut())
+        {
+            *version = "3.4.23".parse().ok();
+        }
+        update(&mut model, Msg::Run(Box::new(record)));
+    }
+    let serial = model.run.changes.rows()[1].change.serial;
+    let change =
+        PausedChange { serial, kind: ChangeKind::Upgrade, can_be_manual: false, part: None };
+    let entry =
+        Entry::new(RunEvent::Unknown, Detail::Paused { pause: Some(Pause::Change(change)) });
+    let record = Record::new(model.run.ms, entry);
+    update(&mut model, Msg::Run(Box::new(record)));
+    model.page = PageId::Guided;
+    let screen = draw(&model, 200, 50).backend().to_string();
+    let rows = screen.lines().filter(|line| line.contains(":2380") && line.contains(" 3.4.23 "));
+    assert_eq!(rows.count(), 3, "{screen}");
+    let text = words(&screen);
+    assert!(text.contains("Old and new members") && !text.contains("no etcd"), "{screen}");
 }

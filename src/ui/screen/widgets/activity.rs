@@ -29,7 +29,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     // A change repeats steps, so the list is not in the order of time.
     let finished = node.tasks.iter().filter(|task| !is_current(task) && task.outcome.is_some());
     let finished = finished.filter(|task| cx.run.changes.is_empty() || is_changed(task));
-    let mut lines = survey_lines(node, theme, width);
+    let mut lines = survey_lines(cx, node, theme, width);
     lines.extend(finished.flat_map(|task| task_lines(task, theme, width)));
     if let Some(task) = current {
         let mut title = task_lines(task, theme, width);
@@ -66,7 +66,7 @@ pub(crate) fn draw_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer
         let (_, style) = theme.pointer(index == cx.node);
         let name = Line::styled(node.plan.name.to_string(), style.patch(theme.strong));
         let task = current_task(cx, node).map(|task| task_lines(task, theme, width));
-        [vec![name], task.unwrap_or_else(|| survey_lines(node, theme, width))].concat()
+        [vec![name], task.unwrap_or_else(|| survey_lines(cx, node, theme, width))].concat()
     };
     let entries: Vec<_> = cx.run.nodes.iter().enumerate().map(entry).collect();
     let all_fit = entries.iter().map(Vec::len).sum::<usize>() <= rows;
@@ -94,7 +94,7 @@ fn entry<'t>(symbol: Span<'static>, text: impl Into<Span<'t>>, width: usize) -> 
     symbols.zip(lines).map(line).collect()
 }
 
-fn survey_lines(node: &NodeState, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+fn survey_lines(cx: &Context, node: &NodeState, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let (symbol, login) = match &node.link {
         Link::Idle | Link::Connecting => {
             (theme.running(), format!("Connecting to {}", node.plan.address))
@@ -106,7 +106,13 @@ fn survey_lines(node: &NodeState, theme: &Theme, width: usize) -> Vec<Line<'stat
     };
     let mut lines = entry(symbol, theme.muted(login), width);
     if let Some(seen) = &node.seen {
-        let etcd = seen.installed.map_or_else(|| "no etcd".to_owned(), |v| format!("etcd {v}"));
+        // Before an upgrade, `installed` is empty, because it is about the cluster file's version.
+        let running = cx.run.versions.get(node.plan.name.as_str()).copied().filter(|_| seen.runs());
+        let etcd = match running.or(seen.installed) {
+            Some(version) => format!("etcd {version}"),
+            None if seen.runs() => "etcd is running".to_owned(),
+            None => "no etcd".to_owned(),
+        };
         let facts = format!("{}, {} free, {etcd}", seen.system, units::bytes(seen.free_bytes));
         lines.extend(entry(theme.ok(), theme.muted(facts), width));
     }

@@ -8,6 +8,7 @@ use crate::{
     logic::{
         steps::OperationKind,
         training::{
+            change_lesson::change_lesson,
             exercise::Repair,
             lesson::{Block, Lesson, backups, behind_change, lesson_for},
         },
@@ -25,7 +26,10 @@ pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
 /// steps as a setup. The setup's lessons would give the wrong reasons there, so both have their own.
 pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
     let pause = cx.run.guidance.last_pause.as_ref().filter(|_| cx.running());
-    let change = pause.and_then(|pause| behind_change(pause.change()?.kind));
+    let kind = pause.and_then(|pause| Some(pause.change()?.kind));
+    // A change as a whole counts as the step Members, whose own lesson is about the member list.
+    let general = || kind.filter(|_| step == Step::Members).map(change_lesson);
+    let change = kind.and_then(behind_change).or_else(general);
     let of_run = if is_rebuild(cx) { Some(backups()) } else { change };
     let lesson = match repair_shell::guided_repair(cx) {
         Some(Repair::Up) => Some(of(cx, Step::Members)),

@@ -204,7 +204,11 @@ impl Column {
                 Some(Role::Follower) if self == Self::Role => theme.muted("follower").into(),
                 _ => Line::default(),
             }),
-            Self::Version => report().map(|seen| seen.version.to_string().into()),
+            Self::Version => {
+                let surveyed = || cx.run.versions.get(&member.name).copied().filter(|_| answers);
+                let version = report().map(|seen| seen.version).or_else(surveyed);
+                version.map(|version| version.to_string().into())
+            }
             Self::Database => report().map(|seen| units::bytes(seen.db_bytes).into()),
             Self::Revision => readings().and_then(|own| own.revision).map(|n| n.to_string().into()),
             Self::Read => readings().and_then(|own| own.read_us).map(|us| units::millis(us).into()),
