@@ -5,8 +5,9 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Cluster, Release, file},
-    event::{Observation, RunEvent, Step},
+    event::{Observation, RunEvent, Step, StepOutcome},
     logic::{
+        findings::found,
         record::Record,
         render::plan_text::{Basis, PlanText},
         steps::{NodeFiles, Operation},
@@ -246,4 +247,33 @@ fn the_costs_of_a_change_are_in_the_review_in_full() {
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("Writes pause for a few seconds at each restart."), "{screen}");
     assert!(screen.contains("Clients need the new CA, and certificates from it."), "{screen}");
+}
+
+#[test]
+fn a_failed_login_is_shown_as_failed_and_offers_the_replacement() {
+    let mut model = Model::default();
+    model.capabilities.rerun = true;
+    let node: quorate::cluster::MemberName = "icc-etcd-2".parse().expect("a name");
+    let mut lines = include_str!("../stored-by-1932aa7a/operator/upgrade.ndjson").lines();
+    while model.page != PageId::Review {
+        let mut record: Record =
+            serde_json::from_str(lines.next().expect("a review")).expect("an event");
+        if let RunEvent::StepEnded { node: own, outcome, .. } = &mut record.event
+            && *own == node
+        {
+            *outcome = StepOutcome::Failed;
+            let reason = "the host key has changed";
+            let finding = found("host-key-changed", Some(&node), &[("reason", &reason)]);
+            update(&mut model, Msg::Run(Box::new(Record::new(record.ms, finding))));
+        }
+        update(&mut model, Msg::Run(Box::new(record)));
+    }
+    assert!(ui_text(&model).contains("✗ icc-etcd-2 cannot be used"), "{}", ui_text(&model));
+    let screen = draw(&model, 120, 40).backend().to_string();
+    assert!(screen.contains("preflight: ✗ 2 of 3"), "{screen}");
+    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    assert!(ui_text(&model).contains("▸ Replace icc-etcd-2"), "{}", ui_text(&model));
+    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Requested)]));
+    assert_eq!(model.request.operation, Operation::Replace(node));
 }

@@ -370,12 +370,25 @@ pub(crate) fn stop(model: &Model) -> Vec<Effect> {
 
 fn decline(model: &mut Model) -> Vec<Effect> {
     match model.dialogs.pop_front() {
-        Some(Dialog::Prompt(pending)) => vec![Effect::Reply { id: pending.id, reply: Reply::No }],
+        Some(Dialog::Prompt(pending)) => answer(model, &pending, Reply::No),
         Some(Dialog::Choose { kind: DialogKind::StartRun, .. }) => {
             forward_answer(model, DialogKind::StartRun, Choice::Cancel)
         }
         _ => Vec::new(),
     }
+}
+
+/// Declining a host key ends a change that is still being planned, and so discards its edit.
+fn answer(model: &Model, pending: &PendingPrompt, reply: Reply) -> Vec<Effect> {
+    let is_declined = matches!((&pending.prompt, &reply), (Prompt::HostKey { .. }, Reply::No));
+    let mut effects = vec![Effect::Reply { id: pending.id, reply }];
+    if is_declined && model.is_from_cluster_page() && model.needs_review() {
+        effects.extend([
+            Effect::Send(RunCommand::Stop { at_once: false }),
+            Effect::Exit(super::Exit::Back),
+        ]);
+    }
+    effects
 }
 
 fn submit(model: &mut Model) -> Vec<Effect> {
@@ -397,7 +410,7 @@ fn submit(model: &mut Model) -> Vec<Effect> {
                 }
                 _ => Reply::No,
             };
-            vec![Effect::Reply { id: pending.id, reply }]
+            answer(model, &pending, reply)
         }
         (Dialog::Choose { kind: DialogKind::Undo { node, step }, .. }, Some(Choice::Undo)) => {
             let node = model.run.nodes.get(node).map(|n| n.plan.name.clone());

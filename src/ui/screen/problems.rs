@@ -2,7 +2,11 @@
 
 use crate::{
     cluster::MemberName,
-    event::{Ended, Finding, Severity, Step, TaskOutcome, state::Link},
+    event::{
+        Ended, Finding, Severity, Step, TaskOutcome,
+        observation::NodeSeen,
+        state::{Link, NodeState},
+    },
     logic::findings::{Tag, has_tag},
     ui::screen::Context,
 };
@@ -87,6 +91,21 @@ pub fn problems(cx: &Context) -> Vec<Problem> {
         }
     }
     problems
+}
+
+/// Why preflight has failed on some nodes, for a run that continues without them.
+#[must_use]
+pub fn unchecked_nodes(cx: &Context) -> Vec<Problem> {
+    let has_failed = |name: &MemberName| cx.run.node(name).is_some_and(NodeState::failed);
+    problems(cx).into_iter().filter(|p| p.node.as_ref().is_some_and(has_failed)).collect()
+}
+
+/// The member of a running cluster whose host key has changed, as after a reinstallation.
+#[must_use]
+pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
+    let is_running = cx.run.nodes.iter().any(|node| node.seen.as_ref().is_some_and(NodeSeen::runs));
+    let changed = cx.run.diagnoses().into_iter().find(|found| found.key == "host-key-changed");
+    changed.filter(|_| is_running && cx.capabilities.rerun)?.node
 }
 
 /// Summarizes the run's changes so far, for the "Changed" row.

@@ -224,3 +224,78 @@ pub(crate) fn the_lab_built_by_hand_is_opened_from_welcome(lab: &Lab) {
     assert_eq!(lab.fingerprints(), before);
     cluster.assert_healthy(client);
 }
+
+/// Opens `up` on the cluster, and waits for `text`.
+fn open_up(cluster: &Scenario<'_>, text: &str) -> Session {
+    let state = [("QUORATE_STATE", cluster.lab().state())];
+    let mut session =
+        Session::start_with_env(&program(), &["up", cluster.save()], (80, 24), &state);
+    session.wait_longer(text, 3);
+    session
+}
+
+/// Removes the host key of `node` from `known_hosts`, and returns the file's path.
+fn forget_host_key(lab: &Lab, node: &str) -> PathBuf {
+    let file = lab.dir().join("known_hosts");
+    let text = fs::read_to_string(&file).expect("known_hosts");
+    let others = text.lines().filter(|line| !line.contains(&lab.address(node)));
+    fs::write(&file, others.collect::<Vec<_>>().join("\n") + "\n").expect("a file");
+    file
+}
+
+pub(crate) fn a_changed_host_key_is_shown_as_a_failed_login_with_its_replacement(lab: &Lab) {
+    let (cluster, node) = (Scenario::prepared(lab), "icc-etcd-2");
+    let known = fs::read_to_string(lab.dir().join("known_hosts")).expect("known_hosts");
+    let old_key = known.lines().find(|line| line.contains(&lab.address(node))).expect("a key");
+    lab.practice(&["new", node, "--yes"]).assert_exit(0);
+    let file = forget_host_key(lab, node);
+    let others = fs::read_to_string(&file).expect("known_hosts");
+    fs::write(&file, format!("{others}{old_key}\n")).expect("a file");
+    // The advice must not depend on the current folder.
+    cluster.run(&["up"]).assert_prints("quorate replace icc-etcd-2 practice");
+
+    let mut session = open_up(&cluster, "Not every machine could be checked");
+    session.wait_for("Replace icc-etcd-2");
+    session.wait_for("icc-etcd-2 cannot be used");
+    assert!(!session.text().contains("3 of 3"), "{}", session.text());
+    session.press("\r");
+    session.wait_longer("Try again", 6);
+    session.choose(DOWN, "▸ Replace icc-etcd-2");
+    session.press("\r");
+    session.wait_longer("SHA256:", 3);
+    session.wait_for("▸ Cancel");
+    session.press(&format!("{DOWN}\r"));
+    session.wait_longer("▸ Run all steps", 6);
+    run(&mut session, 3);
+}
+
+pub(crate) fn a_declined_host_key_ends_the_change_and_an_open_page_locks_nothing(lab: &Lab) {
+    let mut cluster = Scenario::file_only(lab, 2);
+    cluster.run(&["up"]).assert_exit(0);
+    let (new, before) = ("icc-etcd-3", fs::read_to_string(cluster.save()).expect("the file"));
+    forget_host_key(lab, new);
+    let mut session = open_up(&cluster, "▸ Verify the cluster");
+    session.press("\r");
+    session.wait_longer(CLUSTER_PAGE, 3);
+    let file = cluster.save().to_owned();
+    lab.quorate(&["up", &file, "--plain", "--yes"]).assert_exit(0);
+
+    session.choose(RIGHT, "▸ Make changes");
+    session.press("\r");
+    session.wait_for("▸ Add a member");
+    session.press("\r");
+    session.wait_for("The plan comes first.");
+    session.press(&format!("\r{}", lab.address(new)));
+    session.wait_for("+ name = \"icc-etcd-3\"");
+    session.press("\r");
+    session.wait_longer("SHA256:", 3);
+    session.press(ESC);
+    session.wait_longer(CLUSTER_PAGE, 3);
+    assert!(!session.text().contains(new), "{}", session.text());
+    assert_eq!(fs::read_to_string(&file).expect("the file"), before);
+    drop(session);
+
+    // Without a terminal, nobody accepts the key either.
+    cluster.nodes.push(new);
+    cluster.run(&["up"]).assert_exit(3).assert_prints("was not accepted");
+}

@@ -10,11 +10,13 @@ use crate::{
     logic::{
         findings::{Tag, has_tag},
         script::layout,
+        steps::Operation,
     },
     ui::screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
         Page, RunCommand, RunMode,
         input::{key_hints::KeyHint, keymap::Command},
+        problems::replaceable_node,
         widgets::{diffs, layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -41,20 +43,28 @@ pub enum ReviewAction {
     Guided,
     /// Run an empty plan, which only verifies the cluster.
     Verify,
+    /// Plan the replacement of the member whose host key has changed.
+    Replace,
 }
 
 impl ReviewAction {
-    /// The button's label. `back` is true if the review was opened from the wizard.
+    /// The button's label.
     #[must_use]
-    pub fn title(self, back: bool) -> &'static str {
-        match self {
-            Self::Cancel if back => "Back",
+    pub fn title(self, cx: &Context) -> String {
+        let title = match self {
+            Self::Replace => {
+                return replaceable_node(cx)
+                    .map(|node| format!("Replace {node}"))
+                    .unwrap_or_default();
+            }
+            Self::Cancel if cx.capabilities.back.is_some() => "Back",
             Self::Cancel => "Leave",
             Self::Save => "Save the plan",
             Self::RunAll => "Run all steps",
             Self::Guided => "Guided, step by step",
             Self::Verify => "Verify the cluster",
-        }
+        };
+        title.to_owned()
     }
 }
 
@@ -74,14 +84,18 @@ impl Review {
         if cx.request.operation.snapshot().is_some() {
             return vec![ReviewAction::Cancel, ReviewAction::RunAll, ReviewAction::Guided];
         }
+        let replace = replaceable_node(cx).map(|_| ReviewAction::Replace);
         if cx.run.has_nothing_to_do() {
-            return vec![ReviewAction::Cancel, ReviewAction::Verify];
+            return [ReviewAction::Cancel, ReviewAction::Verify]
+                .into_iter()
+                .chain(replace)
+                .collect();
         }
         let can_save = cx.can_save_plan() && !self.is_short(cx);
         let actions =
             [ReviewAction::Cancel, ReviewAction::Save, ReviewAction::RunAll, ReviewAction::Guided]
                 .into_iter();
-        actions.filter(|action| *action != ReviewAction::Save || can_save).collect()
+        actions.filter(|action| *action != ReviewAction::Save || can_save).chain(replace).collect()
     }
 
     /// Selects guided mode for a new practice cluster or a fault that it teaches, and otherwise running: on real machines, that
@@ -113,6 +127,7 @@ impl Review {
             ReviewAction::RunAll => "run all",
             ReviewAction::Guided => "guided",
             ReviewAction::Verify => "verify",
+            ReviewAction::Replace => "see the plan",
         }
     }
 
@@ -170,6 +185,10 @@ impl Page for Review {
             Command::Enter => match self.selected(cx) {
                 ReviewAction::Cancel => return cancel(cx),
                 ReviewAction::Save => return save(cx),
+                ReviewAction::Replace => {
+                    let operation = replaceable_node(cx).map(Operation::Replace);
+                    return operation.map_or_else(Vec::new, |operation| cx.start(operation));
+                }
                 ReviewAction::RunAll | ReviewAction::Guided
                     if cx.request.operation.snapshot().is_some() =>
                 {
@@ -218,6 +237,10 @@ impl Page for Review {
             }
             ReviewAction::Verify => {
                 "Checks every member, and writes a test value. No machine is changed.".to_owned()
+            }
+            ReviewAction::Replace => {
+                "Only if its machine is new. You compare the host key, and then see the plan."
+                    .to_owned()
             }
             ReviewAction::Guided => "Guided explains each step and waits for you.".to_owned(),
         }

@@ -228,6 +228,24 @@ fn enter_alone_does_not_accept_an_unknown_host_key() {
 }
 
 #[test]
+fn a_declined_host_key_returns_from_a_change_to_the_cluster_page() {
+    let mut model = ready_model(RunMode::Live);
+    model.capabilities.back = Some(crate::ui::screen::OpenedFrom::Cluster { in_wizard: false });
+    let prompt = Prompt::HostKey {
+        host: "n3".to_owned(),
+        address: None,
+        key_type: "ssh-ed25519".to_owned(),
+        fingerprint: "SHA256:x".to_owned(),
+        replaces: None,
+    };
+    for code in [KeyCode::Enter, KeyCode::Esc] {
+        update(&mut model, Msg::Prompt { id: 1, prompt: prompt.clone() });
+        let effects = press(&mut model, code);
+        assert!(matches!(effects.last(), Some(Effect::Exit(Exit::Back))), "{code}");
+    }
+}
+
+#[test]
 fn a_key_that_does_nothing_says_so_until_the_next_key() {
     let mut model = running_model();
     press(&mut model, KeyCode::Char('u'));

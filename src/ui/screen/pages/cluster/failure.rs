@@ -23,7 +23,7 @@ use crate::{
         live,
         operations::COMPACT,
         pages::cluster::choices::can_compact,
-        problems::{Problem, problems},
+        problems::{Problem, problems, replaceable_node},
     },
 };
 
@@ -53,6 +53,8 @@ pub enum FailureAction {
     MoveAside,
     /// Review the restore or recovery without the members whose machines are off.
     LeaveOut,
+    /// Review a plan that moves a member to its reinstalled machine.
+    Replace,
     /// Choose a backup to restore.
     Restore,
     /// Retry the failed nodes.
@@ -115,6 +117,7 @@ impl FailurePanel {
         }
         // Never the first choice, so that Enter alone gives up no data.
         actions.extend(can_move_aside.then_some(FailureAction::MoveAside));
+        actions.extend(replaceable_node(cx).map(|_| FailureAction::Replace));
         actions.extend(without_gone(cx).filter(|_| rerun).map(|_| FailureAction::LeaveOut));
         if !cx.engine_exited && !cx.run.over {
             actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
@@ -154,6 +157,8 @@ impl FailurePanel {
             Some(FailureAction::LeaveOut) => {
                 without_gone(cx).map_or_else(Vec::new, |request| cx.start(request))
             }
+            Some(FailureAction::Replace) => replaceable_node(cx)
+                .map_or_else(Vec::new, |node| cx.start(Operation::Replace(node))),
             Some(FailureAction::Restore) => vec![Effect::Open(Destination::Page(PageId::Backups))],
             Some(FailureAction::Retry) => retry(cx),
             Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
@@ -236,6 +241,7 @@ impl FailurePanel {
                 | FailureAction::Compact
                 | FailureAction::TakeOver
                 | FailureAction::MoveAside
+                | FailureAction::Replace
                 | FailureAction::LeaveOut,
             ) => "see the plan",
             Some(FailureAction::Retry) => "try again",
@@ -302,7 +308,7 @@ impl FailurePanel {
 
 /// The user can return to the wizard's answers only if the run has changed nothing.
 fn can_go_back(cx: &Context) -> bool {
-    let is_safe = cx.is_from_cluster_page() || !cx.run.went;
+    let is_safe = cx.is_from_cluster_page() || !cx.run.went || cx.run.has_nothing_to_do();
     cx.capabilities.back.is_some() && is_safe && (cx.run.ended.is_some() || cx.engine_exited)
 }
 

@@ -14,6 +14,7 @@ use crate::{
     ui::screen::{
         Context, Overlay, kubernetes,
         pages::review::{Review, preflight_warnings},
+        problems::{Problem, unchecked_nodes},
         widgets::{
             diffs, menu, overview, panel::Panel, row_writer::RowWriter, text, theme::Theme,
             warnings,
@@ -49,9 +50,7 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
         return;
     }
     writer.skip_to_last(1);
-    let has_back = cx.capabilities.back.is_some();
-    let titles: Vec<_> =
-        page.actions(cx).into_iter().map(|action| action.title(has_back)).collect();
+    let titles: Vec<_> = page.actions(cx).into_iter().map(|action| action.title(cx)).collect();
     writer.put(1, menu::line(theme, &titles, Some(page.choice), writer.width() - 2));
 }
 
@@ -74,7 +73,11 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 
 fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let total = cx.run.nodes.len();
+    let checked = cx.run.nodes.iter().filter(|node| !node.failed()).count();
     let heading = match total {
+        _ if cx.run.has_nothing_to_do() && checked < total => {
+            "Not every machine could be checked".to_owned()
+        }
         _ if cx.run.has_nothing_to_do() => "Nothing to do".to_owned(),
         _ if !cx.run.changes.is_empty() => cx.run.operation_kind().plan_heading().to_owned(),
         1 => "On the one machine".to_owned(),
@@ -104,8 +107,8 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     };
     let summary = vec![
         format!("cluster {id} · preflight: ").into(),
-        theme.ok(),
-        format!(" {total} of {total}").into(),
+        if checked == total { theme.ok() } else { theme.error() },
+        format!(" {checked} of {total}").into(),
     ];
     let panel = Panel::new(title).summary(summary);
     let mut inner = panel.joined(spare == 0).fill(theme, writer, theme.has_keys.into());
@@ -120,9 +123,10 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
     let deleted =
         format!("{deleted} is deleted. Anything in the way is renamed, with the date added.");
     let warnings = preflight_warnings(cx);
-    let mut lines = Vec::new();
+    let mut lines = failed_logins(cx, theme, width, max_rows / 2);
     if cx.run.has_nothing_to_do() {
-        lines.push("quorate has found nothing that it would change on any machine.".into());
+        let machines = if lines.is_empty() { "any machine" } else { "the other machines" };
+        lines.push(format!("quorate has found nothing that it would change on {machines}.").into());
     } else if cx.run.changes.is_empty() && !cx.run.has_existing_cluster() {
         for (label, text) in step_changes(cx) {
             lines.extend(hanging(theme.muted(format!("{label:<14}")), &text, width));
@@ -136,7 +140,7 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
             note.extend(hanging("    ".into(), line, width));
         }
         let warning_rows = warnings::lines(&warnings, "", theme, (width, max_rows / 2)).len();
-        let rows = max_rows.saturating_sub(note.len() + warning_rows + 1);
+        let rows = max_rows.saturating_sub(lines.len() + note.len() + warning_rows + 1);
         lines.extend(numbered_changes(cx, theme, width, rows).into_iter().chain(note));
     }
     let rows = max_rows.saturating_sub(lines.len());
@@ -145,6 +149,21 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
         lines.extend(wrap(&deleted));
     }
     lines
+}
+
+/// The nodes that the plan leaves out. If their reasons do not fit, the sidebar has them.
+fn failed_logins(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec<Line<'static>> {
+    let mark = theme.error();
+    let entry =
+        |text: &str| hanging(Span::styled(format!("{} ", mark.content), mark.style), text, width);
+    let problems = unchecked_nodes(cx);
+    let lines: Vec<_> = problems.iter().flat_map(|problem| entry(&problem.message)).collect();
+    if lines.len() <= max_rows {
+        return lines;
+    }
+    let nodes = problems.iter().filter_map(|problem| problem.node.as_ref());
+    let names: Vec<_> = nodes.map(MemberName::as_str).collect();
+    entry(&format!("The login failed on {}; w shows why.", names.join(", ")))
 }
 
 /// Wraps `text` beside its label.
@@ -299,7 +318,8 @@ fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>>
     };
     let head = row("ID", "NAME", "PEER ADDRS", "CLIENT ADDRS").to_string();
     let mut lines = vec![theme.muted(head).into()];
-    for node in &cx.run.nodes {
+    // A machine that was not reached cannot join.
+    for node in cx.run.nodes.iter().filter(|node| !(node.is_outside() && node.failed())) {
         let (plan, address) = (&node.plan, node.plan.address);
         let unknown_id = if node.is_outside() { Some("new") } else { unknown_id(cx) };
         let id = unknown_id.map_or_else(|| plan.id.to_string(), str::to_owned);
@@ -331,7 +351,10 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
     }
     let name = cx.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
     let plan = cx.run.plan.clone().unwrap_or_default();
-    let mut lines = warnings::paragraphs(&cx.run.findings);
+    let unchecked = unchecked_nodes(cx);
+    let describe = |p: &Problem| [format!("{} {}", p.message, p.remedy), String::new()];
+    let mut lines: Vec<_> = unchecked.iter().flat_map(describe).collect();
+    lines.extend(warnings::paragraphs(&cx.run.findings));
     // Beside the page, there is no need to repeat the changes.
     if cx.overlay == Some(Overlay::Why) && !cx.run.changes.is_empty() {
         let numbered = cx.run.changes.rows().iter().zip(1..);
@@ -353,7 +376,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
              has."
                 .to_owned(),
         ]);
-    } else {
+    } else if unchecked.is_empty() {
         lines.push(
             "Every machine was checked with read-only commands. Nothing has been changed."
                 .to_owned(),

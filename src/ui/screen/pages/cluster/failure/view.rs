@@ -11,7 +11,7 @@ use crate::{
         Context, live,
         operations::{self, COMPACT},
         pages::cluster::headline as cluster_headline,
-        problems::{Problem, describe_changes, headline, problems},
+        problems::{Problem, describe_changes, headline, problems, replaceable_node},
         widgets::{
             buttons::choice,
             cluster_overview,
@@ -179,6 +179,9 @@ fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> 
             let members = if let [one] = gone.as_slice() { one } else { "these members" };
             (format!("Continue without {members}"), "only if off for good; shows the plan")
         }
+        FailureAction::Replace => replaceable_node(cx)
+            .map(|node| operations::label(&Operation::Replace(node)))
+            .unwrap_or_default(),
         FailureAction::TakeOver => ("Take the members over".to_owned(), "shows the plan first"),
         FailureAction::Restore => ("Restore a backup".to_owned(), "later writes are lost"),
         FailureAction::Repair => ("Repair".to_owned(), "shows the plan first"),
