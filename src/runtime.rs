@@ -2,7 +2,6 @@
 #![expect(clippy::disallowed_methods, reason = "uses the network, files, threads and the clock")]
 
 pub mod backup;
-pub mod enable_tls;
 pub mod engine;
 pub mod history;
 pub mod import;

@@ -53,6 +53,7 @@ mod machines {
         pub(crate) mod changes;
         pub(crate) mod data_dir;
         pub(crate) mod data_safety;
+        pub(crate) mod every_operation;
         pub(crate) mod existing;
         pub(crate) mod membership;
         pub(crate) mod model_conformance;
@@ -100,6 +101,7 @@ mod machines {
         pub(crate) mod background;
         pub(crate) mod backup;
         pub(crate) mod client;
+        pub(crate) mod expiry;
         pub(crate) mod firewall;
         pub(crate) mod fixture;
         pub(crate) mod foreign;

@@ -19,10 +19,7 @@ use quorate::{
     logic::{
         diagnose::{common_mistakes, compare_nodes, evidence},
         plan::{Change, ChangeKind},
-        reconcile::{
-            self,
-            tls_switch::{self, NodeStep},
-        },
+        reconcile::{self},
         render::{plan_text::Basis, puppet, shell_script},
         script::{LocalFile, Script, Task},
         steps::{
@@ -76,10 +73,15 @@ const LEGACY: [&str; 3] = [
     include_str!("../src/logic/render/shell_script/verify.sh"),
 ];
 
-const CHANGE_KINDS: [ChangeKind; 28] = {
+const CHANGE_KINDS: [ChangeKind; 33] = {
     use ChangeKind as Kind;
     [
         Kind::SetUp,
+        Kind::PrepareTls,
+        Kind::MoveToTls,
+        Kind::HaltTlsMove,
+        Kind::RollBackTlsMove,
+        Kind::FinishTlsMove,
         Kind::StartQuorum,
         Kind::Start,
         Kind::RenewCertificates,
@@ -234,7 +236,6 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
     scripts.add("inspect", [inspect::script(cluster, facts, etcd, Duration::from_secs(9), true)]);
     scripts.add("query", [local_etcd::query_remote(facts, etcd, &[member.address])]);
     scripts.add("query", [local_etcd::query_local(facts), survey::process::script()]);
-    scripts.add("tls", [tls_switch::script(NodeStep::Stage(&snapshot()), node)]);
     let mut foreign = facts.clone();
     foreign.process = foreign.process.map(|process| Process {
         executable: "/usr/local/bin/etcd".to_owned(),
@@ -243,7 +244,14 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
         ..process
     });
     foreign.running.iter_mut().for_each(|etcd| etcd.version = Some(RELEASE));
-    scripts.add_tasks(tls_switch::preparation(&NodeContext { facts: &foreign, ..*node }));
+    let foreign = NodeContext { facts: &foreign, ..*node };
+    for kind in [ChangeKind::PrepareTls, ChangeKind::BackUp, ChangeKind::MoveToTls] {
+        let change = Change { version: Some(RELEASE), ..Change::for_nodes(kind, Vec::new()) };
+        let assignment = Assignment::new(&change, kind.actions().collect());
+        for step in Step::BOOTSTRAP {
+            scripts.add_tasks(reconcile::assigned_tasks(step, &assignment, &foreign));
+        }
+    }
     scripts.add("trial", tarball::trial_download(cluster, member, facts, inputs));
     scripts.add(
         "backup",

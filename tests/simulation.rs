@@ -90,6 +90,21 @@ fn operations_stops_and_stale_copies_keep_the_rules_of_the_plan() {
 }
 
 #[test]
+fn a_takeover_finishes_after_any_interruption() {
+    assert_histories_pass(&[], Ending::Takeover, sample(0..400));
+}
+
+#[test]
+fn a_move_to_tls_loses_no_write_and_its_advice_ends_with_tls() {
+    assert_histories_pass(&[], Ending::MoveToTls, sample(0..1_000));
+}
+
+#[test]
+fn the_advice_for_expired_certificates_or_an_expired_ca_brings_the_cluster_back() {
+    assert_histories_pass(&[], Ending::Expiry, sample(0..300));
+}
+
+#[test]
 fn recover_continues_after_most_disks_are_lost() {
     assert_histories_pass(&["is emptied"; 3], Ending::Up, sample(0..300));
 }
@@ -162,6 +177,8 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
         Rule::BringBackAddress => (&["all nodes have"], 0),
         Rule::AcceptNewCaFirst => (&["new CA"], 0),
         Rule::DeadLeaveFirst => (&["is emptied", "grows"], 1),
+        Rule::MoveNewestData => (&[], 0),
+        Rule::KeepWrittenCluster => (&[], 1),
     }
 }
 
@@ -171,7 +188,9 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
 fn without_any_one_rule_a_history_ends_badly() {
     for rule in Rule::ALL {
         let (script, pinned) = counterexample(*rule);
-        let fails = |seed, rules| history::run(seed, script, Ending::Up, rules, false).is_err();
+        let is_about_tls = matches!(rule, Rule::MoveNewestData | Rule::KeepWrittenCluster);
+        let ending = if is_about_tls { Ending::MoveToTls } else { Ending::Up };
+        let fails = |seed, rules| history::run(seed, script, ending, rules, false).is_err();
         let shows_it =
             |seed: &u64| fails(*seed, Rules::ALL.without(*rule)) && !fails(*seed, Rules::ALL);
         let seed = [pinned].into_iter().chain(0..20_000).find(shows_it);

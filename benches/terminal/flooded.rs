@@ -60,6 +60,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         approved: true,
         request: Arc::default(),
         lock: None,
+        backups: None,
         reviewed: None,
         keep_open: false,
         nonce: "flood".to_owned(),

@@ -2,6 +2,7 @@
 
 pub mod client_expiry;
 pub mod folder_scan;
+pub mod new_ca;
 pub mod renewal;
 pub mod sorting;
 
@@ -19,9 +20,12 @@ use self::{
 use super::{Exit, FailedTo, Result, cluster_file::LoadedCluster};
 use crate::{
     cluster::{Member, TlsPaths},
+    event::words::count,
     pki::{
         Authority, BadAuthority, BadFiles, Check, Need, Requirement, Set, Verdict, WriteError,
-        extra_names, files, gitignore, inspect_files,
+        extra_names, files, gitignore,
+        inspect::SOON,
+        inspect_files,
         missing::{Issued, OldCertificates, Wanted},
         request::request_with_names,
     },
@@ -98,8 +102,10 @@ pub(crate) fn issue(
 }
 
 /// Replaces the certificates of all members and clients, and returns the new files.
-pub(crate) fn renew(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
-    let renewed = renewal::issue_all(loaded, days).and_then(|renewal| renewal.write());
+pub(crate) fn renew(loaded: &LoadedCluster, days: u32, new_ca: bool) -> Result<Vec<PathBuf>> {
+    let issued =
+        if new_ca { new_ca::issue(loaded, days, true) } else { renewal::issue_all(loaded, days) };
+    let renewed = issued.and_then(|renewal| renewal.write());
     Ok(renewed.map_err(CertificateError::Renew)?.written)
 }
 
@@ -124,10 +130,16 @@ pub(crate) fn expiry_warning(loaded: &LoadedCluster, now: Timestamp) -> Option<(
     let bundle = files::read_bundle(&loaded.cluster.tls, member).ok()?;
     let rows = bundle.inspect(&Need::member(member.name.clone(), member.address.ip()), now);
     let dates = rows.into_iter().find(|row| row.check == Check::Dates)?;
-    let message = match (dates.verdict, (bundle.ends()? - now) / DAY_SECS) {
+    // Renewing the certificates does not help then.
+    let ca_days = bundle.ca_ends().map(|end| (end - now).div_euclid(DAY_SECS));
+    let in_days = |days: i64| count(usize::try_from(days).unwrap_or(0), "day");
+    let message = match (dates.verdict, ca_days.filter(|days| *days < i64::from(SOON))) {
         (Verdict::Ok, _) => return None,
-        (Verdict::Look, 1) => "certificates expire in 1 day".to_owned(),
-        (Verdict::Look, days) => format!("certificates expire in {days} days"),
+        (_, Some(..0)) => "the CA has expired".to_owned(),
+        (Verdict::Look, Some(days)) => format!("the CA expires in {}", in_days(days)),
+        (Verdict::Look, None) => {
+            format!("certificates expire in {}", in_days((bundle.ends()? - now) / DAY_SECS))
+        }
         (Verdict::Wrong, _) => format!("certificates are not valid ({})", dates.brief),
     };
     Some((dates.verdict, message))
@@ -168,5 +180,6 @@ mod tests {
         assert_eq!(after(27 * 24 + 12).unwrap(), "certificates expire in 12 days");
         assert_eq!(after(38 * 24 + 12).unwrap(), "certificates expire in 1 day");
         assert_eq!(after(41 * 24).unwrap(), "certificates are not valid (expired)");
+        assert_eq!(after(20 * 365 * 24).unwrap(), "the CA has expired");
     }
 }

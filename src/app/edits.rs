@@ -16,7 +16,7 @@ use super::{
         renewal::{self, Renewal, RenewalError, RenewedFiles},
     },
     cluster_file::{self, LoadedCluster},
-    launch::open_renewed_vault,
+    launch::{needed_certificates, open_renewed_vault},
     releases::missing_archive,
     user_files::read_text,
 };
@@ -109,15 +109,13 @@ impl PendingEdits {
         Ok(())
     }
 
-    /// Gives a run that applies the cluster file certificates with the file's extra names.
-    pub(crate) fn add_extra_names(
+    /// Gives a run the certificates that it needs and the folder lacks.
+    pub(crate) fn add_certificates(
         &self,
         loaded: &LoadedCluster,
         config: &mut RunConfig,
     ) -> Result<()> {
-        if config.applies_file()
-            && let Some(renewal) = renewal::add_extra_names(loaded, &config.vault)
-        {
+        if let Some(renewal) = needed_certificates(loaded, config)? {
             self.lock().renewals.push(renewal);
             config.vault = self.open_vault(loaded)?;
         }

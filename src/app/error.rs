@@ -5,8 +5,8 @@ use std::{error, io};
 use super::{
     Exit, applications::ApplicationError, artifacts::ArtifactError, backups::BackupRequestError,
     certificates::CertificateError, cluster_file::ClusterFileError,
-    confirmation::ConfirmationError, edits::EditError, enable_tls::EnableTlsError,
-    launch::LaunchError, machines::MachinesError, plan::PlanError, recordings::RecordingError,
+    confirmation::ConfirmationError, edits::EditError, launch::LaunchError,
+    machines::MachinesError, plan::PlanError, recordings::RecordingError,
     releases::NoReleaseFolder, shell::ShellError,
 };
 use crate::{
@@ -33,8 +33,6 @@ pub(crate) enum Error {
     Confirmation(#[from] ConfirmationError),
     #[error(transparent)]
     Edit(#[from] EditError),
-    #[error(transparent)]
-    EnableTls(#[from] EnableTlsError),
     #[error(transparent)]
     Launch(#[from] LaunchError),
     #[error(transparent)]
@@ -63,7 +61,6 @@ impl Error {
             Self::Application(error) => error.exit(),
             Self::Backup(error) => error.exit(),
             Self::Certificate(error) => error.exit(),
-            Self::EnableTls(error) => error.exit(),
             Self::Launch(error) => error.exit(),
             Self::ClusterFile(_)
             | Self::Import(ImportError::Login(_))

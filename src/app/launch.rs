@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::{
     Exit, FailedTo, Result, artifacts,
-    certificates::renewal::{Renewal, RenewalError},
+    certificates::renewal::{self, Renewal, RenewalError},
     cluster_file::LoadedCluster,
-    lock_file,
+    enable_tls, lock_file,
     machines::{ensure_readable, student},
 };
 use crate::{
@@ -15,6 +15,7 @@ use crate::{
     logic::steps::Request,
     pki::{files, inspect::SOON},
     runtime::{
+        backup,
         engine::{RunConfig, Vault, VaultError, config::ReviewedPlan},
         history::{
             known,
@@ -56,7 +57,10 @@ pub(crate) fn open_renewed_vault(
     renewals: &[Renewal],
 ) -> Result<Arc<Vault>> {
     ensure_readable(loaded)?;
-    let vault = Vault::open_with(&loaded.spec, lock_file::listing(loaded), &|path| {
+    let mut listing = lock_file::listing(loaded);
+    let ca = &loaded.cluster.tls.ca;
+    listing.lacks_certificates &= renewals.iter().all(|renewal| renewal.content(ca).is_none());
+    let vault = Vault::open_with(&loaded.spec, listing, &|path| {
         let renewed = renewals.iter().rev().find_map(|renewal| renewal.content(path));
         renewed.map_or_else(|| files::read_pem(path), |content| Ok(content.to_vec()))
     });
@@ -79,6 +83,10 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
         keep_open: false,
         request: Arc::default(),
         lock: lock_file::open(loaded)?,
+        backups: Some(Arc::new(backup::Folder::new(
+            loaded.cluster.name.clone(),
+            backup::default_dir(&loaded.file),
+        ))),
         reviewed: None,
         nonce: String::new(),
         expiry_warning_days: SOON,
@@ -130,6 +138,17 @@ pub(crate) fn claim_cluster(loaded: &LoadedCluster, config: &RunConfig) -> Resul
 
 pub(crate) fn create_log(config: &RunConfig) -> Result<RunLog> {
     RunLog::create(&config.cluster.name, &config.started_at).failed_to("create the log")
+}
+
+/// The certificates that the run needs and the folder lacks, so far only in memory.
+pub(crate) fn needed_certificates(
+    loaded: &LoadedCluster,
+    config: &RunConfig,
+) -> Result<Option<Renewal>> {
+    if config.applies_file() {
+        return Ok(renewal::add_extra_names(loaded, &config.vault));
+    }
+    enable_tls::first_certificates(loaded, config)
 }
 
 pub(crate) fn write_renewals(renewals: &[Renewal]) -> Result<()> {

@@ -19,18 +19,22 @@ use signal_hook::{
 
 use super::{
     args::{GlobalArgs, Target},
-    output::terminal_table,
+    output::{print_note, terminal_table},
 };
 use crate::{
     app::{
         self, Exit,
-        certificates::renewal::{self, Renewal},
+        certificates::renewal::Renewal,
         cluster_file::LoadedCluster,
         confirmation::{Confirmation, ConfirmationError},
         connector::ssh_connector,
-        launch::{claim_cluster, create_log, open_renewed_vault, write_renewals},
+        launch::{
+            claim_cluster, create_log, needed_certificates, open_renewed_vault, write_renewals,
+        },
     },
     event::{Ended, RunEvent},
+    logic::{run_view::operation::TLS_COST, steps::OperationKind},
+    pki::gitignore,
     runtime::engine::{self, RunCommand, RunConfig, connector::ssh::SshConnector},
     ui::plain::{Reporter, ask},
 };
@@ -90,19 +94,25 @@ pub(crate) fn run_engine<W: Write>(
 ) -> Result<Ended> {
     let _lock = claim_cluster(loaded, &config)?;
     let mut log = create_log(&config)?;
-    let mut renewals = Vec::new();
-    if config.applies_file() {
-        renewals.extend(renewal::add_extra_names(loaded, &config.vault));
-    }
+    let mut renewals = Vec::from_iter(needed_certificates(loaded, &config)?);
     if !renewals.is_empty() {
         config.vault = open_renewed_vault(loaded, &renewals)?;
     }
+    let operation = config.request.operation.kind();
+    let must_ask = config.is_mutating() && !config.approved;
+    // A new CA is written only once the nodes have shown that they need one, and before any has it.
+    let enables_tls = operation == OperationKind::EnableTls;
+    config.approved &= !enables_tls || renewals.is_empty();
     if config.approved {
         write_renewals(&renewals)?;
     }
-    let must_ask = config.is_mutating() && !config.approved;
-    let is_restore = config.request.operation.snapshot().is_some();
-    let mut asked = if is_restore { Confirmation::Restore } else { Confirmation::Plan };
+    let is_waiting = config.is_mutating() && !config.approved;
+    // A move to TLS that only has to be settled was confirmed when it began.
+    let mut asked = match operation {
+        OperationKind::Restore => Some(Confirmation::Restore),
+        OperationKind::EnableTls => None,
+        _ => Some(Confirmation::Plan),
+    };
     let run = engine::start(config, connector).wrap_err("failed to start")?;
     forward_signals(run.commands.clone())?;
     let mut ended = Ended::Incomplete;
@@ -114,12 +124,26 @@ pub(crate) fn run_engine<W: Write>(
             .wrap_err_with(|| format!("failed to write {}", log.path().display()))
             .and(reporter.report(&event).wrap_err("failed to write to standard output"));
         match &event.event {
-            RunEvent::Found { finding } if finding.id == "clients-need-new-ca" && !is_restore => {
-                asked = Confirmation::NewCa;
+            RunEvent::Found { finding }
+                if finding.id == "clients-need-new-ca" && asked == Some(Confirmation::Plan) =>
+            {
+                asked = Some(Confirmation::NewCa);
             }
-            RunEvent::Ready if must_ask => {
+            RunEvent::Found { finding } if finding.id == TLS_COST => {
+                asked = Some(Confirmation::EnableTls);
+                // The clients can be prepared with these files, even if the user stops here.
+                result =
+                    result.and(write_first_certificates(global, &std::mem::take(&mut renewals)));
+            }
+            RunEvent::Ready if is_waiting && result.is_ok() && first_error.is_ok() => {
                 let renewals = std::mem::take(&mut renewals);
-                result = result.and(confirm_start(global, loaded, asked, renewals, &run.commands));
+                match asked.filter(|_| must_ask) {
+                    Some(asked) => {
+                        result = confirm_start(global, loaded, asked, renewals, &run.commands)
+                    }
+                    // The send fails if the run has already ended.
+                    None => drop(run.commands.send(RunCommand::Go)),
+                }
             }
             RunEvent::RunEnded { ended: outcome } => {
                 ended = *outcome;
@@ -136,6 +160,16 @@ pub(crate) fn run_engine<W: Write>(
     run.join();
     ask::restore_echo();
     first_error.map(|()| ended)
+}
+
+fn write_first_certificates(global: &GlobalArgs, renewals: &[Renewal]) -> Result<()> {
+    for renewal in renewals {
+        let written = renewal.write().wrap_err("failed to write the certificates")?.written;
+        let paths: Vec<_> = written.iter().map(|path| path.display().to_string()).collect();
+        let (paths, advice) = (paths.join("\n"), gitignore::ADVICE);
+        print_note(global, &format!("Created a CA and its certificates:\n{paths}\n{advice}"))?;
+    }
+    Ok(())
 }
 
 /// Asks for confirmation on a separate thread, so that Ctrl-C still stops the run. The `renewals`

@@ -21,6 +21,7 @@ mod rules;
 mod situation;
 mod state;
 mod stop;
+mod tls_move;
 mod version;
 
 pub use self::{
@@ -31,7 +32,8 @@ pub use self::{
     observed::{
         Access, CertificateState, Data, InitialState, InstallSource, Lock, MemberEntry,
         MemberLocation, MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest,
-        RestoreProgress, RestoreRequest, Scope, Settings, Space, Trust, Unit,
+        RestoreProgress, RestoreRequest, Scope, Settings, Space, TlsProgress, TlsRequest, Trust,
+        Unit,
     },
     reason::Reason,
     reconciler::{Decision, Reconciler, Round},

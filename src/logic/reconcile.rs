@@ -11,6 +11,7 @@ mod file_version;
 mod findings;
 mod firewall;
 mod observe;
+mod obstacle;
 mod preflight;
 mod refusal;
 mod rehearsal;
@@ -19,7 +20,7 @@ mod restore;
 mod round;
 mod takeover;
 mod tasks;
-pub mod tls_switch;
+mod tls_move;
 mod unfinished;
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -31,9 +32,9 @@ pub use self::{
     divergence::outvoted,
     findings::{LocalNames, findings, reason},
     observe::addresses_to_query,
-    preflight::{backup_login, findings as preflight, ignored_settings, unmanageable},
+    obstacle::clause as takeover_obstacle,
+    preflight::{findings as preflight, ignored_settings, unmanageable},
     round::assignments,
-    takeover::obstacle_in as takeover_obstacle,
     tasks::{assigned_tasks, probes, tasks},
     unfinished::{unfinished_restore, unfinished_upgrade},
 };
@@ -44,7 +45,8 @@ use crate::{
         plan::{self, Observed, Plan, Rules, Situation},
         record::change::Difference,
         steps::{
-            ExistingCluster, Request, SurveyedNode, backup::v2::V2Api, firewall::FirewallPlan,
+            ExistingCluster, Operation, Request, SurveyedNode, backup::v2::V2Api,
+            firewall::FirewallPlan,
         },
         survey::records::{FileVersion, ReplacedValue, RestoreRecord},
     },
@@ -59,6 +61,16 @@ pub struct KnownCluster {
     pub index: Option<u64>,
     /// The version of the local cluster file at its last run.
     pub file: Option<FileVersion>,
+}
+
+impl KnownCluster {
+    /// Whether a member had no TLS, for its peers or for its clients.
+    #[must_use]
+    pub fn lacks_tls(&self) -> bool {
+        let is_plain =
+            |urls: &[String]| !urls.is_empty() && urls.iter().all(|url| url.starts_with("http:"));
+        self.members.iter().any(|m| is_plain(&m.peer_urls) || is_plain(&m.client_urls))
+    }
 }
 
 /// The planner's local inputs: everything that does not come from the nodes.
@@ -118,6 +130,8 @@ pub struct Assessment {
     /// Every ID that the file's cluster is known to have had.
     pub lineage: Vec<ClusterId>,
     pub v2_api: V2Api,
+    /// The size of the largest database.
+    pub db_bytes: Option<u64>,
     pub now_unix: i64,
 }
 
@@ -131,6 +145,7 @@ impl Assessment {
         for node in all.values_mut() {
             // In these cases, the planner decides which data may be replaced.
             node.inputs.may_move_aside |= inputs.request.operation.snapshot().is_some()
+                || inputs.request.operation == Operation::EnableTls
                 || restored.as_ref().is_some_and(|record| record.supersedes(&node.facts));
             node.inputs.existing.clone_from(&existing);
         }
@@ -160,6 +175,7 @@ impl Assessment {
             observed: observation,
             request: observer.request(),
             lineage: observer.lineage(),
+            db_bytes: all.values().filter_map(|node| node.facts.db_bytes).max(),
             v2_api: V2Api::of_cluster(all.values()),
             restored,
             now_unix: inputs.now_unix,
@@ -174,11 +190,16 @@ impl Assessment {
         }
     }
 
-    /// The new content for `cluster.lock`, unless a restore is unfinished. Until then, the old
-    /// cluster ID in the lock tells `status` to ask the nodes.
+    /// The new content for `cluster.lock`, unless a restore or a move to TLS is unfinished. Until
+    /// then, the old cluster ID in the lock tells `status` to ask the nodes.
     #[must_use]
     pub fn new_lock(&self) -> Option<&KnownCluster> {
-        self.known.as_ref().filter(|_| self.observed.restore.is_none())
+        self.known.as_ref().filter(|_| self.observed.restore.is_none() && !self.is_in_tls_move())
+    }
+
+    #[must_use]
+    pub fn is_in_tls_move(&self) -> bool {
+        self.observed.nodes.iter().flatten().any(|node| node.tls_move.is_some())
     }
 
     #[must_use]

@@ -7,7 +7,7 @@ pub mod cluster;
 pub mod guidance;
 pub mod history;
 mod legacy;
-mod operation;
+pub mod operation;
 pub mod predictions;
 mod sightings;
 #[cfg(test)]

@@ -31,7 +31,17 @@ pub struct Script {
     pub inline_file: Option<LocalFile>,
     /// A file to upload before the script runs.
     pub upload: Option<Upload>,
+    pub relay: Option<Relay>,
     pub timeout_secs: u64,
+}
+
+/// A snapshot that passes through this computer. It does not exist yet when the plan is made.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Relay {
+    /// After the script, copy this file from the node into the cluster's backups.
+    Fetch { from: String },
+    /// Before the script, upload the file that the run has fetched `from` this path on any node.
+    Send { from: String, to: String },
 }
 
 /// A file whose content is not shown.
@@ -77,6 +87,7 @@ impl Script {
             text: text.into(),
             inline_file: None,
             upload: None,
+            relay: None,
             timeout_secs: DEFAULT_TIMEOUT_SECS,
         }
     }
@@ -98,6 +109,12 @@ impl Script {
     #[must_use]
     pub fn with_upload(mut self, file: LocalFile, to: impl Into<String>) -> Self {
         self.upload = Some(Upload { file, to: to.into() });
+        self
+    }
+
+    #[must_use]
+    pub fn with_relay(mut self, relay: Relay) -> Self {
+        self.relay = Some(relay);
         self
     }
 

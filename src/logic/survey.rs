@@ -30,6 +30,9 @@ use crate::{
 /// Defines the shell function `connect HOST PORT`.
 pub(crate) const CONNECT: &str = include_str!("survey/connect.sh");
 
+/// Defines the shell function `tls_progress`.
+pub(crate) const TLS_PROGRESS: &str = include_str!("survey/tls_progress.sh");
+
 /// Defines the shell function `await_crash`.
 const AWAIT_CRASH: &str = include_str!("survey/await_crash.sh");
 
@@ -42,13 +45,18 @@ pub fn script(cluster: &Cluster, member: &Member) -> Script {
         .filter(|other| other.name != member.name)
         .map(|other| other.address.to_string())
         .collect();
-    build(&member.address.to_string(), &peers, &cluster.data_dir.to_string_lossy())
+    build(
+        member.name.as_str(),
+        &member.address.to_string(),
+        &peers,
+        &cluster.data_dir.to_string_lossy(),
+    )
 }
 
 /// Builds the survey script for a node without a cluster file.
 #[must_use]
 pub fn script_alone() -> Script {
-    build("", &[], DATA_DIR)
+    build("", "", &[], DATA_DIR)
 }
 
 /// Prints the PEM blocks whose label ends in `label`.
@@ -61,9 +69,10 @@ pub fn read_pem(path: &str, label: &str) -> Script {
 }
 
 /// `own` is the address from which the node has to reach `peers`.
-fn build(own: &str, peers: &[String], data_dir: &str) -> Script {
+fn build(name: &str, own: &str, peers: &[String], data_dir: &str) -> Script {
     Script::builder()
         .var("data", data_dir)
+        .var("own_name", name)
         .var("own_address", own)
         .var("peers", peers.join(" "))
         .var("data_dir_entries", layout::DATA_DIR_ENTRIES)
@@ -81,6 +90,7 @@ fn build(own: &str, peers: &[String], data_dir: &str) -> Script {
         .include(settings::READ_SETTINGS)
         .include(process::FUNCTIONS)
         .include(wal::HAS_NO_DATA)
+        .include(TLS_PROGRESS)
         .include(layout::profile_is_managed())
         .include(include_str!("survey/survey.sh"))
         .build()

@@ -106,6 +106,20 @@ impl OldCertificates {
     }
 }
 
+fn new_authority(
+    title: &str,
+    [cert, key]: [String; 2],
+    issued: &mut Issued,
+    now_unix: i64,
+    days: u32,
+) -> Result<Authority, BadAuthority> {
+    let ca = Authority::new(title, now_unix, CA_DAYS.max(days))?;
+    issued.ca_keys.push(key.clone());
+    issued.set.public.push((cert, ca.cert_pem()?));
+    issued.set.private.push((key, ca.key_pem()?));
+    Ok(ca)
+}
+
 impl<'a> Wanted<'a> {
     /// Issues the missing files, valid from `now_unix` for `days`. With `{member}` in `[tls]`, each
     /// member and client gets a pair; otherwise all share one. Existing files are kept.
@@ -117,7 +131,7 @@ impl<'a> Wanted<'a> {
     }
 
     /// Like [`Self::issue`], but also replaces the `old` certificates, and keeps their names.
-    /// The members also get the `extra_names`.
+    /// The members also get the `extra_names`. A CA is replaced if it is in `old` with all that it signs.
     pub(crate) fn reissue(
         &self,
         old: &OldCertificates,
@@ -147,7 +161,12 @@ impl<'a> Wanted<'a> {
                 continue;
             }
             let new = there.is_empty().then_some(title.as_str());
-            let ca = self.authority(ca, names(ca), new, &mut issued, now_unix, days)?;
+            let ca = match (names(ca), new) {
+                (names, Some(title)) if old.0.contains_key(&self.folder.join(&names[0])) => {
+                    new_authority(title, names, &mut issued, now_unix, days)?
+                }
+                (names, _) => self.authority(ca, names, new, &mut issued, now_unix, days)?,
+            };
             for (owner, [cert, key]) in missing {
                 let old = old.0.get(&self.folder.join(&cert)).and_then(Option::as_ref);
                 let pair = owner.issue(&ca, old, extra_names, now_unix, days)?;
@@ -192,11 +211,7 @@ impl<'a> Wanted<'a> {
             return Authority::read(there, now_unix);
         }
         let title = new.ok_or_else(|| unreadable(here, io::ErrorKind::NotFound.into()))?;
-        let ca = Authority::new(title, now_unix, CA_DAYS.max(days))?;
-        issued.ca_keys.push(key.clone());
-        issued.set.public.push((cert, ca.cert_pem()?));
-        issued.set.private.push((key, ca.key_pem()?));
-        Ok(ca)
+        new_authority(title, [cert, key], issued, now_unix, days)
     }
 
     fn all(&self) -> Vec<Signed<'a>> {

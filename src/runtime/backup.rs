@@ -5,6 +5,7 @@
 mod bolt;
 mod checksum;
 mod error;
+mod folder;
 mod inventory;
 mod metadata;
 mod nodes;
@@ -15,6 +16,7 @@ mod take;
 
 pub use self::{
     error::BackupError,
+    folder::Folder,
     inventory::{list, status},
     metadata::Metadata,
     nodes::Nodes,

@@ -18,7 +18,6 @@ pub(crate) mod exec;
 pub mod job;
 pub mod message;
 pub mod node;
-pub mod node_locks;
 pub mod observe;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod scheduler;

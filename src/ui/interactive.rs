@@ -77,7 +77,7 @@ pub(crate) fn run_loop(
 ) -> Result<NextAction> {
     let mut config = RunConfig { keep_open: true, ..first.clone() };
     let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::new(&loaded.file));
-    edits.add_extra_names(&loaded, &mut config)?;
+    edits.add_certificates(&loaded, &mut config)?;
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     loop {
         let session = Session {

@@ -8,7 +8,7 @@ use std::env;
 use quorate::cluster::Release::{self, Bullseye, Trixie};
 
 use super::{
-    reconcile::campaign,
+    reconcile::{campaign, every_operation},
     support::{
         fixture::{
             Fixture, bare, cluster, image, installed, nothing, rocky_stand_ins, with_puppet,
@@ -45,6 +45,7 @@ pub(crate) fn tests() -> Vec<Test> {
         backup(),
         connect(),
         campaign::rounds(),
+        every_operation::tests(),
         faults(),
         tui(),
         setup(),
@@ -71,6 +72,9 @@ fn import() -> Vec<Test> {
         opening::another_teams_etcd_gets_one_finding => bare(3),
         tls::after_a_failure_the_old_cluster_serves_and_then_it_gets_tls => bare(3).gate(),
         tls::a_killed_run_is_rolled_back_and_passwords_survive => bare(3),
+        tls::a_wal_dir_named_folders_and_host_names_move_to_tls => bare(3),
+        tls::certificates_that_the_peers_made_themselves_are_replaced => bare(3),
+        tls::a_takeover_moves_a_wal_dir_and_a_named_folder_and_back_if_it_fails => bare(3),
     }
 }
 
@@ -112,6 +116,7 @@ fn reconcile() -> Vec<Test> {
         model_conformance::the_simulation_agrees_with_real_machines => bare(7).on(release),
         outage::a_full_database_gets_a_larger_quota => installed(3).on(release),
         outage::expired_certificates_are_renewed => installed(3).on(release).gate(),
+        outage::an_expired_ca_is_named_and_its_advice_brings_the_cluster_back => cluster(3).on(release),
         outage::machines_that_have_all_moved_find_each_other_again => cluster(3).on(release),
     }
 }
@@ -128,6 +133,7 @@ fn faults() -> Vec<Test> {
         repair::a_member_with_damaged_data_is_named_and_joins_again => bare(3).on(release),
         repair::a_member_whose_log_is_truncated_is_named_and_joins_again => cluster(3).on(release).gate(),
         repair::a_disk_that_is_not_mounted_is_not_lost_data => cluster(3).on(release).gate(),
+        repair::a_member_with_a_host_name_that_has_lost_its_data_joins_again => cluster(3).on(release),
         repair::a_corrupt_alarm_is_never_cleared => bare(3).on(release),
         repair::with_authentication_a_member_change_needs_the_root_role => cluster(3).on(release),
         rollback::settings_that_etcd_rejects_or_does_not_know_are_refused => cluster(3).on(release),
@@ -147,6 +153,7 @@ fn faults() -> Vec<Test> {
         upgrade::settings_that_the_new_version_rejects_stop_no_member => bare(3).on(release),
         upgrade::a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6 => bare(3).on(release),
         upgrade::promise_13_a_failed_upgrade_is_rolled_back_and_the_old_version_accepted => bare(3).on(release).gate(),
+        upgrade::a_downgrade_that_etcd_has_enabled_is_reported_and_finished => bare(3).on(release),
         upgrade::an_old_patch_release_is_not_upgraded_to_3_6 => cluster(3).on(Trixie),
     }
 }

@@ -17,10 +17,11 @@ use super::{
     },
     defragment,
     events::{boot, fail_member},
+    foreign,
     names::{PLACEHOLDERS, cluster_id, host, members_of, release_of},
     operator::{Operator, RunOutcome, View},
-    restore,
-    world::{Address, Files, MachineIndex, Settings, Unit, World},
+    restore, tls_move,
+    world::{Address, Files, MachineIndex, Owner, Settings, Unit, World},
 };
 
 /// A round, as the product has divided it among the nodes.
@@ -55,6 +56,10 @@ impl RoundRunner<'_> {
             if interrupts(*action) {
                 fail_member(world, 20);
             }
+            // The step Start begins only once all nodes have finished the one before it.
+            if *action == Action::StartNewMember && result.is_err() {
+                return result;
+            }
             for (node, assignment) in parts.clone() {
                 if assignment.actions.contains(action)
                     && !self.run_checked(world, *action, node, assignment)?
@@ -65,17 +70,27 @@ impl RoundRunner<'_> {
             }
         }
         for (node, assignment) in parts {
-            if assignment.actions.contains(&Action::Start) && !self.wait_until_ready(world, node) {
+            if assignment.actions.contains(&Action::StartNewMember)
+                && !tls_move::serves(world, node)
+            {
+                result = Err(RunOutcome::Failed(Action::StartNewMember));
+            } else if assignment.actions.contains(&Action::Start)
+                && !self.wait_until_ready(world, node)
+            {
                 result = Err(RunOutcome::Failed(Action::Start));
-            } else if let Some(file) = &assignment.file {
-                let machine = &mut world.machines[node];
-                (machine.applied, machine.file) =
-                    (Some(world.file_versions.len()), self.operator.serial);
-                world.file_versions.push((file.clone(), assignment.replaced.clone()));
+            } else {
+                self.record_file(world, node, assignment);
             }
         }
         fail_member(world, 30);
         result
+    }
+
+    fn record_file(&self, world: &mut World, node: MachineIndex, assignment: &Assignment) {
+        let Some(file) = &assignment.file else { return };
+        let machine = &mut world.machines[node];
+        (machine.applied, machine.file) = (Some(world.file_versions.len()), self.operator.serial);
+        world.file_versions.push((file.clone(), assignment.replaced.clone()));
     }
 
     /// Runs an action while a client writes. False if it fails.
@@ -96,6 +111,7 @@ impl RoundRunner<'_> {
         if matches!(
             action,
             Action::SetPermissions
+                | Action::CreateDataDir
                 | Action::ConfigureEtcdctl
                 | Action::Download
                 | Action::InstallTools
@@ -104,7 +120,10 @@ impl RoundRunner<'_> {
         ) {
             return Ok(true);
         }
-        let before = affects_etcd(action).then(|| (world.lost, world.leader().is_some()));
+        // The operator has agreed to the outage.
+        let may_stop_all = assignment.kind.moves_to_tls();
+        let before = (affects_etcd(action) || may_stop_all)
+            .then(|| (world.lost, world.leader().is_some() && !may_stop_all));
         let done = self.apply(world, action, node, assignment);
         if let Some((lost, served)) = before {
             self.operator.check_writes(world, lost);
@@ -132,6 +151,12 @@ impl RoundRunner<'_> {
         let (operator, expired) = (self.operator, world.is_expired(node));
         let machine = &mut world.machines[node];
         match action {
+            // The running etcd has its files elsewhere.
+            Action::WriteCaFiles | Action::WriteCertificates if assignment.kind.takes_over() => {}
+            _ if assignment.kind.moves_to_tls() && action != Action::Rehearse => {
+                self.record_file(world, node, assignment);
+                return tls_move::apply(world, operator, action, node);
+            }
             Action::RollBack => {
                 if let Some(files) = machine.replaced.take_if(|_| machine.unit == Unit::Failed) {
                     machine.swap_files(files);
@@ -147,11 +172,11 @@ impl RoundRunner<'_> {
             }
             Action::Install => {
                 machine.release = assignment.version.map_or(machine.release, release_of);
-                machine.installed = true;
+                (machine.installed, machine.owner) = (true, Owner::Quorate);
             }
             Action::MoveAside => move_aside(world, node),
             Action::Rehearse => {
-                let is_due = assignment.kind.switches()
+                let is_due = assignment.kind.stages_files()
                     || machine.settings_version != operator.settings_version;
                 return !(is_due
                     && world.rehearsal_detects_errors
@@ -309,6 +334,10 @@ impl RoundRunner<'_> {
             release: assignment.version.map_or(machine.release, release_of),
         });
         (machine.replaced, machine.unit) = (Some(old), Unit::Stopped);
+        let before = *machine;
+        if assignment.kind == ChangeKind::TakeOver {
+            foreign::adopt(machine, self.operator);
+        }
         self.mark_joined(world, node);
         world.settle();
         check_upgrade(world, node);
@@ -326,6 +355,9 @@ impl RoundRunner<'_> {
         let serves = world.machines[node].is_running() && world.machines[node].leader.is_some();
         if !serves && can_roll_back {
             world.machines[node].swap_files(old);
+            if assignment.kind == ChangeKind::TakeOver {
+                foreign::disown(&mut world.machines[node], &before);
+            }
             world.restart(node);
         }
         if serves && assignment.kind == ChangeKind::MoveData {

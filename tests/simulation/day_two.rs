@@ -144,7 +144,7 @@ fn choose_operation(world: &mut World, operator: &Operator) -> Operation {
 }
 
 /// Runs the operator's command, and then whatever quorate advises, until a run ends well.
-fn follow_advice(world: &mut World, operator: &mut Operator) {
+pub(crate) fn follow_advice(world: &mut World, operator: &mut Operator) {
     let mut tried = Vec::new();
     for _ in 0..MAX_ADVICE {
         let ended = run_checked(world, operator);
@@ -155,7 +155,7 @@ fn follow_advice(world: &mut World, operator: &mut Operator) {
         world.record(|| format!("  advice: {advice}"));
         // A machine that a restore has left out still has the old cluster's data.
         if let RunOutcome::Refused(Reason::ForeignData { node, .. }) = ended
-            && advice.starts_with("Move that data away")
+            && advice.contains("--move-aside")
         {
             let address = operator.file[node];
             world.machines.iter_mut().filter(|m| m.address == address).for_each(|m| m.disk = None);
@@ -189,6 +189,7 @@ fn obey(operator: &mut Operator, advice: &str) -> bool {
             *operation = Operation::Defragment(Defragment::Compact);
         }
         Some("defrag") => *operation = Operation::Defragment(Defragment::KeepHistory),
+        Some("enable-tls") => *operation = Operation::EnableTls,
         Some("restart") => return operation.restart_before().is_some(),
         Some("restore") => return operation.snapshot().is_some(),
         _ => return false,

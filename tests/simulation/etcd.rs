@@ -45,6 +45,9 @@ impl World {
         {
             return false;
         }
+        if one.owner.has_tls_from_ca() != other.owner.has_tls_from_ca() {
+            return false;
+        }
         if !one.is_listening()
             || !other.is_listening()
             || one.cut_links & 1 << b != 0

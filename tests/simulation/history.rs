@@ -9,9 +9,10 @@ use super::{
     day_two, defragment,
     events::{apply_event, boot, mount},
     expected::{can_serve, needs_manual_repair},
+    expiry, foreign,
     operator::{Operator, RunOutcome},
     random::Random,
-    restore,
+    restore, tls_move,
     world::{Log, Machine, Settings, World},
 };
 
@@ -31,6 +32,11 @@ pub(crate) enum Ending {
     Defragment,
     /// Edits, operations, stops and stale copies of the folder, once the cluster is healthy.
     DayTwo,
+    /// The healthy cluster turns out to be someone else's.
+    Takeover,
+    /// The same, and it has no TLS.
+    MoveToTls,
+    Expiry,
 }
 
 /// `script` names the events; without any, they are random too.
@@ -51,11 +57,12 @@ pub(crate) fn run(
     let mut operator = Operator::new((0..members).collect(), rules);
     operator.release = world.random.below(3);
     up(&mut world, &mut operator, 4);
+    let needs_no_event = matches!(ending, Ending::Takeover | Ending::MoveToTls | Ending::Expiry);
     if world.random.one_in(8) {
         leave_as_release_0_1(&mut world, &mut operator);
     }
     let events = if script.is_empty() { 1 + world.random.below(6) } else { script.len() };
-    for event in 0..events {
+    for event in (0..events).filter(|_| !needs_no_event) {
         if world.failure.is_some() {
             break;
         }
@@ -83,6 +90,9 @@ pub(crate) fn run(
             _ if ended != RunOutcome::NoChanges || world.failure.is_some() => {}
             Ending::Defragment => defragment::history(&mut world, &mut operator),
             Ending::DayTwo => day_two::history(&mut world, &mut operator),
+            Ending::Takeover => foreign::history(&mut world, &mut operator),
+            Ending::MoveToTls => tls_move::history(&mut world, &mut operator),
+            Ending::Expiry => expiry::history(&mut world, &mut operator),
             Ending::Up | Ending::Restore => {}
         }
     }

@@ -227,7 +227,9 @@ impl Operator {
                     if let Err(RunOutcome::Failed(_)) = done {
                         self.store_lock(&self.assess(world, cluster));
                     }
-                    done?;
+                    if !matches!(done, Err(RunOutcome::Failed(_))) || !reconciler.abandon() {
+                        done?;
+                    }
                     patient = true;
                     time_out(world, 40);
                 }

@@ -11,7 +11,7 @@ use quorate::{
     logic::{
         plan::{Access, CertificateState, Trust},
         reconcile::addresses_to_query,
-        script::task_name,
+        script::{layout, task_name},
         steps::{NodeInputs, SurveyedNode},
         survey::{
             Facts,
@@ -23,13 +23,24 @@ use quorate::{
 };
 
 use super::{
+    foreign,
     names::{RELEASES, SAMPLE, address_of, cluster_id, data_dir, host, member_id, member_list},
     operator::Operator,
+    tls_move,
     world::{Machine, MachineIndex, Query, Settings, Unit, World},
 };
 
 const PEER_URLS: &str = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
 const QUOTA: &str = "ETCD_QUOTA_BACKEND_BYTES";
+
+/// As far as they show that a member has quorate's TLS.
+const TLS_SETTINGS: [(&str, &str); 5] = [
+    ("ETCD_LISTEN_PEER_URLS", "https://0.0.0.0:2380"),
+    ("ETCD_LISTEN_CLIENT_URLS", "https://0.0.0.0:2379"),
+    ("ETCD_CERT_FILE", layout::CERT),
+    ("ETCD_PEER_CERT_FILE", layout::CERT),
+    ("ETCD_CLIENT_CERT_AUTH", "true"),
+];
 
 /// Each new set of settings doubles the quota.
 fn quota_bytes(setup: u8) -> u64 {
@@ -63,6 +74,8 @@ impl Operator {
         for (name, node) in reached {
             let mut facts = files_and_unit(world, node, &etcd);
             self.examine(world, node, &mut facts);
+            foreign::disguise(world, node, &mut facts);
+            tls_move::add_progress(&world.machines[node], &mut facts);
             if facts.owner().is_some() {
                 let known = self.known.as_ref();
                 let others = addresses_to_query(cluster, &facts, known, &unreachable, self.rules);
@@ -147,6 +160,7 @@ impl Operator {
             },
             has_same_cas: machine.trusted_cas == ours,
             other_cas: others.map(|ca: u8| ca.to_string()).collect(),
+            local_names: BTreeSet::new(),
             other_names: BTreeSet::new(),
             new_names: BTreeSet::new(),
         }
@@ -191,7 +205,9 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
             (PEER_URLS.to_owned(), host(machine.running_address).peer_url.clone()),
             (QUOTA.to_owned(), quota_bytes(machine.running_settings).to_string()),
         ]
-        .into(),
+        .into_iter()
+        .chain(TLS_SETTINGS.map(|(key, value)| (key.to_owned(), value.to_owned())))
+        .collect(),
         ignores_env_file: false,
         ..Process::default()
     };
@@ -268,6 +284,7 @@ fn status(world: &World, node: MachineIndex) -> Option<RunningEtcd> {
         db_bytes: world.exceeded_quota.filter(|_| !has_shrunk).map_or(0, quota_bytes),
         is_full: world.exceeded_quota.is_some(),
         is_corrupt: false,
+        downgrade: None,
         access: Access::Open,
         tls_error: None,
     })

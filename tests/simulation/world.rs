@@ -7,6 +7,7 @@ use quorate::{
 
 use super::{
     members::Members, names::cluster_id, operator::Crash, random::Random, restore::Restores,
+    tls_move::MoveRecord,
 };
 
 pub(crate) type Address = u8;
@@ -55,6 +56,10 @@ pub(crate) struct World {
     /// Every note about the applied cluster file that a node ever got.
     pub(crate) file_versions: Vec<(FileVersion, Vec<ReplacedValue>)>,
     pub(crate) restores: Restores,
+    /// The database that a move to TLS has copied to the operator's computer.
+    pub(crate) fetched: Option<Log>,
+    /// Someone else's unit is called `etcd.service`, so the survey sees it even while it is stopped.
+    pub(crate) shares_unit_name: bool,
     /// Old revisions are gone, so a defragmentation frees space.
     pub(crate) compacted: bool,
     /// The current values fill the database, so that no compaction helps.
@@ -125,6 +130,27 @@ pub(crate) struct Machine {
     pub(crate) keep: Option<u32>,
     /// Which directory has the data.
     pub(crate) data_dir: u8,
+    pub(crate) owner: Owner,
+    pub(crate) tls_move: Option<MoveRecord>,
+}
+
+/// Whose unit starts etcd on a machine.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Owner {
+    #[default]
+    Quorate,
+    /// Someone else's, with certificates from the CA in the file.
+    Foreign,
+    /// Someone else's, whose peers have made their own certificates.
+    AutoTls,
+    Plain,
+}
+
+impl Owner {
+    /// Members talk to each other only if they agree in this.
+    pub(crate) fn has_tls_from_ca(self) -> bool {
+        matches!(self, Self::Quorate | Self::Foreign)
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -241,6 +267,8 @@ impl World {
             timeout: None,
             file_versions: Vec::new(),
             restores: Restores::default(),
+            fetched: None,
+            shares_unit_name: false,
             compacted: false,
             has_large_values: false,
             now_unix: 0,

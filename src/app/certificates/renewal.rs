@@ -111,8 +111,12 @@ pub(crate) fn default_days(loaded: &LoadedCluster) -> u32 {
     bundles.filter_map(days_left).fold(DEFAULT_DAYS, u32::max)
 }
 
-/// Issues new certificates for all members and clients.
+/// Issues new certificates for all members and clients. A CA that has expired is of no use to
+/// anyone, so it is replaced.
 pub(crate) fn issue_all(loaded: &LoadedCluster, days: u32) -> Result<Renewal> {
+    if super::new_ca::is_needed(loaded) {
+        return super::new_ca::issue(loaded, days, false);
+    }
     reissue(loaded, days, |_| true)
 }
 

@@ -48,6 +48,9 @@ pub(crate) enum CertsCommand {
         /// How many days they are valid [default: 365, or as long as the old ones if that is longer]
         #[arg(long)]
         days: Option<u32>,
+        /// Replace the CA too; one that has expired is always replaced
+        #[arg(long)]
+        new_ca: bool,
     },
     /// Check a cluster's certificates
     Inspect {
@@ -82,10 +85,10 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
         CertsCommand::Issue { target, into, days, new_ca } => {
             issue(global, target, into, *days, *new_ca)
         }
-        CertsCommand::Renew { target, days } => {
+        CertsCommand::Renew { target, days, new_ca } => {
             let loaded = target.find()?;
             let days = days.unwrap_or_else(|| renewal::default_days(&loaded));
-            print_paths(&certificates::renew(&loaded, days)?)?;
+            print_paths(&certificates::renew(&loaded, days, *new_ca)?)?;
             if !global.quiet {
                 let message =
                     format!("to copy them to the nodes: quorate up {}", target.argument(&loaded));
@@ -132,7 +135,7 @@ fn issue(
     Ok(Exit::Success)
 }
 
-pub(super) fn print_issued(
+fn print_issued(
     global: &GlobalArgs,
     IssuedFiles { written, ca_keys, has_new_client_ca }: &IssuedFiles,
 ) -> io::Result<()> {

@@ -1,25 +1,16 @@
 //! `quorate enable-tls`: moves the data of a cluster without TLS to a cluster with TLS.
 
-use std::{io, sync::Arc};
-
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use super::certs::print_issued;
+use super::up::{self, ConsentArgs};
 use crate::{
-    app::{
-        Exit,
-        certificates::IssuedFiles,
-        confirmation::{Confirmation, ConfirmationError},
-        enable_tls::{Operator, move_to_tls},
-    },
+    app::{self, Exit, confirmation::Confirmation, launch::configure},
     cli::{
         args::{GlobalArgs, Target},
-        output::print_note,
-        plain_run::{load_cluster, plain_connector, run_plain_with},
+        plain_run::{load_cluster, plain_connector},
     },
-    cluster::ClusterName,
-    ui::plain::ask,
+    logic::steps::{Operation, Request},
 };
 
 #[derive(Debug, Args)]
@@ -29,34 +20,21 @@ pub(crate) struct EnableTlsArgs {
     /// Confirm with the cluster's name, instead of being asked for it
     #[arg(long, value_name = "NAME")]
     pub confirm: Option<String>,
-}
-
-struct Terminal<'a> {
-    global: &'a GlobalArgs,
-    confirm: Option<&'a str>,
-}
-
-impl Operator for Terminal<'_> {
-    fn note(&self, text: &str) -> io::Result<()> {
-        print_note(self.global, text)
-    }
-
-    fn show_certificates(&self, issued: &IssuedFiles) -> io::Result<()> {
-        print_issued(self.global, issued)
-    }
-
-    fn confirm(&self, name: &ClusterName) -> Result<(), ConfirmationError> {
-        let ask = |question: &str| (!self.global.json).then(|| ask::line(question))?;
-        Confirmation::EnableTls.require(name, self.confirm, ask)
-    }
+    #[command(flatten)]
+    pub consents: ConsentArgs,
 }
 
 pub(crate) fn enable_tls(global: &GlobalArgs, args: &EnableTlsArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
-    let connector = Arc::new(plain_connector(global, &loaded, false));
-    let terminal = Terminal { global, confirm: args.confirm.as_deref() };
-    let Some(config) = move_to_tls(&loaded, &connector, &terminal)? else {
-        return Ok(Exit::Success);
-    };
-    run_plain_with(global, &loaded, config, connector.with_login(loaded.cluster.login.clone()))
+    // Without `--confirm`, the run asks once it has shown its plan.
+    if let Some(given) = &args.confirm {
+        Confirmation::EnableTls
+            .require(&loaded.cluster.name, Some(given), |_| None)
+            .map_err(app::Error::from)?;
+    }
+    let mut request = Request::from(Operation::EnableTls);
+    args.consents.add_to(&mut request.consents);
+    let (loaded, mut config) = configure(loaded, request)?;
+    config.approved = args.confirm.is_some();
+    up::launch(global, &loaded, config, false, plain_connector(global, &loaded, false))
 }

@@ -40,7 +40,7 @@ pub(crate) struct UpArgs {
     pub accept_new_host_keys: bool,
 }
 
-// The consents of `up`, `recover` and `restore`. A doc comment would replace each command's summary.
+// The consents of `up`, `recover`, `restore` and `enable-tls`. A doc comment would replace each command's summary.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct ConsentArgs {
     /// Move aside whatever is in the way on this node; can be repeated

@@ -12,10 +12,11 @@ use crate::{
 };
 
 /// Maps the prefix of a failed script's last line to a finding ID.
-const FAILURE_PREFIXES: [(&str, &str); 8] = [
+const FAILURE_PREFIXES: [(&str, &str); 9] = [
     (save::FAILURE, "backup-failed"),
     (restore::FAILURE, "not-restored"),
     (defragment::FAILURE, "not-defragmented"),
+    ("not moved to TLS: ", "tls-move-failed"),
     ("rehearsal failed: ", "rehearsal-failed"),
     ("not restarted: ", "not-restarted"),
     ("rolled back: ", "rolled-back"),

@@ -90,7 +90,7 @@ struct CatalogFile {
 }
 
 /// Log lines are matched in this order, so specific entries come before general ones.
-const FILES: [&str; 10] = [
+const FILES: [&str; 11] = [
     include_str!("../../../assets/findings/backup.toml"),
     include_str!("../../../assets/findings/etcd.toml"),
     include_str!("../../../assets/findings/tls.toml"),
@@ -98,6 +98,7 @@ const FILES: [&str; 10] = [
     include_str!("../../../assets/findings/machine.toml"),
     include_str!("../../../assets/findings/seen.toml"),
     include_str!("../../../assets/findings/existing.toml"),
+    include_str!("../../../assets/findings/tls_move.toml"),
     include_str!("../../../assets/findings/change.toml"),
     include_str!("../../../assets/findings/diagnosis.toml"),
     include_str!("../../../assets/findings/refusal.toml"),

@@ -13,6 +13,7 @@ pub enum Fix {
     Recover,
     Restore,
     Compact,
+    EnableTls,
     TakeOver {
         nodes: Vec<MemberName>,
     },
@@ -38,6 +39,7 @@ pub(super) enum FixKind {
     Recover,
     Restore,
     Compact,
+    EnableTls,
     TakeOver,
     MoveAside,
     RestoreWithout,
@@ -53,6 +55,7 @@ impl FixKind {
             Self::Recover => Fix::Recover,
             Self::Restore => Fix::Restore,
             Self::Compact => Fix::Compact,
+            Self::EnableTls => Fix::EnableTls,
             Self::TakeOver => Fix::TakeOver { nodes },
             Self::MoveAside => Fix::MoveAside { nodes },
             Self::RestoreWithout => {
@@ -94,6 +97,7 @@ impl Fix {
             Self::RecoverWithout { gone } => {
                 format!("quorate recover{cluster}{}", repeat_flag("--gone", gone))
             }
+            Self::EnableTls => format!("quorate enable-tls{cluster}"),
             Self::Compact => format!("quorate defrag{cluster} --compact"),
             Self::TakeOver { nodes } | Self::MoveAside { nodes } => {
                 format!("quorate up{cluster}{}", repeat_flag("--move-aside", nodes))

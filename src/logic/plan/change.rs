@@ -78,6 +78,16 @@ pub enum ChangeKind {
     OpenFirewall,
     /// Remove the firewall rules of former members and clients.
     CloseFirewall,
+    /// Give the members of a cluster without TLS their etcd and certificates, while they serve.
+    PrepareTls,
+    /// Stop all members, restore the newest data on every node, and start them with TLS.
+    MoveToTls,
+    /// Stop the new members, to see whether they have stored a write.
+    HaltTlsMove,
+    /// Bring the old units and data back.
+    RollBackTlsMove,
+    /// Make the new cluster final.
+    FinishTlsMove,
 }
 
 /// One operation of a change. Runs on each of its nodes, or on one healthy member if it is a
@@ -96,6 +106,8 @@ pub enum Action {
     MoveAside,
     /// Let etcd use its key and its data directory.
     SetPermissions,
+    /// Create the directory that a takeover moves the data to.
+    CreateDataDir,
     ConfigureEtcdctl,
     /// Stage the new files, and start the target etcd with the target settings on scratch data.
     Rehearse,
@@ -137,6 +149,19 @@ pub enum Action {
     Defragment,
     AddFirewallRules,
     RemoveFirewallRules,
+    /// Record what a rollback needs, stop the member, and record its last revision.
+    StopOldMember,
+    /// Copy the stopped member's database to this computer.
+    FetchData,
+    /// Upload that copy, and restore it beside the old data.
+    StageData,
+    /// Exchange the old member's data, unit and files for the staged ones.
+    ExchangeMember,
+    StartNewMember,
+    HaltNewMember,
+    RestoreOldMember,
+    /// Complete the exchange, start the member, and delete the record.
+    KeepNewMember,
 }
 
 impl Action {
@@ -185,6 +210,36 @@ impl ChangeKind {
     #[must_use]
     pub fn switches(self) -> bool {
         self.actions().any(|action| action == Action::Switch)
+    }
+
+    /// Whether the change is a part of the move to TLS.
+    #[must_use]
+    pub fn moves_to_tls(self) -> bool {
+        matches!(self, Self::PrepareTls | Self::MoveToTls) || self.settles_tls_move()
+    }
+
+    /// Whether the change ends a move to TLS that has stopped members, one way or the other.
+    #[must_use]
+    pub fn settles_tls_move(self) -> bool {
+        matches!(self, Self::HaltTlsMove | Self::RollBackTlsMove | Self::FinishTlsMove)
+    }
+
+    /// Whether the change gives someone else's member quorate's unit and files.
+    #[must_use]
+    pub fn takes_over(self) -> bool {
+        self == Self::TakeOver || self.moves_to_tls()
+    }
+
+    /// Whether the member starts in the file's data directory afterwards, wherever its data was.
+    #[must_use]
+    pub fn moves_data(self) -> bool {
+        self == Self::MoveData || self.takes_over()
+    }
+
+    /// Whether the change stages a member's new files, and puts them in place while etcd is down.
+    #[must_use]
+    pub fn stages_files(self) -> bool {
+        self.switches() || self.moves_to_tls()
     }
 
     pub fn actions(self) -> impl Iterator<Item = Action> {
@@ -257,7 +312,7 @@ impl ChangeKind {
             Self::Upgrade => &[&[Download], &[SetPermissions, Rehearse, Switch]],
             // The backup script has the data's path.
             Self::MoveData => &[&[SetPermissions, Rehearse, Switch], &[ScheduleBackups]],
-            Self::TakeOver => &[&[Download], &[WriteCaFiles, WriteCertificates, Rehearse, Switch]],
+            Self::TakeOver => &[&[Download], &[WriteCaFiles, WriteCertificates, Action::CreateDataDir, Rehearse, Switch]],
             Self::Disarm => &[&[Disarm]],
             Self::BackUp => &[&[SaveSnapshot]],
             // No member stops until every node has the restored data.
@@ -270,6 +325,15 @@ impl ChangeKind {
             Self::Defragment => &[&[Defragment]],
             Self::OpenFirewall => &[&[Action::AddFirewallRules]],
             Self::CloseFirewall => &[&[Action::RemoveFirewallRules]],
+            Self::PrepareTls => &[&[Download], &[WriteCaFiles, WriteCertificates, Action::CreateDataDir, Rehearse]],
+            // No node loses its old data until every node has the new data.
+            Self::MoveToTls => &[
+                &[Action::StopOldMember], &[Action::FetchData], &[Action::StageData],
+                &[Action::ExchangeMember, Action::StartNewMember],
+            ],
+            Self::HaltTlsMove => &[&[Action::HaltNewMember]],
+            Self::RollBackTlsMove => &[&[Action::RestoreOldMember]],
+            Self::FinishTlsMove => &[&[Action::KeepNewMember]],
         };
         rounds
     }

@@ -41,6 +41,8 @@ const DIFFERENCES: [Difference; 17] = [
     stale_firewall_rules,
 ];
 
+const FILES_ONLY: [Difference; 3] = [unprotected_votes, changed_files, stale_firewall_rules];
+
 const DATABASE_ONLY: [Difference; 2] = [defragmentation, nospace_alarm];
 
 /// The first safe change, and the reasons that block the other candidates.
@@ -83,6 +85,7 @@ pub(super) fn next(
     let mut next = NextChange::default();
     let differences: &[_] = match situation.request.scope {
         Scope::WholeFile | Scope::Members => &DIFFERENCES,
+        Scope::Files => &FILES_ONLY,
         Scope::Database => &DATABASE_ONLY,
     };
     for difference in differences {

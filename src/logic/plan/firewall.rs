@@ -4,7 +4,7 @@
 
 use super::{
     change::{Change, ChangeKind},
-    observed::{MemberEntry, NodeIndex, Scope},
+    observed::{MemberEntry, NodeIndex, Scope, TlsRequest},
     reason::Reason,
     reconnect,
     situation::Situation,
@@ -25,7 +25,9 @@ pub(super) fn open_before(
     next: &Result<Option<Change>, Reason>,
 ) -> Option<Change> {
     let helps = match next {
-        Ok(change) => change.as_ref().is_none_or(|change| change.kind != ChangeKind::SetUp),
+        Ok(Some(change)) => change.kind != ChangeKind::SetUp && !change.kind.settles_tls_move(),
+        // A cluster that already has TLS is left as it is.
+        Ok(None) => situation.request.tls != Some(TlsRequest::Asked),
         Err(reason) => reason.is_symptom(),
     };
     let nodes = &situation.observed.firewalls.with_missing_rules;

@@ -9,7 +9,7 @@ use super::{
     next::next,
     observed::{
         CertificateState, Data, InitialState, InstallSource, MemberEntry, MemberLocation,
-        MemberReport, Node, NodeIndex, Observed, Scope, Settings, Space, Trust, Unit,
+        MemberReport, Node, NodeIndex, Observed, Scope, Settings, Space, TlsProgress, Trust, Unit,
     },
     reason::Reason,
     reconciler::is_redundant,
@@ -64,6 +64,13 @@ pub fn plan(situation: Situation<'_>) -> Plan {
                 changes.extend(whole_restore(now, change));
                 return Plan { changes, blocker: None };
             }
+            Ok(Some(change)) if change.kind.settles_tls_move() => {
+                changes.extend(end_of_tls_move(now, change));
+                let is_undone = changes.iter().any(|c| c.kind == ChangeKind::RollBackTlsMove);
+                let unreached = now.observed.nodes.iter().position(Option::is_none);
+                let blocker = is_undone.then_some(Reason::RolledBack);
+                return Plan { changes, blocker: blocker.or(unreached.map(Reason::NotReached)) };
+            }
             Ok(Some(change)) if changes.len() < MAX_CHANGES => {
                 expected = Some(Forecast::after(now, &change));
                 changes.push(change);
@@ -93,6 +100,22 @@ fn whole_restore(situation: Situation<'_>, restore: Change) -> Vec<Change> {
     let stale = situation.observed.firewalls.with_stale_rules.clone();
     let close = Change::for_nodes(ChangeKind::CloseFirewall, stale);
     [restore, finish, repair, close].into_iter().filter(|change| !change.nodes.is_empty()).collect()
+}
+
+/// Until a move to TLS is settled, the nodes show two clusters, so nothing can be forecast from them.
+fn end_of_tls_move(situation: Situation<'_>, first: Change) -> Vec<Change> {
+    let then = |kind| Change { kind, ..first.clone() };
+    let stale = situation.observed.firewalls.with_stale_rules.clone();
+    let rest = match first.kind {
+        ChangeKind::HaltTlsMove => vec![then(ChangeKind::RollBackTlsMove)],
+        // The members get the files that a takeover leaves to the repair after it.
+        ChangeKind::FinishTlsMove => vec![
+            Change::for_nodes(ChangeKind::Repair, situation.nodes().map(|(at, _)| at).collect()),
+            Change::for_nodes(ChangeKind::CloseFirewall, stale),
+        ],
+        _ => Vec::new(),
+    };
+    [first].into_iter().chain(rest).filter(|change| !change.nodes.is_empty()).collect()
 }
 
 /// Whether a change is worth making even though the rest of the file is refused.
@@ -234,7 +257,7 @@ impl Forecast<'_> {
                 self.observed.reports.retain(|answer| Some(answer.id) == own);
                 self.members = own.map(|id| entry(id, true, false)).into_iter().collect();
             }
-            Action::Start | Action::Switch => self.start(index),
+            Action::Start | Action::Switch | Action::StartNewMember => self.start(index),
             _ => {}
         }
     }
@@ -305,11 +328,16 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
             node.runs_with_new_ca = node.trust != Trust::Old;
             node.settings = Settings { initial: InitialState::Joined, up_to_date: true };
         }
+        Action::ExchangeMember => {
+            change_node(node, Action::Switch, change);
+            node.needs_tls = false;
+            node.tls_move = Some(TlsProgress::Exchanged { revision: None });
+        }
         Action::Switch => {
             let before = node.install_source;
             install(node, change);
             node.needs_repair |= node.install_source != before;
-            node.moves_data &= change.kind != ChangeKind::MoveData;
+            node.moves_data &= !change.kind.moves_data();
             for action in [Action::WriteCaFiles, Action::WriteMemberSettings, Action::Start] {
                 change_node(node, action, change);
             }

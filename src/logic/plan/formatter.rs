@@ -70,6 +70,17 @@ impl<'a> PlanFormatter<'a> {
             ChangeKind::Compact => "Compact the history, keeping only current values".to_owned(),
             ChangeKind::OpenFirewall => format!("Open the firewall of {nodes}"),
             ChangeKind::CloseFirewall => format!("Remove old firewall rules from {nodes}"),
+            ChangeKind::PrepareTls => {
+                format!("Copy the certificates to {nodes}, and rehearse the new settings")
+            }
+            ChangeKind::MoveToTls => {
+                "Stop all members, and start them with TLS and the newest data".to_owned()
+            }
+            ChangeKind::HaltTlsMove => {
+                "Stop the new cluster; it stays only if it has stored a write".to_owned()
+            }
+            ChangeKind::RollBackTlsMove => format!("Bring the old unit and data back on {nodes}"),
+            ChangeKind::FinishTlsMove => "Make the cluster with TLS final".to_owned(),
             ChangeKind::Defragment => format!("Defragment {nodes}"),
             ChangeKind::BringBackAddress => {
                 let first = change.nodes.first().map_or("a node", |index| self.name(*index));

@@ -2,7 +2,7 @@
 
 use super::{
     change::{Change, ChangeKind},
-    observed::{Access, ResolvedRequest},
+    observed::{Access, ResolvedRequest, TlsRequest},
     situation::Situation,
 };
 
@@ -15,6 +15,9 @@ impl ResolvedRequest {
                 ChangeKind::ContinueAlone => rest.recover = false,
                 ChangeKind::Restore => rest.restore = None,
                 ChangeKind::BackUp => rest.has_backup = true,
+                ChangeKind::PrepareTls => rest.tls = Some(TlsRequest::Prepared),
+                ChangeKind::FinishTlsMove => rest.tls = rest.tls.and(Some(TlsRequest::Finished)),
+                ChangeKind::RollBackTlsMove => rest.tls = Some(TlsRequest::RolledBack),
                 ChangeKind::Compact => rest.compact = false,
                 ChangeKind::Defragment => rest.defragment.retain(|n| !change.nodes.contains(n)),
                 _ => {}
@@ -29,7 +32,7 @@ impl ResolvedRequest {
 pub(super) fn back_up_first(situation: Situation<'_>, change: Change) -> Change {
     let versions = situation.version().zip(change.version);
     let needs_backup = change.kind == ChangeKind::Upgrade
-        && versions.is_some_and(|(old, new)| new.minor > old.minor)
+        && versions.is_some_and(|(old, new)| new.minor != old.minor)
         && !situation.request.has_backup
         && situation.observed.access != Some(Access::Denied);
     if needs_backup { Change::for_nodes(ChangeKind::BackUp, change.nodes) } else { change }

@@ -18,6 +18,7 @@ use super::{
     situation::{Situation, voters},
     state,
     state::State,
+    tls_move,
     version::with_release,
 };
 use crate::cluster::quorum;
@@ -32,7 +33,10 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     else {
         return Ok(None);
     };
-    if matches!(change.kind, ChangeKind::SetUp | ChangeKind::Restore) || change.kind.is_firewall() {
+    if matches!(change.kind, ChangeKind::SetUp | ChangeKind::Restore)
+        || change.kind.is_firewall()
+        || change.kind.moves_to_tls()
+    {
         return Ok(Some(change));
     }
     let change = back_up_first(situation, renew_instead(situation, change));
@@ -48,11 +52,19 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
 }
 
 fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
-    if let Some(cluster) = situation.cluster().filter(|_| situation.observed.unconfirmed) {
+    // Halfway through a move to TLS, the nodes have the data of two clusters.
+    let is_unconfirmed = situation.observed.unconfirmed && !tls_move::has_begun(situation);
+    if let Some(cluster) = situation.cluster().filter(|_| is_unconfirmed) {
         return Err(Reason::ConfirmCluster(cluster));
     }
     if situation.observed.older_file && situation.rules.has(Rule::RefuseOlderFile) {
         return Err(Reason::OlderFile);
+    }
+    if let Some(request) = situation.request.tls {
+        return tls_move::change(situation, request);
+    }
+    if let Some(change) = tls_move::before_other_changes(situation)? {
+        return Ok(Some(change));
     }
     if situation.request.restore.is_some() {
         return restore::change(situation).map(Some);

@@ -26,6 +26,8 @@ pub struct Observed {
     pub kept_trust: Option<Trust>,
     /// The release in the file. `None`: members keep their etcd, and new ones get the package.
     pub target_version: Option<EtcdVersion>,
+    /// The version to which etcd has been told to downgrade. Its patch number is 0.
+    pub downgrade: Option<EtcdVersion>,
     /// A member reports the CORRUPT alarm.
     pub corrupt: bool,
     /// `None` if no member answered a consistent read.
@@ -121,6 +123,28 @@ pub struct Node {
     pub moves_data: bool,
     /// The data disk is in fstab, but not mounted, so any data here may not be the member's own.
     pub awaits_mount: bool,
+    /// Someone else's etcd runs here without certificates from a CA, for its clients or its peers.
+    pub needs_tls: bool,
+    /// Set from the moment when a move to TLS stops the member, until it is finished or rolled back.
+    pub tls_move: Option<TlsProgress>,
+}
+
+/// How far a node has come in a move to TLS. A revision is `None` if it could not be read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TlsProgress {
+    /// The node still has the old cluster's data, which ended at this revision.
+    Stopped { revision: Option<u64> },
+    /// The node has the new cluster's data, which began at this revision. etcd may be running.
+    Exchanged { revision: Option<u64> },
+    /// The new member is stopped, and does not start at boot.
+    Halted { has_written: Option<bool> },
+}
+
+impl TlsProgress {
+    #[must_use]
+    pub fn has_new_data(self) -> bool {
+        !matches!(self, Self::Stopped { .. })
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -260,11 +284,21 @@ pub struct ResolvedRequest {
     /// If too few members have their data, continue from the newest surviving copy.
     pub recover: bool,
     pub restore: Option<RestoreRequest>,
+    pub tls: Option<TlsRequest>,
     pub compact: bool,
     /// The nodes that have yet to be defragmented.
     pub defragment: Vec<NodeIndex>,
     /// This run has saved a snapshot already.
     pub has_backup: bool,
+}
+
+/// How far this run has come with a move to TLS.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TlsRequest {
+    Asked,
+    Prepared,
+    Finished,
+    RolledBack,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -280,6 +314,8 @@ pub enum Scope {
     WholeFile,
     /// All but an upgrade, a change of CA and a new data directory.
     Members,
+    /// Only what needs no restart.
+    Files,
     /// Nothing: the operation only frees space in the database.
     Database,
 }

@@ -104,6 +104,21 @@ pub enum Reason {
     },
     /// Some nodes have restored data, and others do not.
     RestoreInterrupted,
+    /// Only the move to TLS can change a cluster without certificates from a CA.
+    NoTls,
+    /// Only the move to TLS can end a move that has stopped members.
+    TlsMoveUnfinished,
+    /// A move to TLS needs every member, and this node's does not serve.
+    NeededForTlsMove(NodeIndex),
+    /// This member is not in the file, so the new cluster would lack it.
+    LeftOutOfTlsMove(MemberId),
+    /// The new cluster would get the alarm too.
+    AlarmBeforeTlsMove,
+    /// This node was not reached, and may have a write of the new cluster.
+    NeededToSettle(NodeIndex),
+    /// The move to TLS has failed, and the old cluster serves again.
+    RolledBack,
+    RolledBackButDown,
     /// The next change is not in the plan that the user saw.
     NotReviewed,
     /// The planned changes form a cycle.

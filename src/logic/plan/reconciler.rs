@@ -7,10 +7,11 @@ use super::{
     forecast::Plan,
     guard,
     next::next,
-    observed::NodeIndex,
+    observed::{NodeIndex, TlsRequest},
     reason::Reason,
     rules::Rule,
     situation::Situation,
+    tls_move,
 };
 use crate::cluster::MemberId;
 
@@ -23,6 +24,8 @@ pub struct Reconciler {
     /// The change in progress, and the index of its next round.
     current: Option<(Change, usize)>,
     finished: Vec<Change>,
+    /// A move to TLS that has failed, and is being settled.
+    abandoned: Option<Change>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,7 +70,7 @@ impl Permit {
             _ if matches!(
                 kind,
                 ChangeKind::FreeAddress | ChangeKind::BackUp | ChangeKind::FinishRestore
-            ) =>
+            ) || kind.settles_tls_move() =>
             {
                 vec![permit(None, None)]
             }
@@ -75,6 +78,15 @@ impl Permit {
             nodes => nodes.iter().map(|node| permit(Some(*node), None)).collect(),
         }
     }
+}
+
+/// Whoever starts a move to TLS agrees to either of its ends. A node that was not reached the first
+/// time may follow.
+fn permits_to_settle() -> impl Iterator<Item = Permit> {
+    [ChangeKind::HaltTlsMove, ChangeKind::RollBackTlsMove, ChangeKind::FinishTlsMove]
+        .repeat(2)
+        .into_iter()
+        .flat_map(|kind| Permit::all_for(&Change::for_nodes(kind, Vec::new())))
 }
 
 impl Reconciler {
@@ -91,18 +103,43 @@ impl Reconciler {
         let permits = plan.changes.iter().flat_map(|change| {
             [Permit::all_for(change), Permit::all_for(&cleanup(change))].concat()
         });
+        let moves_to_tls = plan.changes.iter().any(|change| change.kind.moves_to_tls());
+        let mut permits: Vec<_> = permits.chain(starts).collect();
+        permits.retain(|permit| !permit.kind.settles_tls_move());
+        permits.extend(permits_to_settle().filter(|_| moves_to_tls));
         Self {
-            permits: permits.chain(starts).collect(),
+            permits,
             expected_blocker: plan.blocker,
             current: None,
             finished: Vec::new(),
+            abandoned: None,
         }
     }
 
     /// Decides the next round. Call at the start, and after each successful round.
     pub fn decide(&mut self, situation: Situation<'_>) -> Decision {
-        self.next_round(situation)
-            .map_or_else(Decision::Stop, |round| round.map_or(Decision::Done, Decision::Run))
+        let mut next = self.next_round(situation);
+        if next.is_err() && self.abandon() {
+            next = self.next_round(situation);
+        }
+        next.map_or_else(Decision::Stop, |round| round.map_or(Decision::Done, Decision::Run))
+    }
+
+    /// Call after a round has failed. Returns whether the run has to continue, because the members
+    /// are down until the planner has settled the change.
+    pub fn abandon(&mut self) -> bool {
+        let Some((change, _)) = self.current.take_if(|(own, _)| own.kind == ChangeKind::MoveToTls)
+        else {
+            return false;
+        };
+        (self.abandoned, self.expected_blocker) = (Some(change), Some(Reason::RolledBack));
+        true
+    }
+
+    /// The change that has failed, if the run has continued nevertheless.
+    #[must_use]
+    pub fn abandoned(&self) -> Option<&Change> {
+        self.abandoned.as_ref()
     }
 
     /// Like [`Self::decide`], but begins a new change only if `may_begin` allows it. Otherwise,
@@ -153,7 +190,8 @@ impl Reconciler {
             change.requires_the_rest()
                 || later.iter().any(|permit| change.requires(permit.kind, permit.node))
         };
-        !committed.clone().any(is_halfway)
+        self.abandoned.is_none()
+            && !committed.clone().any(is_halfway)
             && !committed.map(|(change, _)| change).chain(&self.finished).any(is_followed_up)
     }
 
@@ -184,7 +222,7 @@ impl Reconciler {
                 {
                     return Err(Reason::NoQuorum);
                 }
-                return Ok(self.begin(change, index));
+                return self.begin(situation, change, index);
             }
             self.current = None;
             self.finished.push(change);
@@ -192,6 +230,10 @@ impl Reconciler {
         let mut request = situation.request.after(&self.finished);
         // A restore that only had to be finished must not look like a new one afterwards.
         request.restore.take_if(|_| self.permits.iter().all(|p| p.kind != ChangeKind::Restore));
+        // A move to TLS that has failed before any member stopped needs no rollback.
+        if self.abandoned.is_some() && request.tls == Some(TlsRequest::Prepared) {
+            request.tls = Some(TlsRequest::RolledBack);
+        }
         let Some(change) = next(Situation { request: &request, ..situation })? else {
             return Ok(None);
         };
@@ -202,19 +244,27 @@ impl Reconciler {
             unused.remove(index.ok_or(rejected.unwrap_or(Reason::NotReviewed))?);
         }
         self.permits = unused;
-        Ok(self.begin(change, 0))
+        self.begin(situation, change, 0)
     }
 
-    fn begin(&mut self, change: Change, index: usize) -> Option<Round> {
-        let actions = *change.kind.rounds().get(index)?;
+    fn begin(
+        &mut self,
+        situation: Situation<'_>,
+        change: Change,
+        index: usize,
+    ) -> Result<Option<Round>, Reason> {
+        let Some(&actions) = change.kind.rounds().get(index) else { return Ok(None) };
         let mut nodes = change.nodes.clone();
+        if actions == [Action::FetchData] {
+            nodes = vec![tls_move::newest(situation).ok_or(Reason::TlsMoveUnfinished)?];
+        }
         if actions == [Action::Download] {
             // All nodes have the release before the first member stops.
             let later = self.permits.iter().filter(|permit| permit.kind == change.kind);
             nodes.extend(later.filter_map(|permit| permit.node));
         }
         self.current = Some((change.clone(), index + 1));
-        Some(Round { change, actions, nodes })
+        Ok(Some(Round { change, actions, nodes }))
     }
 }
 

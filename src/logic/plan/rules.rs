@@ -87,6 +87,12 @@ rules! {
     /// Dead members are removed before any is added. Otherwise, etcd rejects the addition, or the
     /// quorum grows while members are missing.
     DeadLeaveFirst,
+    /// A move to TLS continues with the newest of the stopped members' data. Otherwise, the last
+    /// writes are lost.
+    MoveNewestData,
+    /// A move to TLS is rolled back only if the new cluster has stored no write. Otherwise, that
+    /// write is lost.
+    KeepWrittenCluster,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -20,6 +20,10 @@ impl Action {
                 | Self::AddSecondAddress
                 | Self::StartAlone
                 | Self::Start
+                | Self::StopOldMember
+                | Self::HaltNewMember
+                | Self::RestoreOldMember
+                | Self::KeepNewMember
         )
     }
 }
@@ -43,13 +47,17 @@ impl Change {
             ChangeKind::FreeAddress | ChangeKind::BringBackAddress => {
                 later == ChangeKind::MoveAddress
             }
+            ChangeKind::MoveToTls => later == ChangeKind::FinishTlsMove,
             kind => kind.joins() && later == ChangeKind::Promote && is_same_node,
         }
     }
 
     /// Whether the run has to reach its end. Anyone who stopped a finished restore would be told to
-    /// run it again, and lose the writes since.
+    /// run it again, and lose the writes since. After a halt, neither cluster serves.
     pub(super) fn requires_the_rest(&self) -> bool {
-        matches!(self.kind, ChangeKind::Restore | ChangeKind::FinishRestore)
+        matches!(
+            self.kind,
+            ChangeKind::Restore | ChangeKind::FinishRestore | ChangeKind::HaltTlsMove
+        )
     }
 }

@@ -22,6 +22,8 @@ fn fresh_node() -> Node {
         needs_housekeeping: false,
         moves_data: false,
         awaits_mount: false,
+        needs_tls: false,
+        tls_move: None,
     }
 }
 
@@ -67,6 +69,7 @@ fn healthy() -> Observed {
         older_file: false,
         kept_trust: None,
         target_version: None,
+        downgrade: None,
         corrupt: false,
         access: Some(Access::Open),
         space: Space::Enough,

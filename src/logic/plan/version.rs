@@ -75,12 +75,15 @@ pub(super) fn needs_upgrade(situation: Situation<'_>, node: &Node) -> bool {
 }
 
 /// Checks that the target version is supported. A downgrade is allowed only while one member still
-/// runs the cluster's minor version.
+/// runs the older minor version, or once etcd has enabled it.
 pub(super) fn check_upgrade(situation: Situation<'_>) -> Result<(), Reason> {
     let (Some(cluster), Some(wanted)) = (situation.version(), situation.observed.target_version)
     else {
         return Ok(());
     };
+    if situation.observed.downgrade.is_some_and(|target| target.minor == wanted.minor) {
+        return Ok(());
+    }
     if wanted.major != cluster.major || !(cluster.minor..=cluster.minor + 1).contains(&wanted.minor)
     {
         return Err(Reason::IncompatibleVersion(cluster));

@@ -51,6 +51,7 @@ impl Advice<'_> {
         let has = |kind| self.finished.contains(&kind);
         let mut request = self.request.clone();
         if has(ChangeKind::ContinueAlone)
+            || has(ChangeKind::FinishTlsMove)
             || has(ChangeKind::Restore) && has(ChangeKind::FinishRestore)
         {
             request.operation = Operation::Apply;

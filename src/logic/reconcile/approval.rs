@@ -73,7 +73,7 @@ fn implied_by_correction(action: Action) -> &'static [Action] {
 fn implied_by_change(kind: ChangeKind, installs: bool) -> Option<&'static [Action]> {
     Some(match kind {
         ChangeKind::Restore | ChangeKind::TakeOver | ChangeKind::ContinueAlone => return None,
-        _ if kind.joins() => return None,
+        _ if kind.joins() || kind.moves_to_tls() => return None,
         _ if installs => &[
             Action::Install,
             Action::ConfigureEtcdctl,

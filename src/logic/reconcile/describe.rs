@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt::Display};
 use super::{
     Assessment,
     differences::{self, action_for, corrective_action, failed_probe, flag, merge},
-    firewall, restore, round, takeover,
+    firewall, restore, round, takeover, tls_move,
 };
 use crate::{
     cluster::{Cluster, Member, MemberName},
@@ -66,11 +66,23 @@ pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<Planne
         let removes = leaves.map(|entry| entry.name.clone()).filter(|name| !name.is_empty());
         let title = match &removes {
             Some(name) => format!("Remove {name}"),
-            None => names.describe_change(change),
+            None => downgrade(cluster, surveys, change)
+                .map_or_else(|| names.describe_change(change), |node| format!("Downgrade {node}")),
         };
         PlannedChange { serial, title, differences, removes }
     };
     plan.changes.iter().enumerate().map(describe).collect()
+}
+
+/// The node, if the change gives it an older etcd.
+fn downgrade<'a>(
+    cluster: &'a Cluster,
+    surveys: &Surveys,
+    change: &Change,
+) -> Option<&'a MemberName> {
+    let name = &cluster.members.get(*change.nodes.first()?)?.name;
+    let is_older = change.version? < surveys.get(name)?.facts.installed?;
+    (change.kind == ChangeKind::Upgrade && is_older).then_some(name)
 }
 
 /// What the file asks for, and the plan of an operation other than `up` leaves for later.
@@ -82,14 +94,18 @@ pub fn deferred(assessment: &Assessment, planned: &[PlannedChange]) -> Vec<Diffe
         let is_extra_member = difference.subject == Subject::Member && difference.new.is_none();
         !is_extra_member && !planned().any(|other| other.is_same(difference))
     };
-    assessment.differences.iter().filter(is_open).cloned().collect()
+    // Halfway through a move to TLS, the survey describes neither cluster.
+    let differences = assessment.differences.iter().filter(|_| !assessment.is_in_tls_move());
+    differences.filter(is_open).cloned().collect()
 }
 
 /// Whether the change removes a difference of one of its nodes.
 fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
     let runs = |wanted| {
         change.kind.actions().any(|action| match action {
-            Action::Switch => matches!(wanted, Action::WriteCaFiles | Action::WriteMemberSettings),
+            Action::Switch | Action::ExchangeMember => {
+                matches!(wanted, Action::WriteCaFiles | Action::WriteMemberSettings)
+            }
             Action::WriteJoinSettings => wanted == Action::WriteMemberSettings,
             Action::Start => wanted == Action::Enable,
             action => action == wanted,
@@ -97,8 +113,11 @@ fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
     };
     let is_usable = facts.has_usable_certificate();
     match (&difference.subject, action_for(&difference.subject)) {
+        // The members serve as before until they all stop.
+        _ if matches!(change.kind, ChangeKind::PrepareTls | ChangeKind::BackUp) => false,
+        _ if change.kind.settles_tls_move() => false,
         (Subject::EtcdVersion, _) => change.version.is_some(),
-        (Subject::DataDir, _) => change.kind == ChangeKind::MoveData || change.kind.joins(),
+        (Subject::DataDir, _) => change.kind.moves_data() || change.kind.joins(),
         (_, Some(Action::WriteCaFiles | Action::WriteCertificates))
             if change.ca_stage == CaStage::Keep =>
         {
@@ -148,7 +167,7 @@ fn reasons(
     let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
     let has_package = facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign();
     match change.kind {
-        ChangeKind::TakeOver => {
+        ChangeKind::TakeOver | ChangeKind::MoveToTls => {
             let own = takeover::kept_settings(facts, inputs).map(|(key, _)| key.as_str());
             let flags: Vec<_> = kept::of_member(member, facts, inputs)
                 .into_keys()
@@ -202,6 +221,7 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
         );
     }
     costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
+    costs.extend(tls_move::costs::of_plan(cluster, assessment, plan));
     costs.extend(plan.has(ChangeKind::Compact).then(|| found("history-discarded", None, &[])));
     costs
 }

@@ -115,6 +115,10 @@ pub(super) fn values(
             all.push(Difference::new(Subject::CertificateNames, None, Some(names)));
         }
     }
+    let wal_dir = facts.process.iter().filter(|_| facts.is_foreign()).flat_map(|p| &p.wal_dir);
+    all.extend(wal_dir.map(|dir| {
+        Difference::new(Subject::Setting { flag: "wal-dir".to_owned() }, Some(dir.clone()), None)
+    }));
     all.extend(facts.previous_data_dir.as_ref().map(|previous| {
         let [old, new] = [&previous.dir, &cluster.data_dir].map(|dir| dir.display().to_string());
         Difference::new(Subject::DataDir, Some(old), Some(new))

@@ -9,11 +9,14 @@ use std::{
 };
 
 use crate::{
-    cluster::{Cluster, ClusterId, Identity, Member, MemberId, MemberName, quorum},
+    cluster::{Address, Cluster, ClusterId, Identity, Member, MemberId, MemberName, quorum},
     event::{observation::KnownMember, table::predicted},
     logic::{
         plan::{ChangeKind, Plan},
-        steps::{ExistingCluster, Role, SurveyedNode, configure::kept},
+        steps::{
+            ExistingCluster, Role, SurveyedNode,
+            configure::{env_file, kept},
+        },
         survey::{
             Facts,
             facts::{Data, RunningEtcd},
@@ -74,7 +77,7 @@ impl ExistingCluster {
     /// The member list after all changes. New members have no ID yet: it is [`MemberId::NONE`].
     #[must_use]
     pub fn members_after(&self, cluster: &Cluster, plan: &Plan) -> Option<Vec<KnownMember>> {
-        if plan.has(ChangeKind::Restore) {
+        if plan.has(ChangeKind::Restore) || plan.has(ChangeKind::FinishTlsMove) {
             let new = cluster.members.iter().map(|m| (m.name.clone(), m.address, MemberId::NONE));
             return Some(predicted(&new.collect::<Vec<_>>()));
         }
@@ -198,7 +201,15 @@ fn role(
     let taken = |id: MemberId| {
         surveys.values().filter_map(|node| node.facts.owner()).any(|(member, _)| member == id)
     };
-    let here = members.iter().find(|entry| entry.peer_urls.contains(&url) && !taken(entry.id));
+    // An entry with a host name has no address to compare, but the node's settings still name its member.
+    let facts = surveys.get(&member.name).map(|node| &node.facts);
+    let was_here = |entry: &KnownMember| {
+        entry.name == member.name.as_str()
+            && entry.peer_urls.iter().all(|url| Address::in_url(url).is_none())
+            && facts.is_some_and(|facts| env_file::has_joined(member, facts))
+    };
+    let is_here = |entry: &KnownMember| entry.peer_urls.contains(&url) || was_here(entry);
+    let here = members.iter().find(|entry| is_here(entry) && !taken(entry.id));
     match (here, own) {
         (Some(entry), _) if entry.name.is_empty() => Role::Joining(entry.id),
         (Some(entry), _) => Role::Lost(entry.id),

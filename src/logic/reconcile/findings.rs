@@ -7,7 +7,7 @@ use std::{
 };
 
 use super::{
-    Assessment, Inputs, divergence, file_version,
+    Assessment, Inputs, KnownCluster, divergence, file_version,
     observe::{Observer, damage},
     refusal::{needs_version, refusal},
     restore, unfinished,
@@ -155,6 +155,15 @@ pub fn reason(
             Some(lost_quorum(inputs, assessment, surveys, None))
         }
         Reason::NeededForRestore(_) => restore::unreached(inputs, surveys),
+        Reason::OlderFile if inputs.known.is_some_and(KnownCluster::lacks_tls) => {
+            Some(found("older-file/has-tls", None, &[("name", name)]))
+        }
+        Reason::NoTls if surveys.values().all(|node| node.facts.process.is_none()) => {
+            Some(found("no-tls/stopped", None, &[("name", name)]))
+        }
+        Reason::NoTls if !surveys.values().any(|node| node.facts.lacks_tls()) => {
+            Some(found("no-tls/partial", None, &[("name", name)]))
+        }
         Reason::OlderFile => {
             let evidence =
                 assessment.undone.iter().map(|undo| format!("it would undo a change: {undo}"));
@@ -177,6 +186,7 @@ pub fn reason(
         }
         Reason::RestoreInterrupted | Reason::NoCluster => None,
         _ if inputs.request.operation.snapshot().is_some() => None,
+        _ if assessment.request.tls.is_some() || assessment.is_in_tls_move() => None,
         _ if existing.is_none() => no_data_left(cluster, surveys).or_else(|| {
             let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
             let members: Vec<_> = inputs.known?.members.iter().map(member).collect();
@@ -206,6 +216,11 @@ fn incompatible_version(
     if wanted.minor > installed.minor + 1 {
         let next = format!("{}.{}", installed.major, installed.minor + 1);
         remedy = format!("To upgrade, start with a release of etcd {next}. {remedy}");
+    }
+    if installed.minor >= 6 && wanted.minor + 1 == installed.minor {
+        let older = format!("{}.{}", wanted.major, wanted.minor);
+        let enable = format!("run `etcdctl downgrade enable {older}` on one node");
+        remedy = format!("To downgrade, {enable}, and then this command again. {remedy}");
     }
     found("other-version", None, &[("has", &has), ("wanted", &wanted), ("remedy", &remedy)])
 }

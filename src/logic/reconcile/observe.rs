@@ -15,7 +15,8 @@ use crate::{
         plan::{
             self, CertificateState, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
             MemberReport, Node, NodeIndex, Observed, OldAddress, ResolvedRequest, RestoreProgress,
-            RestoreRequest, Rule, Rules, Scope, Settings, Space, Trust, Unit, placeholder_id,
+            RestoreRequest, Rule, Rules, Scope, Settings, Space, TlsProgress, TlsRequest, Trust,
+            Unit, placeholder_id,
         },
         script::task_name,
         steps::{
@@ -55,9 +56,12 @@ impl<'a> Observer<'a> {
                 .lock()
                 .map(|lock| Lock { index: lock.index, members: self.lock_members(lock) }),
             has_member_list: self.member_list().is_some(),
-            older_file: undoes_changes || file_version::is_older(self.inputs, self.surveys),
+            older_file: undoes_changes
+                || file_version::is_older(self.inputs, self.surveys)
+                || self.has_missed_takeover(),
             kept_trust,
             target_version: self.surveys.values().find_map(|node| node.inputs.etcd.version),
+            downgrade: self.running().find_map(|etcd| etcd.downgrade),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),
             access: self.running().filter(|etcd| etcd.quorum).map(|etcd| etcd.access).max(),
             space: self.space(),
@@ -69,6 +73,14 @@ impl<'a> Observer<'a> {
             serving_old_data: self.indexes(|member| self.serves_old_data(member)),
             firewalls: firewall::observe(self.inputs.cluster, self.surveys),
         }
+    }
+
+    /// Whether another folder has given the cluster its CA, since this one was imported.
+    fn has_missed_takeover(self) -> bool {
+        let has_other_ca = |facts: &Facts| facts.applied.is_some() && trust(facts) == Trust::Old;
+        self.inputs.known.is_some_and(|known| known.file.is_none())
+            && !self.inputs.request.consents.accept_older_file
+            && self.nodes().any(|(_, facts)| has_other_ca(facts))
     }
 
     /// The user's request, with IDs instead of names.
@@ -91,6 +103,7 @@ impl<'a> Observer<'a> {
             scope: match asked.operation {
                 Operation::Apply | Operation::Reset { .. } => Scope::WholeFile,
                 Operation::Defragment(_) => Scope::Database,
+                Operation::EnableTls => Scope::Files,
                 _ => Scope::Members,
             },
             needs_cluster: matches!(
@@ -103,6 +116,7 @@ impl<'a> Observer<'a> {
             gone: gone.collect(),
             recover: asked.operation == Operation::Recover,
             restore: self.restore_request(),
+            tls: (asked.operation == Operation::EnableTls).then_some(TlsRequest::Asked),
             compact: asked.operation == Operation::Defragment(Defragment::Compact),
             defragment: (0..members.len())
                 .filter(|_| asked.operation.kind() == OperationKind::Defragment)
@@ -122,7 +136,7 @@ impl<'a> Observer<'a> {
             _ => None,
         };
         let operation = &self.inputs.request.operation;
-        if *operation == Operation::Apply || operation.snapshot().is_some() {
+        if matches!(operation, Operation::Apply | Operation::Restore(_) | Operation::EnableTls) {
             return None;
         }
         let with_data = self.nodes().filter(|(_, facts)| facts.data.is_some());
@@ -487,7 +501,22 @@ impl<'a> Observer<'a> {
             needs_housekeeping: drift().any(is_housekeeping) || facts.drift.is_none() && has_timer,
             moves_data: facts.previous_data_dir.is_some(),
             awaits_mount: facts.unmounted.is_some(),
+            needs_tls: self.needs_tls(member, facts),
+            tls_move: match facts.tls_move {
+                Some(TlsProgress::Halted { .. }) if facts.process.is_some() => {
+                    Some(TlsProgress::Exchanged { revision: None })
+                }
+                progress => progress,
+            },
         })
+    }
+
+    /// Only the lock shows that a stopped member has no TLS.
+    fn needs_tls(self, member: &Member, facts: &Facts) -> bool {
+        let was_plain = self.lock().is_some_and(KnownCluster::lacks_tls) && !facts.was_set_up();
+        // The etcd that the package starts is no member.
+        self.nodes().any(|(own, _)| own == member)
+            && (facts.needs_tls_move() || was_plain && facts.process.is_none())
     }
 
     /// The node's data. Another cluster's data is ignored if it is unused, or may be moved aside.

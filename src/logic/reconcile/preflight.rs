@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fmt::Display};
 
-use super::{address::old_address, observe::fits_quota, takeover};
+use super::{address::old_address, observe::fits_quota, obstacle, takeover};
 use crate::{
     cluster::etcd::variable,
     logic::{
@@ -35,16 +35,11 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnos
 /// advise changes to that cluster which serve no purpose, or harm it.
 #[must_use]
 pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
-    let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
-    let Some(plain) = members.iter().find(|node| node.facts.lacks_tls()) else {
-        return members.iter().filter_map(takeover::obstacle).collect();
-    };
-    vec![found("no-tls", None, &[("name", &plain.cluster.name)])]
+    nodes.filter(NodeContext::is_member).filter_map(|node| obstacle::finding(&node)).collect()
 }
 
 /// The timer has only the node's certificate. One that is already installed gets a warning.
-#[must_use]
-pub fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
+fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
     node.inputs.etcd.backup.as_ref()?;
     let process = node.facts.process.as_ref()?;
     node.facts.running.as_ref().filter(|etcd| etcd.access > Access::Granted)?;
@@ -137,8 +132,19 @@ fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
             }
         }
     }
-    let (id, names) =
-        if needed.is_empty() { ("names-dropped", others) } else { ("names-needed", needed) };
-    let names = Vec::from_iter(names).join(", ");
-    (!names.is_empty()).then(|| found(id, None, &[("names", &names)]))
+    // A takeover promises that every client can still connect.
+    let (key, names) = if members.iter().any(|node| node.facts.is_foreign()) {
+        ("names-needed/takeover", &needed | &others)
+    } else if needed.is_empty() {
+        ("names-dropped", others)
+    } else {
+        ("names-needed", needed)
+    };
+    let quoted: Vec<_> = names.iter().map(|name| format!("{name:?}")).collect();
+    let values: [(&str, &dyn Display); 3] = [
+        ("names", &Vec::from_iter(names).join(", ")),
+        ("list", &quoted.join(", ")),
+        ("name", &members.first()?.cluster.name),
+    ];
+    (!quoted.is_empty()).then(|| found(key, None, &values))
 }

@@ -106,6 +106,16 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
             )
         }
         Reason::RestoreInterrupted => plain("restore-interrupted"),
+        Reason::NoTls => plain("no-tls"),
+        Reason::TlsMoveUnfinished => plain("tls-switch-unfinished"),
+        Reason::NeededForTlsMove(node) => about("cannot-enable-tls", node, &[]),
+        Reason::LeftOutOfTlsMove(member) => {
+            with("cannot-enable-tls/left-out", &[("member", &member)])
+        }
+        Reason::AlarmBeforeTlsMove => plain("cannot-enable-tls/alarm"),
+        Reason::NeededToSettle(node) => about("tls-switch-unfinished/unreached", node, &[]),
+        Reason::RolledBack => plain("tls-move-rolled-back"),
+        Reason::RolledBackButDown => plain("tls-move-rolled-back/down"),
         Reason::NotReviewed => plain("not-reviewed"),
         Reason::Cycle => plain("plan-never-ends"),
     }
@@ -120,7 +130,7 @@ pub(super) fn needs_version(node: &str, version: EtcdVersion, gets: &dyn Display
     found("node-needs-version", None, &values)
 }
 
-fn newest_release(series: EtcdVersion) -> Option<EtcdVersion> {
+pub(super) fn newest_release(series: EtcdVersion) -> Option<EtcdVersion> {
     kubeadm::RELEASES.into_iter().find(|release| release.minor == series.minor)
 }
 
@@ -179,6 +189,14 @@ mod tests {
             NotTakenOver(node),
             SnapshotVersion { node, version, snapshot: version },
             RestoreInterrupted,
+            NoTls,
+            TlsMoveUnfinished,
+            NeededForTlsMove(node),
+            LeftOutOfTlsMove(member),
+            AlarmBeforeTlsMove,
+            NeededToSettle(node),
+            RolledBack,
+            RolledBackButDown,
             NotReviewed,
             Cycle,
         ];

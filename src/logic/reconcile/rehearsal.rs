@@ -37,7 +37,7 @@ const EXCLUDED_FLAGS: [&str; 12] = [
 /// settings.
 pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Option<Task> {
     let NodeContext { facts, inputs, .. } = *node;
-    if !assignment.kind.switches() && !env_file::lacks_settings(facts, inputs) {
+    if !assignment.kind.stages_files() && !env_file::lacks_settings(facts, inputs) {
         return None;
     }
     // An older etcd, which is upgraded later, need not know the file's settings yet.

@@ -44,12 +44,12 @@ pub(super) fn staged_files(
     let public = |path, content: &str| {
         staged(path, &|new| cat(content, new).line(format!("chmod 0644 {new}")))
     };
-    let takes_over = assignment.kind == ChangeKind::TakeOver;
+    let takes_over = assignment.kind.takes_over();
     let settings = if takes_over { takeover::settings } else { env_file::write_script };
     let mut files = vec![staged(layout::ENV_FILE, &|new| {
         settings(node, new).line(format!("chmod 0644 {new}"))
     })];
-    if !assignment.kind.switches() {
+    if !assignment.kind.stages_files() {
         return files;
     }
     for (path, content) in ca_files(assignment, node) {
@@ -110,9 +110,11 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
         command_line.collect::<String>()
     );
     let ownership = if assignment.kind == ChangeKind::TakeOver {
-        takeover::ownership_functions(facts)
+        takeover::ownership_functions(node)
     } else {
-        Script::builder().line("adopt() { :; }; disown_member() { :; }")
+        Script::builder().line(
+            "release_member() { :; }; adopt() { :; }; hold_member() { :; }; disown_member() { :; }",
+        )
     };
     let change = Script::builder()
         .var("data", node.cluster.data_dir.display())

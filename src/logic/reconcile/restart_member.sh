@@ -28,7 +28,7 @@ require_quorum_without "${peer:-nobody}" 'not restarted'
 # Switch. A leader hands over when it is told to stop.
 stop "$old_unit"
 # shellcheck disable=SC2086 # a list of files
-if reason=$({ finish && save $paths && move_data && put new && adopt; } 2>&1) && start etcd "$own_url"; then
+if reason=$({ finish && save $paths && release_member && move_data && put new && adopt; } 2>&1) && start etcd "$own_url"; then
   # Prove.
   reason=$(alarms "$own_url" | grep -vxF "$known_alarms") || { finish && rm -r "$state/new"; exit; }
 fi
@@ -40,9 +40,10 @@ if [ -z "$can_roll_back" ]; then
   exit 1
 fi
 stop etcd
-disown_member
+# Until the old unit's data is back, no etcd may start at boot.
+hold_member
 [ ! -d "$state/old" ] || put old
-move_data_back || { echo "not rolled back: $cause"; exit 1; }
+{ move_data_back && disown_member; } || { echo "not rolled back: $cause"; exit 1; }
 start "$old_unit" "${listed:-$own_url}"
 case $?,$upgrades in
   0,*)

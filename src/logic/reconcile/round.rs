@@ -25,7 +25,8 @@ pub fn assignments(
     round: &Round,
 ) -> Option<BTreeMap<MemberName, Assignment>> {
     let (existing, change) = (assessment.existing.as_ref(), &round.change);
-    if existing.is_none() && change.kind != ChangeKind::Restore && !change.kind.is_firewall() {
+    let replaces_cluster = change.kind == ChangeKind::Restore || change.kind.moves_to_tls();
+    if existing.is_none() && !replaces_cluster && !change.kind.is_firewall() {
         return None;
     }
     let members = surveys
@@ -43,7 +44,10 @@ pub fn assignments(
             .actions
             .iter()
             .any(|action| matches!(action, Action::ReplaceData | Action::Switch));
-    let records_file = (is_last || replaces) && assessment.request.scope != Scope::Database;
+    // Until a move to TLS is final, the nodes may go back to their owner.
+    let is_undecided = change.kind.moves_to_tls() && change.kind != ChangeKind::FinishTlsMove;
+    let records_file =
+        (is_last || replaces) && !is_undecided && assessment.request.scope != Scope::Database;
     let assignment = |actions| Assignment {
         old_cas: old_cas.iter().copied().collect(),
         file: records_file.then(|| assessment.file.clone()),

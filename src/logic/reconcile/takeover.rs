@@ -1,22 +1,22 @@
 //! Takes over members that were set up without quorate, preserving their settings.
 
 use crate::{
-    cluster::{Member, PEER_PORT},
     event::Step,
     logic::{
         findings::{Diagnosis, Fix, found},
         script::{Script, ScriptBuilder, Task, here_doc, layout::PROFILE, task_name},
         steps::{
             NodeContext, NodeInputs,
-            configure::{env_file, etcdctl_profile, kept},
+            configure::{env_file, etcdctl_profile},
             files::cat,
         },
         survey::{Facts, endpoint::Url, process::Process, settings},
     },
 };
 
-/// Settings that move the WAL or the HTTP API away from where quorate expects them.
-const UNSUPPORTED: [&str; 2] = ["ETCD_WAL_DIR", "ETCD_LISTEN_CLIENT_HTTP_URLS"];
+/// Settings that a takeover drops: it moves the log, and brings certificates from a CA.
+const DROPPED: [&str; 3] = [WAL_DIR, "ETCD_AUTO_TLS", "ETCD_PEER_AUTO_TLS"];
+pub(super) const WAL_DIR: &str = "ETCD_WAL_DIR";
 
 /// The values of `log-outputs` that are not files.
 const STREAMS: &str = "default stdout stderr systemd/journal";
@@ -36,6 +36,7 @@ pub(super) fn kept_settings<'a>(
     settings.filter(move |(key, _)| {
         is_name(key)
             && !settings::is_managed(key)
+            && !DROPPED.contains(&key.as_str())
             && inputs.etcd.variables().all(|(own, _)| own != **key)
     })
 }
@@ -46,7 +47,10 @@ pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> ScriptBuilder {
     let lines = kept_settings(node.facts, node.inputs)
         .map(|(key, value)| format!("{key}=\"{}\"\n", escape(value)));
     let kept = format!("# Kept from before the takeover:\n{}", lines.collect::<String>());
-    env_file::write_managed(node, new).line(format!("cat >>{new} {}", here_doc(&kept)))
+    let has_wal_dir = node.facts.process.as_ref().is_some_and(|process| process.wal_dir.is_some());
+    env_file::write_managed(node, new)
+        .include_if(has_wal_dir, env_file::SET_JOINED)
+        .line(format!("cat >>{new} {}", here_doc(&kept)))
 }
 
 /// Whether someone else's member runs on the node.
@@ -64,10 +68,6 @@ pub(super) fn placeholder(step: Step) -> Task {
 pub(super) fn log_files(process: &Process) -> impl Iterator<Item = &str> {
     let is_file = |output: &&str| STREAMS.split(' ').all(|stream| stream != *output);
     process.urls("ETCD_LOG_OUTPUTS").filter(is_file)
-}
-
-fn is_plain_path(path: &str) -> bool {
-    path.starts_with('/') && path.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c))
 }
 
 /// Stages the unit's folder of drop-ins at `new`. It has one only if etcd logs to a file.
@@ -99,82 +99,18 @@ pub(super) fn replacement_profile(node: &NodeContext<'_>) -> Option<String> {
     is_own.then(|| etcdctl_profile::profile(node))
 }
 
-/// Defines the shell functions `adopt` and `disown_member`.
-pub(super) fn ownership_functions(facts: &Facts) -> ScriptBuilder {
-    let logs: Vec<_> = facts.process.iter().flat_map(log_files).collect();
-    Script::builder().var("log_files", logs.join(" ")).include(include_str!("takeover.sh"))
-}
-
-/// Refuses a member that quorate cannot manage at all.
-pub(super) fn obstacle(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let has_own_dir =
-        node.facts.is_foreign() && node.facts.data_dir(node.cluster) != node.cluster.data_dir;
-    // One `data_dir` cannot be right for all members then.
-    let is_named = node.facts.data_dir(node.cluster).extension().is_some_and(|end| end == "etcd");
-    let named_dir = || {
-        (has_own_dir && is_named).then(|| "each member's data directory has its name".to_owned())
-    };
-    let why = obstacle_in(node.member, node.facts).or_else(named_dir)?;
-    Some(found("cannot-take-over", Some(&node.member.name), &[("why", &why)]))
-}
-
-/// Why quorate cannot manage a member, as a clause.
-#[must_use]
-pub fn obstacle_in(member: &Member, facts: &Facts) -> Option<String> {
-    unit_obstacle(facts).or_else(|| {
-        let process = facts.process.as_ref().filter(|_| facts.is_foreign())?;
-        let is_usual =
-            |url| Url::parse(url).is_some_and(|url| url.has_tls && url.port == PEER_PORT);
-        let why = if !process.urls("ETCD_LISTEN_PEER_URLS").all(is_usual) {
-            "its peers do not connect with TLS on port 2380, and would lose it"
-        } else if process.setting("ETCD_PEER_CERT_FILE").is_none() {
-            "it has no peer certificate from a CA"
-        } else if process.setting("ETCD_CERT_FILE").is_none() {
-            "it has no server certificate from a CA"
-        } else if facts.tls.as_ref().is_some_and(|tls| !tls.other_cas.is_empty()) {
-            "it trusts a CA that is not in the cluster file, whose clients would be locked out"
-        } else {
-            return kept::obstacle(member.address, process);
-        };
-        Some(why.to_owned())
-    })
-}
-
-/// Why quorate's unit cannot run a member as it runs now, as a clause.
-pub(super) fn unit_obstacle(facts: &Facts) -> Option<String> {
-    let running = |key| facts.process.as_ref()?.setting(key);
-    let is_set = |key: &&'static str| {
-        running(*key).or(env_file::value(facts, key)).is_some_and(|v| !v.is_empty())
-    };
-    let unsupported = UNSUPPORTED.into_iter().find(is_set).map(|key| format!("it uses {key}"));
-    unsupported.or_else(|| {
-        let process = facts.process.as_ref().filter(|_| facts.is_foreign())?;
-        let why = if process.unit.is_none() {
-            "no systemd service starts it, so it may be a container or a static pod"
-        } else if process.has_private_network || facts.data_dir_is_private() {
-            "it runs in a container"
-        } else if let Some(part) = process.unreadable.first() {
-            return Some(format!("{part} in its configuration would be lost"));
-        } else if needs_unsupported_arch(facts, process) {
-            "its etcd runs only with ETCD_UNSUPPORTED_ARCH; upgrade it to 3.5 first"
-        } else if process.is_on("ETCD_ENABLE_LOG_ROTATION") {
-            "it rotates its own log file, which quorate's unit would not let it do"
-        } else if log_files(process).any(|path| !is_plain_path(path)) {
-            "the path of its log file is relative, or has a character that a unit cannot have"
-        } else {
-            return None;
-        };
-        Some(why.to_owned())
-    })
-}
-
-/// Before 3.5, upstream's etcd exits on arm64 without this variable. Debian's package does not.
-fn needs_unsupported_arch(facts: &Facts, process: &Process) -> bool {
-    let version = facts.running.as_ref().and_then(|etcd| etcd.version);
-    process.setting("ETCD_UNSUPPORTED_ARCH").is_some()
-        && facts.arch == "aarch64"
-        && facts.installed.is_none()
-        && version.is_some_and(|version| version.minor < 5)
+/// Defines the shell functions `release_member`, `adopt`, `hold_member` and `disown_member`.
+pub(super) fn ownership_functions(node: &NodeContext<'_>) -> ScriptBuilder {
+    let process = node.facts.process.as_ref();
+    let logs: Vec<_> = process.into_iter().flat_map(log_files).collect();
+    // A move to TLS restores the database, and leaves the old log where it is.
+    let restores = node.inputs.assignment.as_ref().is_some_and(|own| own.kind.moves_to_tls());
+    let wal_dir = process.and_then(|process| process.wal_dir.as_deref()).filter(|_| !restores);
+    Script::builder()
+        .var("log_files", logs.join(" "))
+        .var("old_data", node.facts.data_dir(node.cluster).display())
+        .var("wal_dir", wal_dir.unwrap_or_default())
+        .include(include_str!("takeover.sh"))
 }
 
 /// Asks once for all members that would be taken over, and lists what each would lose.

@@ -1,6 +1,6 @@
 //! The tasks of each planned action. On an existing cluster, no others change anything.
 
-use super::{address, rehearsal, restart_member, takeover};
+use super::{address, rehearsal, restart_member, takeover, tls_move};
 use crate::{
     cluster::Member,
     event::Step,
@@ -56,13 +56,18 @@ pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_
     let previous = node.facts.before_data_move(node.cluster);
     let tasks = actions.flat_map(|action| {
         // A node that joins starts in the new directory. A member keeps its own until the data moves.
-        let is_new_dir = assignment.kind == ChangeKind::MoveData
-            || assignment.kind.joins() && *action != Action::MoveAside;
+        let is_new_dir =
+            assignment.kind.moves_data() || assignment.kind.joins() && *action != Action::MoveAside;
         let cluster = if is_new_dir { node.cluster } else { &previous };
         action_tasks(*action, assignment, &NodeContext { cluster, ..node })
     });
     let version = assignment.file.as_ref().filter(|_| assignment.steps().last() == Some(step));
-    tasks.chain(version.map(|file| file.task(step, &assignment.replaced))).collect()
+    let version = version.map(|file| file.task(step, &assignment.replaced));
+    // Once a move to TLS is final, an older copy of the folder must not find the node without it.
+    if assignment.kind == ChangeKind::FinishTlsMove {
+        return version.into_iter().chain(tasks).collect();
+    }
+    tasks.chain(version).collect()
 }
 
 /// The tasks whose probes tell how a member differs from the file.
@@ -101,6 +106,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::Install | Action::InstallTools => install::tasks(node),
         Action::ScheduleBackups => schedule::task(node).into_iter().collect(),
         Action::RemoveLeftovers => data_dir::remove_leftovers(node.facts).into_iter().collect(),
+        Action::SaveSnapshot if node.facts.needs_tls_move() => vec![tls_move::back_up(node)],
         Action::SaveSnapshot => vec![save::before_upgrade(node)],
         Action::StageRestore => {
             let restores = assignment.restore.iter().zip(node.inputs.request.operation.snapshot());
@@ -121,6 +127,17 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         }
         Action::MoveAside => configure::move_foreign_data(node).into_iter().collect(),
         Action::SetPermissions => configure::permissions(node).into(),
+        Action::CreateDataDir => {
+            node.moves_data_from().map(|_| data_dir::create(node.cluster)).into_iter().collect()
+        }
+        Action::StopOldMember => vec![tls_move::stop_old(assignment, node)],
+        Action::FetchData => vec![tls_move::fetch_data(assignment, node)],
+        Action::StageData => vec![tls_move::stage(assignment, node)],
+        Action::ExchangeMember => vec![tls_move::exchange(assignment, node)],
+        Action::StartNewMember => vec![tls_move::start_new(assignment, node)],
+        Action::HaltNewMember => vec![tls_move::halt_new(assignment, node)],
+        Action::RestoreOldMember => vec![tls_move::roll_back(assignment, node)],
+        Action::KeepNewMember => vec![tls_move::keep_new(assignment, node)],
         Action::ConfigureEtcdctl => vec![etcdctl_profile::task(node)],
         Action::Rehearse => rehearsal::task(assignment, node).into_iter().collect(),
         Action::WriteBootstrapSettings
@@ -172,7 +189,7 @@ fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Op
     };
     let is_usable = facts.has_usable_certificate();
     match path {
-        _ if assignment.kind == ChangeKind::TakeOver && takeover::uses_file(facts, path) => None,
+        _ if assignment.kind.takes_over() && takeover::uses_file(facts, path) => None,
         // Without a CA file, the node could not even ask the other members.
         CA | CLIENT_CA if facts.has_file(path) => Some(Action::WriteCaFiles),
         // Peers do not accept certificates from the new CA yet.

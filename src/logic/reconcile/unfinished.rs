@@ -1,8 +1,11 @@
 //! Operations that were killed halfway, although the cluster may look healthy.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+};
 
-use super::{Assessment, Inputs};
+use super::{Assessment, Inputs, refusal::newest_release};
 use crate::{
     cluster::{ClusterName, EtcdVersion, MemberName},
     logic::{
@@ -22,6 +25,18 @@ pub(super) fn findings(
     let (name, observed) = (&inputs.cluster.name, &assessment.observed);
     if inputs.request.operation.snapshot().is_some() {
         return vec![found("restore-only-finished", None, &[("name", name)])];
+    }
+    // etcd clears the flag some seconds after the last member has the older version.
+    let downgrade = observed.downgrade.filter(|target| {
+        observed.reports.iter().filter_map(|r| r.version).any(|runs| runs.minor > target.minor)
+    });
+    if let Some(target) = downgrade {
+        let is_in_file = observed.target_version.is_some_and(|own| own.minor == target.minor);
+        let key = if is_in_file { "downgrade-unfinished" } else { "downgrade-unfinished/file" };
+        let release = newest_release(target).unwrap_or(target);
+        let values: [(&str, &dyn Display); 3] =
+            [("minor", &target.minor), ("release", &release), ("name", name)];
+        return (!changes || !is_in_file).then(|| found(key, None, &values)).into_iter().collect();
     }
     if changes {
         return Vec::new();

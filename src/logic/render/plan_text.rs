@@ -153,8 +153,8 @@ impl<'a> PlanText<'a> {
         plan: Plan,
     ) -> Self {
         let cluster = self.cluster;
-        if self.existing.is_none() && !plan.has(ChangeKind::Restore) || plan.has(ChangeKind::SetUp)
-        {
+        let replaces_cluster = plan.has(ChangeKind::Restore) || assessment.is_in_tls_move();
+        if self.existing.is_none() && !replaces_cluster || plan.has(ChangeKind::SetUp) {
             return self;
         }
         let node_tasks = |(name, assignment): (MemberName, steps::Assignment)| {
@@ -313,15 +313,19 @@ impl<'a> PlanText<'a> {
             all => format!("Deleted: only {}", all.join("; ")),
         };
         let is_restore = self.operation == OperationKind::Restore;
+        let moves_to_tls = self.changes.as_ref().is_some_and(|c| c.plan.has(ChangeKind::MoveToTls));
         let undo = match self.changes {
             Some(_) if is_restore => "A restore is not rolled back.".to_owned(),
+            Some(_) if moves_to_tls => {
+                "If a member fails to start, the old units and data come back.".to_owned()
+            }
             Some(_) => "A member that does not serve after its restart is rolled back.".to_owned(),
             None => format!(
                 "Tasks that are already done are skipped. To start over: quorate reset {}",
                 cluster.name
             ),
         };
-        let result = if is_restore {
+        let result = if is_restore || moves_to_tls {
             "The cluster and all its members get new IDs.".to_owned()
         } else {
             let tense = if is_up_to_date { "as it is" } else { "you will get" };

@@ -8,6 +8,8 @@ use crate::{
 
 /// Every plan that restores a snapshot has this finding.
 const RESTORE_COST: &str = "restore-loses-writes";
+/// Every plan that stops the members for a move to TLS has this finding.
+pub const TLS_COST: &str = "tls-outage";
 
 impl RunView {
     /// Older logs name no operation, and are shown by their intent.
@@ -35,6 +37,12 @@ impl RunView {
     #[must_use]
     pub fn restore_cost(&self) -> Option<&Finding> {
         self.findings.iter().find(|finding| finding.id == RESTORE_COST)
+    }
+
+    /// What a planned move to TLS costs. Its evidence has the outage, and what clients must change.
+    #[must_use]
+    pub fn tls_cost(&self) -> Option<&Finding> {
+        self.findings.iter().find(|finding| finding.id == TLS_COST)
     }
 
     /// `Restored revision 5817. `, to go before the verdict; empty unless a restore has succeeded.

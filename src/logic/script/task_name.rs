@@ -70,6 +70,14 @@ pub const REPLACE_DATA: &str = changes::REPLACE_DATA_TASK;
 pub const RESTORE_CLEANUP: &str = "restore-cleanup";
 pub const RESTORED: &str = "restored";
 
+// A move to TLS.
+pub const STOP_OLD: &str = "stop-old";
+pub const FETCH_DATA: &str = "fetch-data";
+pub const START_NEW: &str = "start-new";
+pub const HALT_NEW: &str = "halt-new";
+pub const KEEP_NEW: &str = "keep-new";
+pub const RESTORE_OLD: &str = "restore-old";
+
 // Start and verify.
 pub const LOADED: &str = "loaded";
 pub const ENABLED: &str = "enabled";

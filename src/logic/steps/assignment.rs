@@ -68,7 +68,10 @@ pub fn step_of(action: Action) -> Step {
         | Action::StartAlone
         | Action::Switch
         | Action::Enable
-        | Action::FinishRestore => Step::Start,
+        | Action::FinishRestore
+        | Action::StartNewMember
+        | Action::RestoreOldMember
+        | Action::KeepNewMember => Step::Start,
         _ if action.is_request() => Step::Members,
         _ => Step::Configure,
     }

@@ -5,7 +5,6 @@ use std::{collections::BTreeMap, path::Path};
 use crate::{
     cluster::{Cluster, ClusterId, EtcdVersion, Member, MemberName},
     logic::{
-        plan::ChangeKind,
         steps::{NodeFiles, NodeInputs, Role, SurveyedNode},
         survey::{Facts, facts::Data},
     },
@@ -53,7 +52,7 @@ impl<'a> NodeContext<'a> {
     /// The directory that the data leaves, if the node's current change moves it.
     #[must_use]
     pub fn moves_data_from(&self) -> Option<&'a Path> {
-        self.inputs.assignment.as_ref().filter(|own| own.kind == ChangeKind::MoveData)?;
+        self.inputs.assignment.as_ref().filter(|own| own.kind.moves_data())?;
         self.facts.previous_data_dir.as_ref().map(|previous| &*previous.dir)
     }
 

@@ -35,6 +35,8 @@ pub enum Operation {
     /// Replace all data with this snapshot.
     Restore(Snapshot),
     Defragment(Defragment),
+    /// Move the data of a cluster without TLS to a cluster with TLS.
+    EnableTls,
     /// Undo the setup.
     Reset {
         remove_packages: bool,
@@ -58,6 +60,7 @@ pub enum OperationKind {
     Recover,
     Restore,
     Defragment,
+    EnableTls,
     Reset,
     /// From a newer version.
     #[serde(other)]
@@ -100,6 +103,7 @@ impl Request {
             }
             Operation::Defragment(Defragment::KeepHistory) => format!("defrag {cluster}"),
             Operation::Defragment(Defragment::Compact) => format!("defrag {cluster} --compact"),
+            Operation::EnableTls => format!("enable-tls {cluster}"),
             Operation::Reset { remove_packages: false } => format!("reset {cluster}"),
             Operation::Reset { remove_packages: true } => format!("reset {cluster} --packages"),
         }];
@@ -121,13 +125,13 @@ impl Operation {
     /// Whether its command has the flags `--move-aside`, `--adopt` and `--accept-older-file`.
     #[must_use]
     pub fn takes_consents(&self) -> bool {
-        matches!(self, Self::Apply | Self::Recover | Self::Restore(_))
+        matches!(self, Self::Apply | Self::Recover | Self::Restore(_) | Self::EnableTls)
     }
 
-    /// Whether members get the file's version of etcd. A restore sets all of them up again.
+    /// Whether members get the file's version of etcd. A restore and a move to TLS set all of them up again.
     #[must_use]
     pub fn installs_new_version(&self) -> bool {
-        matches!(self, Self::Apply | Self::Restore(_))
+        matches!(self, Self::Apply | Self::Restore(_) | Self::EnableTls)
     }
 
     #[must_use]
@@ -139,6 +143,7 @@ impl Operation {
             Self::Recover => OperationKind::Recover,
             Self::Restore(_) => OperationKind::Restore,
             Self::Defragment(_) => OperationKind::Defragment,
+            Self::EnableTls => OperationKind::EnableTls,
             Self::Reset { .. } => OperationKind::Reset,
         }
     }

@@ -6,8 +6,9 @@ use super::{Facts, facts::OtherDataDir};
 use crate::cluster::Cluster;
 
 impl Facts {
-    /// Takes the data that the node's settings point to as its own, if quorate wrote those settings
-    /// for this cluster and the file's directory has none.
+    /// Takes the data that the node's settings point to as its own, if the file's directory has none.
+    /// quorate must have written those settings for this cluster, or someone else's etcd must be
+    /// running with them.
     pub fn find_previous_data_dir(&mut self, cluster: &Cluster) {
         let has = |line: String| self.settings_lines.contains(&line);
         let is_own = |other: &OtherDataDir| {
@@ -15,8 +16,12 @@ impl Facts {
                 && has(format!("ETCD_INITIAL_CLUSTER_TOKEN={}", cluster.token))
                 && has("ETCD_INITIAL_CLUSTER_STATE=existing".to_owned())
         };
-        if self.data.is_some() || self.is_foreign() || !self.elsewhere.as_ref().is_some_and(is_own)
-        {
+        let is_previous = if self.is_foreign() {
+            self.process.is_some() && !self.data_dir_is_private()
+        } else {
+            self.elsewhere.as_ref().is_some_and(is_own)
+        };
+        if self.data.is_some() || !is_previous {
             return;
         }
         self.previous_data_dir = self.elsewhere.take();

@@ -9,16 +9,17 @@ use std::{
 use openssl::base64::decode_block;
 
 use super::{
+    endpoint::Url,
     firewall::Firewall,
     inspect::Inspection,
     process::{self, Process},
     wal,
 };
 use crate::{
-    cluster::{Address, ClusterId, EtcdVersion, MemberId, Release},
+    cluster::{Address, ClusterId, EtcdVersion, MemberId, PEER_PORT, Release},
     event::{TaskId, observation::KnownMember, words::capitalize},
     logic::{
-        plan::{Access, CertificateState, Trust},
+        plan::{Access, CertificateState, TlsProgress, Trust},
         script::layout,
         survey::{
             obstacles::{LocalUnit, Obstacles},
@@ -113,8 +114,8 @@ pub struct Facts {
     pub has_state_dir: bool,
     /// Whether a configuration switch began, but was neither verified nor rolled back.
     pub interrupted: bool,
-    /// `enable-tls` has stopped the member, and has neither finished nor rolled back.
-    pub in_tls_switch: bool,
+    /// Set if a move to TLS has stopped the member, and is neither finished nor rolled back.
+    pub tls_move: Option<TlsProgress>,
     /// The cluster file with which this node was last changed.
     pub applied: Option<FileVersion>,
     /// The values that runs have replaced, up to the one that wrote [`Self::applied`].
@@ -161,6 +162,8 @@ pub struct Tls {
     pub has_same_cas: bool,
     /// The CA certificates that only the node has, as PEM.
     pub other_cas: BTreeSet<String>,
+    /// The names and addresses in the local certificate.
+    pub local_names: BTreeSet<String>,
     /// The names and addresses that only the node's certificate has.
     pub other_names: BTreeSet<String>,
     /// The names and addresses that the local certificate adds to the node's.
@@ -229,6 +232,8 @@ pub struct RunningEtcd {
     pub is_full: bool,
     /// Whether the CORRUPT alarm is active.
     pub is_corrupt: bool,
+    /// The version to which the cluster is being downgraded.
+    pub downgrade: Option<EtcdVersion>,
     pub access: Access,
     /// Why the local certificates were rejected. If set, the node's own were used instead.
     pub tls_error: Option<String>,
@@ -250,6 +255,7 @@ impl RunningEtcd {
             db_bytes: 0,
             is_full: false,
             is_corrupt: false,
+            downgrade: None,
             access: Access::Open,
             tls_error: None,
         }
@@ -402,7 +408,7 @@ impl Facts {
             ("db", [bytes]) => self.db_bytes = bytes.parse().ok(),
             ("unmounted", _) => self.unmounted = Some(rest.to_owned()),
             ("hidden", _) => self.hidden_by = Some(rest.to_owned()),
-            ("tls-switch", _) => self.in_tls_switch = true,
+            ("tls-switch", _) => self.tls_move = Some(tls_progress(fields)),
             ("state", ["there"]) => self.has_state_dir = true,
             ("state", _) => self.interrupted = true,
             ("applied", _) => self.applied = FileVersion::parse(rest),
@@ -498,6 +504,21 @@ impl Facts {
                         || is_plain(process, "ETCD_LISTEN_PEER_URLS"))
             },
         )
+    }
+
+    /// Whether a takeover would cut someone else's etcd off from its peers or its clients, because
+    /// it has no TLS, certificates that it has made itself, or another peer port.
+    #[must_use]
+    pub fn needs_tls_move(&self) -> bool {
+        let is_usual =
+            |url: &str| Url::parse(url).is_some_and(|url| url.has_tls && url.port == PEER_PORT);
+        let is_unfit = |process: &Process| {
+            !process.urls("ETCD_LISTEN_PEER_URLS").all(is_usual)
+                || process.setting("ETCD_PEER_CERT_FILE").is_none()
+                || process.setting("ETCD_CERT_FILE").is_none()
+        };
+        let process = self.process.as_ref().filter(|process| process.unreadable.is_empty());
+        self.lacks_tls() || self.is_foreign() && process.is_some_and(is_unfit)
     }
 
     /// The version of someone else's etcd, if its programs are a complete release. From 3.6 on, only
@@ -596,6 +617,18 @@ impl Data {
     /// Parses the owner from the hex-encoded start of the WAL.
     fn from_wal(hex: &str) -> Self {
         wal::owner(hex).map_or(Self::Unknown, |(member, cluster)| Self::Member(member, cluster))
+    }
+}
+
+/// Parses the output of `tls_progress`. A record that cannot be read rules out no write.
+fn tls_progress(fields: &[&str]) -> TlsProgress {
+    let revision = fields.get(1).and_then(|revision| revision.parse().ok());
+    match fields {
+        ["stopped", ..] => TlsProgress::Stopped { revision },
+        ["halted", "yes"] => TlsProgress::Halted { has_written: Some(true) },
+        ["halted", "no"] => TlsProgress::Halted { has_written: Some(false) },
+        ["halted", ..] => TlsProgress::Halted { has_written: None },
+        _ => TlsProgress::Exchanged { revision },
     }
 }
 

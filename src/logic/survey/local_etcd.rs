@@ -139,6 +139,7 @@ impl RunningEtcd {
             db_bytes: seen.db_bytes,
             is_full: seen.has_alarm("NOSPACE"),
             is_corrupt: seen.has_alarm("CORRUPT"),
+            downgrade: status.downgrade(),
             access,
             tls_error: seen.errors.iter().find(|error| *error == response::OLD_CA).cloned(),
         }

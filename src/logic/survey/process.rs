@@ -21,7 +21,7 @@ pub(super) const FUNCTIONS: &str = include_str!("process.sh");
 #[must_use]
 pub fn script() -> Script {
     Script::builder()
-        .line("data='' own_address='' has_listener=''")
+        .line("data='' own_address='' own_name='' has_listener=''")
         .line("main=$(systemctl show etcd -p MainPID --value | grep . || echo 0)")
         .include(FUNCTIONS)
         .line("find_etcd")
@@ -43,6 +43,8 @@ pub struct Process {
     pub unreadable: BTreeSet<String>,
     /// As the process sees it, which differs from the node's view in a container.
     pub data_dir: Option<String>,
+    /// The absolute path of its `wal-dir`, if it has one.
+    pub wal_dir: Option<String>,
     /// It has a network namespace of its own.
     pub has_private_network: bool,
     /// Which of `etcdctl` and `etcdutl` are beside the executable.
@@ -65,6 +67,7 @@ impl Process {
             settings: variables.chain(flags).filter(|(_, value)| !value.is_empty()).collect(),
             unreadable: BTreeSet::new(),
             data_dir: values("process-data ").next().map(str::to_owned),
+            wal_dir: values("process-wal ").next().map(str::to_owned),
             has_private_network: values("process-network ").next().is_some(),
             tools: values("process-tool ").map(str::to_owned).collect(),
         };

@@ -16,7 +16,7 @@ find_etcd() {
     if [ -n "$own_address" ] && ! grep -qs '^[^:]*:[^:]*:/system.slice/etcd\.service$' "/proc/$pid/cgroup"; then
       # By default, each member has a directory of its own name.
       case $data in *.etcd) dir="${data%/*}/*.etcd" ;; *) dir=$data ;; esac
-      find "/proc/$pid/fd" -lname "$dir/member/snap/db" 2>/dev/null | grep -q . || continue
+      find "/proc/$pid/fd" -lname "$dir/member/snap/db" -o -lname "*/$own_name.etcd/member/snap/db" 2>/dev/null | grep -q . || continue
       # A pod may have the same path in its own file system. It matters only if it has etcd's ports.
       [ "$main" -gt 0 ] || [ -n "$has_listener" ] || shares_network "$pid" || continue
     fi
@@ -35,7 +35,7 @@ setting() {
   fi
 }
 
-# Prints the facts of the process $main, and sets $own to its data directory. Fails if there is none.
+# Prints the facts of the process $main, and sets $own to its data directory, and $wal to its wal-dir. Fails if there is none.
 describe_process() {
   [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ] || return 1
   while read -r line; do
@@ -60,6 +60,9 @@ describe_process() {
   fi
   case $own in /*) ;; *) own=$(realpath -ms "$(readlink "/proc/$main/cwd")/$own") ;; esac
   echo "process-data $own"
+  wal=$(setting wal-dir ETCD_WAL_DIR)
+  case $wal in '' | /*) ;; *) wal=$(realpath -ms "$(readlink "/proc/$main/cwd")/$wal") ;; esac
+  [ -z "$wal" ] || echo "process-wal $wal"
   shares_network "$main" || echo 'process-network private'
   for tool in etcdctl etcdutl; do
     [ ! -x "/proc/$main/root${exe%/*}/$tool" ] || echo "process-tool $tool"

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, de::Error};
 use serde_json::Value;
 
 use crate::{
-    cluster::{ClusterId, MemberId, MemberName},
+    cluster::{ClusterId, EtcdVersion, MemberId, MemberName},
     event::observation::{KnownMember, MemberSeen},
 };
 
@@ -57,9 +57,22 @@ pub(crate) struct StatusResponse {
     /// Includes the active alarms. Added in etcd 3.4.
     errors: Option<Vec<String>>,
     is_learner: bool,
+    /// Added in etcd 3.6.
+    downgrade_info: Option<DowngradeInfo>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct DowngradeInfo {
+    enabled: bool,
+    target_version: String,
 }
 
 impl StatusResponse {
+    pub(crate) fn downgrade(&self) -> Option<EtcdVersion> {
+        self.downgrade_info.as_ref().filter(|info| info.enabled)?.target_version.parse().ok()
+    }
+
     /// If the member is a learner: a member list with nothing but its own entry.
     pub(crate) fn list_of_learner(&self) -> Option<MemberListResponse> {
         let own = ListedMember { id: self.header.member_id, is_learner: true, ..<_>::default() };

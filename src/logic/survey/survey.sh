@@ -201,7 +201,7 @@ fi
   case $(readlink -m "$data")/ in "$target"/*) mountpoint -q "$target" || echo "unmounted $target" ;; esac
 done </etc/fstab
 [ ! -d "$state_dir" ] || echo "state there"
-[ ! -e "$state_dir"/tls-switch ] || echo "tls-switch unfinished"
+[ ! -e "$state_dir"/tls-switch ] || echo "tls-switch $(tls_progress "$state_dir"/tls-switch)"
 [ ! -d "$state_dir"/old ] || echo "state interrupted"
 for f in "$data"/aside.restoring "$data"/aside.recovered.db "$data"/aside.moving "$state_dir"/restore.db; do
   [ ! -e "$f" ] || echo "leftover $f"
@@ -222,6 +222,7 @@ if [ -r "$backup_script" ]; then
 fi
 # The data directory in the node's own settings, or else the default of Debian's unit.
 find_etcd
+wal=
 if describe_process; then
   # In a container, the path may lead somewhere else.
   [ ! -d "/proc/$main/root$own" ] || [ "/proc/$main/root$own" -ef "$own" ] || own=/proc/$main/root$own
@@ -231,8 +232,10 @@ else
   own=
 fi
 own=${own:-/var/lib/etcd/default}
-if [ -d "$own/member" ] && ! [ "$own" -ef "$data" ]; then
-  set -- "$own"/member/wal/*.wal
+set -- "${wal:-$own/member/wal}"/*.wal
+if [ "$own" -ef "$data" ]; then
+  [ -z "$wal" ] || [ ! -e "$1" ] || echo "data $(head_of "$1")"
+elif [ -d "$own/member" ]; then
   if [ -e "$1" ]; then
     echo "elsewhere $(head_of "$1") $own"
     copied=0

@@ -103,6 +103,10 @@ pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
         ChangeKind::Repair => "Update",
         ChangeKind::ProtectVotes => "Mark as joined",
         ChangeKind::MoveAddress | ChangeKind::BringBackAddress | ChangeKind::FreeAddress => "Move",
+        ChangeKind::PrepareTls | ChangeKind::MoveToTls => "Move to TLS",
+        ChangeKind::HaltTlsMove | ChangeKind::RollBackTlsMove | ChangeKind::FinishTlsMove => {
+            "End the move to TLS"
+        }
         ChangeKind::Compact => "Compact",
         ChangeKind::Defragment => "Defragment",
         ChangeKind::Disarm => "Disarm",

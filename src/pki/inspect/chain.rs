@@ -131,12 +131,13 @@ impl Bundle {
     /// Returns the earliest expiry in the chain, in Unix seconds.
     #[must_use]
     pub fn ends(&self) -> Option<i64> {
-        let epoch = Asn1Time::from_unix(0).ok()?;
-        let ends = self.full_chain().into_iter().filter_map(|cert| {
-            let since = epoch.diff(cert.not_after()).ok()?;
-            Some(i64::from(since.days) * 86_400 + i64::from(since.secs))
-        });
-        ends.min()
+        self.full_chain().into_iter().filter_map(end_unix).min()
+    }
+
+    /// The earliest expiry of a CA in the chain, in Unix seconds. No renewal gets past it.
+    pub(crate) fn ca_ends(&self) -> Option<i64> {
+        let cas = self.full_chain().into_iter().filter(|cert| **cert != self.leaf);
+        cas.filter_map(end_unix).min()
     }
 
     pub(super) fn check_dates(&self, now_unix: i64, soon_days: i32) -> CheckResult {
@@ -162,22 +163,30 @@ impl Bundle {
             chain.into_iter().min_by_key(|cert| days_until(now, cert.not_after()));
         let first_to_expire = first_to_expire.unwrap_or(&self.leaf);
         let (name, end) = (describe::subject(first_to_expire), first_to_expire.not_after());
+        let is_ca = *first_to_expire != self.leaf;
+        let name = if is_ca { format!("the CA {name}") } else { name };
+        let action = if is_ca { "replace the CA" } else { "issue it again" };
         let left = days_until(now, end);
         let brief = format!("{left} d");
         if *end < *now {
             let message = format!("expired at {end}; the node's clock says {now}");
-            let remedy = "issue it again; if the clock is fast, set it with `timedatectl set-ntp \
-                          true`";
+            let remedy =
+                format!("{action}; if the clock is fast, set it with `timedatectl set-ntp true`");
             CheckResult::problem(Verdict::Wrong, message, remedy).about(name).brief("expired")
         } else if left < soon_days {
             let message = format!("expires in {left} days, at {end}");
-            CheckResult::problem(Verdict::Look, message, "issue it again before then")
+            CheckResult::problem(Verdict::Look, message, format!("{action} before then"))
                 .about(name)
                 .brief(brief)
         } else {
             CheckResult::ok(format!("valid for {left} days, until {end}")).brief(brief)
         }
     }
+}
+
+fn end_unix(cert: &X509) -> Option<i64> {
+    let since = Asn1Time::from_unix(0).ok()?.diff(cert.not_after()).ok()?;
+    Some(i64::from(since.days) * 86_400 + i64::from(since.secs))
 }
 
 /// Counts whole days. Negative if `end` is in the past.

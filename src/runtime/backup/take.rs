@@ -16,7 +16,7 @@ use super::{
     store::PartialFile,
 };
 use crate::{
-    cluster::{ClusterId, Member},
+    cluster::{ClusterId, ClusterName, Etcd, Member, MemberName},
     logic::{
         script::Script,
         steps::{
@@ -87,7 +87,10 @@ pub fn take(nodes: &Nodes, dir: &Path, progress: Progress<'_>) -> Result<Backup,
             result = download(&mut node, &script, dir, expected, progress);
         }
         match result {
-            Ok(file) => return keep(file, nodes, member, taken_unix, Some(&facts)),
+            Ok(file) => {
+                let source = Some((&facts, &*nodes.etcd));
+                return keep(file, &nodes.cluster.name, &member.name, taken_unix, source);
+            }
             // Another member may have the disk space or the rights.
             Err(error) => drop(first_error.get_or_insert(error)),
         }
@@ -107,11 +110,22 @@ pub fn fetch(
     progress: Progress<'_>,
 ) -> Result<Backup, BackupError> {
     let mut node = Node::connect(&*nodes.connector, member)?;
-    let entry = BackupEntry::parse(&member.name, &node.run(&save::describe_file(path))?);
-    let entry =
-        entry.ok_or_else(|| BackupError::node(&member.name, &format!("{path} cannot be read")))?;
-    let file = download(&mut node, &save::read_file(path), dir, entry.bytes, progress)?;
-    keep(file, nodes, member, entry.taken_unix, None)
+    fetch_from(&mut node, &nodes.cluster.name, path, dir, progress)
+}
+
+/// Like [`fetch`], through an open connection.
+pub(super) fn fetch_from(
+    node: &mut Node,
+    cluster: &ClusterName,
+    path: &str,
+    dir: &Path,
+    progress: Progress<'_>,
+) -> Result<Backup, BackupError> {
+    let name = &node.name().clone();
+    let entry = BackupEntry::parse(name, &node.run(&save::describe_file(path))?);
+    let entry = entry.ok_or_else(|| BackupError::node(name, &format!("{path} cannot be read")))?;
+    let file = download(node, &save::read_file(path), dir, entry.bytes, progress)?;
+    keep(file, cluster, name, entry.taken_unix, None)
 }
 
 /// The members with the newest data, followers first.
@@ -176,28 +190,29 @@ fn download(
 
 fn keep(
     file: PartialFile,
-    nodes: &Nodes,
-    member: &Member,
+    cluster: &ClusterName,
+    node: &MemberName,
     taken_unix: i64,
-    facts: Option<&Facts>,
+    source: Option<(&Facts, &Etcd)>,
 ) -> Result<Backup, BackupError> {
+    let facts = source.map(|(facts, _)| facts);
     let (bytes, is_copy) = (file.bytes, is_database_copy(file.bytes));
     let (path, metadata) = file.keep(|sha256, content| {
         if is_copy && facts.is_some() {
-            return Err(BackupError::node(&member.name, &"the snapshot has no checksum"));
+            return Err(BackupError::node(node, &"the snapshot has no checksum"));
         }
         Ok(Metadata {
             format: FORMAT,
-            cluster: nodes.cluster.name.clone(),
+            cluster: cluster.clone(),
             cluster_id: facts.and_then(Facts::owner).map(|(_, id)| id),
-            node: member.name.clone(),
+            node: node.clone(),
             etcd_version: facts
                 .and_then(|f| f.running.as_ref().map_or(f.installed, |etcd| etcd.version)),
             taken_unix,
             quorum: facts.map(has_quorum).or(is_copy.then_some(false)),
             bytes,
             sha256,
-            lacks_v2_keys: facts.is_some_and(|facts| V2Api::of(facts, &nodes.etcd).is_on()),
+            lacks_v2_keys: source.is_some_and(|(facts, etcd)| V2Api::of(facts, etcd).is_on()),
             verified_ctime_ns: None,
             content,
         })

@@ -2,12 +2,13 @@
 
 use std::{path::PathBuf, sync::Arc};
 
-use super::vault::Vault;
+use super::{node::Node, vault::Vault};
 use crate::{
     cluster::{Cluster, Identity},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
     logic::{
         reconcile::KnownCluster,
+        script::LocalFile,
         steps::{Operation, Request},
     },
 };
@@ -30,6 +31,8 @@ pub struct RunConfig {
     pub request: Arc<Request>,
     /// `None` for practice clusters, which are often recreated.
     pub lock: Option<Arc<dyn LockFile>>,
+    /// Takes the snapshots that the run copies from a node.
+    pub backups: Option<Arc<dyn BackupFolder>>,
     /// If set, the run refuses to apply any other plan.
     pub reviewed: Option<Arc<ReviewedPlan>>,
     /// A unique value for the verify step's test write.
@@ -48,6 +51,24 @@ pub trait LockFile: Send + Sync {
     fn read(&self) -> Option<KnownCluster>;
     /// `None` removes the file.
     fn write(&self, known: Option<KnownCluster>);
+}
+
+/// The cluster's backups on this computer.
+pub trait BackupFolder: Send + Sync {
+    /// Copies the snapshot at `path` on the node, and verifies it. `progress` gets the bytes
+    /// received and the total.
+    ///
+    /// # Errors
+    /// The reason, as a clause.
+    fn fetch(
+        &self,
+        node: &mut Node,
+        path: &str,
+        progress: &mut dyn FnMut(u64, u64),
+    ) -> Result<LocalFile, String>;
+
+    /// The file that was last fetched from that path, on any node.
+    fn fetched(&self, path: &str) -> Option<LocalFile>;
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,14 +10,17 @@ use std::{
 
 use crate::{
     cluster::{Digest, Identity, MemberName},
-    event::{Ended, Intent, MemberPlan, Observation, RunEvent, Severity, StepOutcome},
+    event::{
+        Ended, Intent, MemberPlan, Observation, RunEvent, Severity, StepOutcome,
+        observation::KnownMember,
+    },
     logic::{
         findings::{self, Diagnosis, Fix, Tag},
         plan::{ChangeKind, Plan, Reason, Rules, Scope},
         reconcile::{self, Assessment, Inputs, KnownCluster},
         render::plan_text::{Basis, PlanText, review::differences},
         run_view::RunView,
-        steps::{self, NodeContext, OperationKind, SurveyedNode, preflight, verify},
+        steps::{self, NodeContext, Operation, OperationKind, SurveyedNode, preflight, verify},
         survey::records::FileVersion,
     },
     runtime::engine::{
@@ -53,6 +56,15 @@ impl Overview {
         inputs(config, self.known.as_ref(), &self.assessment.file.digest)
     }
 
+    /// The members, if they have got TLS or their standard ports since `cluster.lock` was written.
+    pub(super) fn members_after_tls_move(&self, config: &RunConfig) -> Option<&[KnownMember]> {
+        let now = self.assessment.new_lock().filter(|now| !now.lacks_tls())?;
+        let was_plain = self.known.as_ref().is_some_and(KnownCluster::lacks_tls);
+        let is_asked = config.request.operation == Operation::EnableTls;
+        let has_moved = !self.surveys.values().any(|node| node.facts.needs_tls_move());
+        (has_moved && (was_plain || is_asked)).then_some(&now.members)
+    }
+
     /// Converts the planner's reason for stopping into a finding.
     #[must_use]
     pub fn explain(&self, config: &RunConfig, reason: Reason) -> Diagnosis {
@@ -83,7 +95,8 @@ impl Overview {
     fn explain_blocker(&self, config: &RunConfig, found: &[Diagnosis]) -> Option<Diagnosis> {
         let reason = self.plan.blocker?;
         let is_reported = match reason {
-            Reason::NotAnswering { .. } | Reason::NotReached(_) => true,
+            // A rollback is the plan's result, and has not happened yet.
+            Reason::NotAnswering { .. } | Reason::NotReached(_) | Reason::RolledBack => true,
             Reason::ForeignData { .. } => found.iter().any(|f| f.severity == Severity::Stop),
             Reason::DataUnknown(Some(_)) => {
                 self.assessment.existing.is_none() || !config.is_mutating()
@@ -178,46 +191,41 @@ pub fn before_run(
     (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
 }
 
-/// What keeps a cluster from moving to TLS. Certificates that do not exist yet are not checked.
-#[must_use]
-pub fn before_tls_switch(config: &RunConfig, overview: &Overview) -> Vec<Diagnosis> {
-    if let Some(reason @ Reason::ConfirmCluster(_)) = overview.plan.blocker {
-        return vec![overview.explain(config, reason)];
-    }
-    let (cluster, files, surveys) = (&config.cluster, config.vault.node_files(), &overview.surveys);
-    let nodes = || NodeContext::all(cluster, files, surveys);
-    let mut found = Vec::from_iter(nodes().find_map(|node| reconcile::tls_switch::obstacle(&node)));
-    if found.is_empty() {
-        found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
-        found.extend(nodes().find_map(|node| reconcile::backup_login(&node)));
-        found.extend(certificates::check(config, &certificates::bundles(config), surveys));
-        found.extend(steps::install::tarball::findings(cluster, files, surveys));
-    }
-    found.retain(|finding| finding.severity == Severity::Stop);
-    found
-}
-
 /// The findings that make all others pointless, if there are any.
 fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosis>> {
     let name: [(&str, &dyn Display); 1] = [("name", &config.cluster.name)];
-    if overview.surveys.values().any(|node| node.facts.in_tls_switch) {
-        return Some(vec![findings::found("tls-switch-unfinished", None, &name)]);
+    let blocker = overview.plan.blocker;
+    if overview.assessment.is_in_tls_move() {
+        let unfinished = (!config.is_mutating()).then_some(Reason::TlsMoveUnfinished);
+        let refusal = overview.plan.refusal().or(unfinished);
+        return Some(refusal.map(|reason| overview.explain(config, reason)).into_iter().collect());
     }
     let is_unconfirmed = |reason: &Reason| matches!(reason, Reason::ConfirmCluster(_));
-    if let Some(reason) =
-        overview.plan.blocker.filter(is_unconfirmed).filter(|_| config.is_mutating())
-    {
+    if let Some(reason) = blocker.filter(is_unconfirmed).filter(|_| config.is_mutating()) {
         return Some(vec![overview.explain(config, reason)]);
     }
     let nodes = NodeContext::all(&config.cluster, config.vault.node_files(), &overview.surveys);
     let mut found = reconcile::unmanageable(nodes);
-    // Started with quorate's settings, the members of a stopped cluster would not find each other.
-    let is_stopped = overview.surveys.values().all(|node| node.facts.process.is_none());
-    let mut peers = config.vault.listed_members().iter().flat_map(|member| &member.peer_urls);
-    if is_stopped && peers.any(|url| url.starts_with("http:")) {
-        found.push(findings::found("no-tls", None, &name));
-    } else if found.is_empty() && config.vault.lacks_certificates() {
-        found.push(findings::found("no-certificates", None, &name));
+    let was_plain = overview.known.as_ref().is_some_and(KnownCluster::lacks_tls);
+    let is_managed = overview.surveys.values().any(|node| node.facts.applied.is_some());
+    let is_asked = config.request.operation == Operation::EnableTls;
+    let refusal = |reason| vec![overview.explain(config, reason)];
+    match blocker {
+        _ if !found.is_empty() => {}
+        // New certificates would lock every client out.
+        _ if is_managed && config.vault.lacks_certificates() => {
+            found.push(findings::found("older-file/has-tls", None, &name));
+        }
+        Some(reason @ Reason::OlderFile) if was_plain || is_asked => found = refusal(reason),
+        Some(reason @ Reason::NoTls) => found = refusal(reason),
+        Some(reason) if is_asked && overview.plan.refusal().is_some() => found = refusal(reason),
+        _ if is_asked && overview.plan.changes.is_empty() => {
+            return Some(vec![findings::found("has-tls", None, &name)]);
+        }
+        _ if config.vault.lacks_certificates() => {
+            found.push(findings::found("no-certificates", None, &name));
+        }
+        _ => {}
     }
     let found = found.into_iter().map(|f| if config.is_mutating() { f } else { f.look() });
     Some(found.collect()).filter(|found: &Vec<_>| !found.is_empty())
@@ -258,7 +266,9 @@ pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Obser
     let same = existing.id == calculated.cluster
         && members.len() == calculated.members.len()
         && members.iter().all(|m| calculated.members.get(&m.name) == Some(&m.id));
-    (!same).then_some(Observation::Existing { cluster: existing.id, members })
+    // A move to TLS ends with the predicted IDs, which have to replace those that were shown before.
+    let is_news = !same || config.request.operation == Operation::EnableTls;
+    is_news.then_some(Observation::Existing { cluster: existing.id, members })
 }
 
 /// The plan with its number, as `quorate plan --live` shows it for a review.
@@ -299,7 +309,9 @@ fn with_plan_text<T>(
 ) -> T {
     // A reviewed plan covers only the file, not what the user asked for on top of it.
     let mut surveys = overview.surveys.clone();
-    for node in surveys.values_mut().filter(|_| config.request.operation.snapshot().is_none()) {
+    let is_own_plan =
+        matches!(config.request.operation, Operation::Restore(_) | Operation::EnableTls);
+    for node in surveys.values_mut().filter(|_| !is_own_plan) {
         (node.inputs.may_move_aside, node.inputs.request) = (false, Arc::default());
     }
     let materials = config.vault.node_files();

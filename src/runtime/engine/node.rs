@@ -6,7 +6,7 @@ use super::{Connector, exec::root_call};
 use crate::{
     cluster::{Member, MemberName},
     logic::script::Script,
-    runtime::ssh::{Call, Cancel, Host, HostError, ScriptOutput, Upload},
+    runtime::ssh::{Cancel, Host, HostError, ScriptOutput, Upload},
 };
 
 pub struct Node {
@@ -58,6 +58,18 @@ impl Node {
         }
     }
 
+    /// Borrows a worker's connection, which has the node's lock.
+    pub(super) fn with_host<T>(
+        name: &MemberName,
+        host: &mut Option<Box<dyn Host>>,
+        work: impl FnOnce(&mut Self) -> T,
+    ) -> Option<T> {
+        let mut node = Self { name: name.clone(), host: host.take()? };
+        let result = work(&mut node);
+        *host = Some(node.host);
+        Some(result)
+    }
+
     #[must_use]
     pub fn name(&self) -> &MemberName {
         &self.name
@@ -82,16 +94,8 @@ impl Node {
     /// # Errors
     /// If the script did not finish.
     pub fn output(&mut self, script: &Script) -> Result<ScriptOutput, NodeError> {
-        self.send(root_call(script))
-    }
-
-    /// Like [`Self::output`], for a script whose secrets have been filled in.
-    ///
-    /// # Errors
-    /// If the script did not finish.
-    pub fn send(&mut self, call: Call<'_>) -> Result<ScriptOutput, NodeError> {
         let no_result = || HostError::Lost { reason: "the script gave no result".to_owned() };
-        let outputs = self.host.run(&[call], &mut |_, _, _| {});
+        let outputs = self.host.run(&[root_call(script)], &mut |_, _, _| {});
         let output = outputs.and_then(|mut outputs| outputs.pop().ok_or_else(no_result));
         output.map_err(|error| self.error(Failure::Host(error)))
     }

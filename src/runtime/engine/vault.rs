@@ -7,7 +7,7 @@ use std::{
     collections::{BTreeMap, btree_map::Entry},
     io,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
 };
 
 use openssl::error::ErrorStack;
@@ -36,6 +36,8 @@ pub struct Vault {
     tls_clients: Mutex<BTreeMap<[String; 3], TlsClient>>,
     pub(super) old_ca: OldCa,
     listing: Listing,
+    /// Replaces the listed members once a run has seen them with TLS.
+    members_with_tls: OnceLock<Vec<KnownMember>>,
 }
 
 /// What `cluster.lock` says about the way to the members. The default is quorate's own setup.
@@ -93,6 +95,7 @@ impl Vault {
             tls_clients: Mutex::default(),
             old_ca: OldCa::default(),
             listing,
+            members_with_tls: OnceLock::new(),
         };
         let archives = match (&etcd.source, etcd.version) {
             (Source::Folder(folder), Some(version)) => archives::read(folder, version)?,
@@ -136,7 +139,12 @@ impl Vault {
     /// The member list in `cluster.lock`.
     #[must_use]
     pub fn listed_members(&self) -> &[KnownMember] {
-        &self.listing.members
+        self.members_with_tls.get().unwrap_or(&self.listing.members)
+    }
+
+    /// From now on, the members are asked at these URLs instead of those in `cluster.lock`.
+    pub(super) fn follow_move_to_tls(&self, members: &[KnownMember]) {
+        self.members_with_tls.get_or_init(|| members.to_vec());
     }
 
     /// The whole cluster file.

@@ -7,7 +7,7 @@ mod node_lock;
 mod output;
 mod peer_copy;
 mod progress;
-mod upload;
+mod transfer;
 
 use std::{
     io,
@@ -425,7 +425,9 @@ impl Worker {
             Ok(answers)
         });
         let outcome = match answers.as_deref() {
-            Ok([change, probe]) if change.status == 0 && probe.status == 0 => TaskOutcome::Changed,
+            Ok([change, probe]) if change.status == 0 && probe.status == 0 => {
+                self.fetch_snapshot(task)
+            }
             Ok([change, probe]) => self.explain_failure(task, change, probe, started_at.elapsed()),
             Ok(_) => return Ok(connection_lost("an answer is missing".to_owned())),
             Err(HostError::TimedOut { after }) => TaskOutcome::Failed {

@@ -155,16 +155,15 @@ impl Discovery {
 
     fn set_data_dir(&mut self, dirs: &BTreeSet<PathBuf>) {
         let default = self.cluster.data_dir.clone();
+        if dirs.len() > 1 {
+            let note = "The members have different data directories. A takeover moves the data to";
+            return self.notes.push(format!("{note} {}.", default.display()));
+        }
         self.cluster.data_dir = dirs.first().cloned().unwrap_or_else(|| default.clone());
-        let why = match self.validate() {
-            Err(why) => {
-                self.cluster.data_dir = default;
-                why
-            }
-            Ok(()) if dirs.len() > 1 => "its members have different data directories".to_owned(),
-            Ok(()) => return,
-        };
-        self.obstacle.get_or_insert(why);
+        if let Err(why) = self.validate() {
+            self.cluster.data_dir = default;
+            self.obstacle.get_or_insert(why);
+        }
     }
 
     /// Adds the settings that all members share. A path names a file that a new member would lack.
@@ -176,6 +175,7 @@ impl Discovery {
         for (variable, value) in processes.flat_map(|process| &process.settings) {
             let flag = flag_name(variable);
             if settings::is_managed(variable)
+                || variable.ends_with("_AUTO_TLS")
                 || CLIENT_PAIR.contains(&variable.as_str())
                 || NOT_FLAGS.iter().any(|word| variable.contains(word))
                 || self.etcd.settings.contains_key(&flag)

@@ -26,6 +26,7 @@ fn running(nodes: &[Node]) -> RunningEtcd {
         is_full: false,
         is_corrupt: false,
         access: Access::Open,
+        downgrade: None,
         tls_error: None,
     }
 }

@@ -60,7 +60,7 @@ fn read_files(
     loaded.leave_out(gone)?;
     config.cluster = Arc::clone(&loaded.cluster);
     config.vault = edits.open_vault(loaded)?;
-    edits.add_extra_names(loaded, config)?;
+    edits.add_certificates(loaded, config)?;
     config.lock = lock_file::open(loaded)?;
     Ok(())
 }

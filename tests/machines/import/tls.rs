@@ -1,42 +1,40 @@
 //! A cluster without TLS ends with TLS and all its keys, or serves as before.
 
-use std::{fs, process::Stdio};
+use std::process::{Command, Stdio};
+
+use quorate::event::Step;
 
 use crate::machines::support::{
-    foreign::{Foreign, PASSWORD},
-    lab::{Lab, wait_until},
+    foreign::{AS_CLIENT, AS_MEMBER, Foreign, PASSWORD},
+    lab::Lab,
     releases::PREVIOUS,
+    run::{UpProcess, is_task_end},
     scenario::{N1, N3},
 };
 
 const ENABLE: [&str; 5] = ["enable-tls", "prod", "--plain", "--confirm", "prod"];
-const WITH_TLS: &str =
-    "--cacert /etc/etcd/ca.pem --cert /etc/etcd/kubernetes.pem --key /etc/etcd/kubernetes-key.pem";
-
-fn plain_cluster(lab: &Lab) -> (Foreign<'_>, String) {
-    let cluster = Foreign::start(lab, PREVIOUS, "scheme=http", include_str!("layouts/autobase.sh"));
-    let flags = cluster.endpoints("http", 2379);
-    cluster.start_writing(&flags);
-    (cluster, flags)
-}
+const OWN_PLACES: &str = include_str!("layouts/own_places.sh");
 
 #[track_caller]
 fn assert_has_tls(cluster: &Foreign<'_>, login: &str) {
-    cluster.assert_no_write_is_lost(&format!(
-        "{} {WITH_TLS} {login}",
-        cluster.endpoints("https", 2379)
-    ));
-    let pids = cluster.pids();
-    cluster.quorate(&["up", "prod", "--plain", "--yes"]).assert_exit(0);
-    assert_eq!(cluster.pids(), pids);
+    cluster.assert_is_managed(login);
     cluster.lab.run_on_all(
         "ls -d /var/lib/etcd/aside.before-tls.*/member /etc/systemd/system/etcd.service.2*\n",
     );
 }
 
 pub(crate) fn after_a_failure_the_old_cluster_serves_and_then_it_gets_tls(lab: &Lab) {
-    let (cluster, plain) = plain_cluster(lab);
+    let (cluster, plain) = Foreign::without_tls(lab);
     cluster.assert_opens();
+    let colleague = cluster.dir().with_file_name("colleague");
+    assert!(
+        Command::new("cp")
+            .arg("-a")
+            .args([&cluster.dir(), &colleague])
+            .status()
+            .expect("cp")
+            .success()
+    );
     let before = cluster.pids();
     cluster
         .quorate(&["enable-tls", "prod"])
@@ -66,37 +64,42 @@ pub(crate) fn after_a_failure_the_old_cluster_serves_and_then_it_gets_tls(lab: &
     cluster.quorate(&ENABLE).assert_exit(0);
     assert_has_tls(&cluster, "");
     cluster.quorate(&ENABLE).assert_exit(0).assert_prints("already has TLS");
+
+    let (pids, folder) = (cluster.pids(), colleague.display().to_string());
+    for command in [&["enable-tls", &folder, "--confirm", "prod"][..], &["up", &folder, "--yes"]] {
+        cluster.quorate(command).assert_exit(3).assert_prints("this folder is older");
+    }
+    assert!(!colleague.join("ca.pem").exists() && cluster.pids() == pids);
 }
 
 pub(crate) fn a_killed_run_is_rolled_back_and_passwords_survive(lab: &Lab) {
-    let (mut cluster, plain) = plain_cluster(lab);
+    let (mut cluster, plain) = Foreign::without_tls(lab);
     let login = format!("--user 'root:{PASSWORD}'");
     cluster.etcdctl(&format!("{plain} user add root --new-user-password '{PASSWORD}'"));
     cluster.etcdctl(&format!("{plain} auth enable"));
     cluster.env = vec![("ETCDCTL_USER", format!("root:{PASSWORD}"))];
     cluster.import().assert_exit(0);
 
-    let log = tempfile::NamedTempFile::new().expect("a file");
-    let mut command = cluster.command(&ENABLE);
-    command.stdout(Stdio::null()).stderr(log.reopen().expect("the file"));
-    let mut child = command.spawn().expect("quorate starts");
-    wait_until("the members have stopped", || {
-        fs::read_to_string(log.path()).is_ok_and(|text| text.contains("4 of 5"))
+    let mut command = cluster.command(&["enable-tls", "prod", "--json", "--confirm", "prod"]);
+    let mut run = UpProcess::new(command.stdout(Stdio::piped()).spawn().expect("quorate starts"));
+    run.wait_for_event("the members have stopped", |event| {
+        is_task_end(event, Step::Configure, "fetch-data")
     });
     // Another operator must not roll back a run that is still alive.
-    let pid = rustix::process::Pid::from_child(&child);
-    rustix::process::kill_process(pid, rustix::process::Signal::STOP).expect("a signal");
+    run.signal("-STOP");
     let other = tempfile::tempdir().expect("a folder");
     let file = cluster.dir().join("cluster.toml").display().to_string();
     let mut second = cluster.command(&["enable-tls", &file, "--plain", "--confirm", "prod"]);
     let second = second.env("QUORATE_STATE", other.path()).output().expect("quorate starts");
-    child.kill().and_then(|()| child.wait()).expect("its end");
-    let message = String::from_utf8_lossy(&second.stderr);
+    run.kill();
+    let message =
+        [&second.stdout, &second.stderr].map(|text| String::from_utf8_lossy(text)).concat();
     assert!(second.status.code() == Some(3) && message.contains("node-in-use"), "{message}");
-    cluster
-        .quorate(&["up", "prod", "--plain", "--yes"])
-        .assert_exit(3)
-        .assert_prints("The move to TLS is unfinished");
+    for command in [&["up", "prod", "--plain", "--yes"][..], &["check", "prod", "--plain"]] {
+        let run = cluster.quorate(command);
+        run.assert_prints("The move to TLS is unfinished").assert_prints("quorate enable-tls prod");
+        assert!(run.code != 0 && !run.output().contains("quorate up"), "{}", run.output());
+    }
     cluster.quorate(&ENABLE).assert_exit(1).assert_prints("The old cluster serves again");
     cluster.await_health(&format!("{plain} {login}"));
 
@@ -107,4 +110,57 @@ pub(crate) fn a_killed_run_is_rolled_back_and_passwords_survive(lab: &Lab) {
             .status
             .success()
     );
+}
+
+pub(crate) fn a_wal_dir_named_folders_and_host_names_move_to_tls(lab: &Lab) {
+    let cluster = Foreign::start(lab, PREVIOUS, "tls=none", OWN_PLACES);
+    cluster.start_writing(&cluster.endpoints("http", 2379));
+    cluster.import().assert_exit(0);
+    cluster.quorate(&ENABLE).assert_exit(0);
+    cluster.assert_is_managed("");
+    let members =
+        cluster.etcdctl(&format!("--endpoints https://db2.lab.test:2379 {AS_MEMBER} member list"));
+    assert!(members.contains("https://db3.lab.test:2379"), "{members}");
+    lab.run_on_all("ls /var/lib/etcd/member/wal/*.wal && ! systemctl is-enabled kv\n");
+}
+
+pub(crate) fn certificates_that_the_peers_made_themselves_are_replaced(lab: &Lab) {
+    let cluster = Foreign::start(lab, PREVIOUS, "tls=auto", OWN_PLACES);
+    cluster.start_writing(&format!("{} {AS_CLIENT}", cluster.endpoints("https", 2379)));
+    cluster.import().assert_exit(0);
+    let up = cluster.quorate(&["up", "prod", "--plain", "--yes"]);
+    up.assert_exit(3).assert_prints("quorate enable-tls prod");
+    cluster.quorate(&ENABLE).assert_exit(0);
+    // The clients keep their certificates.
+    cluster.await_writes();
+    cluster.assert_is_managed("");
+    lab.run_on_all("! grep -i auto.tls /etc/default/etcd\n");
+}
+
+pub(crate) fn a_takeover_moves_a_wal_dir_and_a_named_folder_and_back_if_it_fails(lab: &Lab) {
+    let cluster = Foreign::start(lab, PREVIOUS, "tls=ca", OWN_PLACES);
+    let flags = format!("{} {AS_CLIENT}", cluster.endpoints("https", 2379));
+    cluster.start_writing(&flags);
+    cluster.import().assert_exit(0);
+    let drop_in = "/run/systemd/system/etcd.service.d";
+    lab.run_on_all(&format!(
+        "mkdir -p {drop_in}; printf '[Service]\\nExecStartPre=/bin/false\\n' >{drop_in}/a.conf\n"
+    ));
+    let consents = lab.nodes().into_iter().flat_map(|node| ["--move-aside", node]);
+    let up: Vec<_> = ["up", "prod", "--plain", "--yes"].into_iter().chain(consents).collect();
+    cluster
+        .quorate(&up)
+        .assert_exit(1)
+        .assert_prints("wal-dir /srv/wal/log")
+        .assert_prints("was rolled back");
+    cluster.await_health(&flags);
+    lab.run_on_all(
+        "ls /srv/wal/log/*.wal /srv/kv/*.etcd/member/snap/db && systemctl is-enabled kv\n",
+    );
+
+    lab.run_on_all(&format!("rm -r {drop_in}; systemctl daemon-reload\n"));
+    cluster.take_over();
+    cluster.await_writes();
+    cluster.assert_is_managed("");
+    lab.run_on_all("ls /var/lib/etcd/member/wal/*.wal && ! ls /srv/wal/log/*.wal && ! systemctl is-enabled kv\n");
 }

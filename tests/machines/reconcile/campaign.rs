@@ -13,8 +13,10 @@ use crate::{
     machines::support::{
         background::{BackgroundRun, REHEARSAL, SWITCH, TaskStart},
         backup::Backup,
+        expiry::expire_ca,
         firewall::Firewall,
         fixture::{Fixture, bare, cluster},
+        foreign::{AS_MEMBER, Foreign},
         lab::{Lab, NODES, wait_until},
         members::ACCEPT_OLDER_FILE,
         pool::Test,
@@ -43,14 +45,21 @@ enum Change {
     MoveData,
     /// Whatever `check` advises for a database with a history of that many megabytes.
     FullDatabase(u32),
+    /// A new CA, after the old one has expired.
+    ExpiredCa,
+    MoveToTls,
 }
 
 /// Seeds from this one on choose a restore or a defragmentation, and lower ones a change to the file.
 const FIRST_MAINTENANCE_SEED: u64 = 1000;
 /// From this one on, even seeds choose a restore, and odd ones a change or fault that came later.
 const FIRST_DAY_TWO_SEED: u64 = 2000;
+/// From this one on, even seeds choose the move to TLS, and odd ones an expired CA.
+const FIRST_TLS_SEED: u64 = 3000;
 /// Each of these has another change.
-const DEFAULT_SEEDS: [u64; 7] = [38, 39, 40, 1000, 1001, 2001, 2003];
+const DEFAULT_SEEDS: [u64; 9] = [38, 39, 40, 1000, 1001, 2001, 2003, 3000, 3001];
+/// More runs than any advice needs.
+const MAX_ADVICE: usize = 4;
 const SMALL_QUOTA: &str = "quota-backend-bytes = 16777216";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,7 +110,9 @@ pub(crate) fn rounds() -> Vec<Test> {
 
 fn is_milestone(start: &TaskStart) -> bool {
     let maintenance = ["configure.restore", "configure.replace-data", "configure.defragment"];
-    [REHEARSAL, SWITCH].iter().chain(&maintenance).any(|task| *task == start.task)
+    let tls_move =
+        ["configure.stop-old", "configure.fetch-data", "start.start-new", "start.keep-new"];
+    [REHEARSAL, SWITCH].iter().chain(&maintenance).chain(&tls_move).any(|task| *task == start.task)
         || start.task.starts_with("members.")
 }
 
@@ -110,6 +121,8 @@ impl Round {
         let mut random = Random::new(seed);
         let members = if random.one_in(6) { 5 } else { 3 };
         let (change, members, milestones) = match random.below(6) {
+            _ if seed >= FIRST_TLS_SEED && seed.is_multiple_of(2) => (Change::MoveToTls, 3, 19),
+            _ if seed >= FIRST_TLS_SEED => (Change::ExpiredCa, members, 3 * members),
             _ if seed >= FIRST_MAINTENANCE_SEED && seed.is_multiple_of(2) => {
                 (Change::Restore, members, 4 * members)
             }
@@ -139,7 +152,7 @@ impl Round {
         Self {
             seed,
             members,
-            release: random.one_in(2).then_some(release),
+            release: (random.one_in(2) || change == Change::MoveToTls).then_some(release),
             change,
             fault,
             victim: NODES[random.below(members + usize::from(change == Change::Add))],
@@ -156,6 +169,9 @@ impl Round {
 
     fn play(&self, lab: &Lab) {
         let mut story = Story { round: *self, began: SystemTime::now(), lines: Vec::new() };
+        if self.change == Change::MoveToTls {
+            return self.play_move_to_tls(lab, &mut story);
+        }
         let mut cluster = match self.release {
             Some(version) => Scenario::release(lab, self.members, version),
             None => Scenario::prepared(lab),
@@ -164,6 +180,10 @@ impl Round {
             Change::FullDatabase(megabytes) => fill_database(&mut cluster, megabytes),
             _ => Vec::new(),
         };
+        let expired = (self.change == Change::ExpiredCa).then(|| expire_ca(&mut cluster));
+        if expired.is_some() {
+            cluster.run(&["certs", "renew", "--new-ca"]).assert_exit(0);
+        }
         let (voters, mut copy) = (cluster.nodes.clone(), cluster.copy());
         unit_log::install(&cluster, &voters);
         let backup = (self.change == Change::Restore).then(|| Backup::take(&cluster, &[]));
@@ -183,9 +203,12 @@ impl Round {
             }
             Change::Restore => command = backup.iter().flat_map(Backup::restore_command).collect(),
             Change::Defragment => command = vec!["defrag", "--compact"],
+            Change::ExpiredCa | Change::MoveToTls => {}
         }
-        // A restore stops all members and discards writes on purpose, and a full database takes none.
-        let client = (backup.is_none() && advice.is_empty()).then(|| cluster.client());
+        // A restore stops all members and discards writes on purpose, and a full database takes none. Nor
+        // does a cluster whose CA has expired.
+        let has_outage = backup.is_some() || expired.is_some();
+        let client = (!has_outage && advice.is_empty()).then(|| cluster.client());
 
         let mut up = BackgroundRun::start(lab, &command, cluster.save());
         up.wait_until(|tasks| tasks.iter().filter(|t| is_milestone(t)).count() >= self.milestones);
@@ -193,7 +216,7 @@ impl Round {
         let outage = self.inject(lab, &mut up, &mut story);
         let first = up.finish();
         story.add_run(&first);
-        if self.fault == Fault::PoliteStop {
+        if self.fault == Fault::PoliteStop && expired.is_none() {
             wait_until("all members serve after a polite stop", || {
                 cluster.serving() >= self.members
             });
@@ -207,8 +230,7 @@ impl Round {
         for entry in &log.entries {
             story.lines.push((entry.at, format!("{}: {:?}", entry.node, entry.transition)));
         }
-        if let Some(stop) = log.unsafe_stop(outage.as_ref(), &up.tasks).filter(|_| backup.is_none())
-        {
+        if let Some(stop) = log.unsafe_stop(outage.as_ref(), &up.tasks).filter(|_| !has_outage) {
             panic!("the quorum needed {} at {:.1} s", stop.node, story.seconds(stop.at));
         }
         assert_eq!(code, 0, "following the advice finishes the change");
@@ -229,6 +251,47 @@ impl Round {
         println!(
             "seed {}: {:?} {moment} {:?}, exit {}",
             self.seed, self.fault, self.change, first.code
+        );
+    }
+
+    /// Whichever cluster survives the fault, following the advice ends with TLS and every write.
+    fn play_move_to_tls(&self, lab: &Lab, story: &mut Story) {
+        let (cluster, _) = Foreign::without_tls(lab);
+        cluster.import().assert_exit(0);
+        let enable = ["enable-tls", "--confirm", "prod"];
+        let folder = cluster.dir().display().to_string();
+        let mut run = BackgroundRun::start(lab, &enable, &folder);
+        run.wait_until(|tasks| tasks.iter().filter(|t| is_milestone(t)).count() >= self.milestones);
+        run.wait_for(self.delay);
+        self.inject(lab, &mut run, story);
+        let mut last = run.finish();
+        let first_code = last.code;
+        story.add_run(&last);
+        for _ in 0..MAX_ADVICE {
+            if last.code == 0 {
+                break;
+            }
+            let output = last.output();
+            if output.contains("wait until `quorate status") {
+                wait_until("all members are up", || cluster.quorate(&["status", "prod"]).code == 0);
+            }
+            // The remedy of the finding comes first. A run that was killed has printed none.
+            let is_final =
+                output.contains("quorate up prod") && !output.contains("cannot-enable-tls");
+            let command: &[_] = if is_final { &["up", "--yes"] } else { &enable };
+            last = cluster.quorate(&[command, &["prod", "--plain"]].concat());
+            story.add_run(&last);
+        }
+        assert_eq!(last.code, 0, "following the advice finishes the move");
+        // A run that was killed after the move has left the last files to `up`.
+        cluster.quorate(&["up", "prod", "--plain", "--yes"]).assert_exit(0);
+        story.add("all members restart");
+        lab.run_on_all("systemctl restart --no-block etcd\n");
+        cluster.await_health(&format!("{} {AS_MEMBER}", cluster.endpoints("https", 2379)));
+        cluster.assert_is_managed("");
+        println!(
+            "seed {}: {:?} during {:?}, exit {first_code}",
+            self.seed, self.fault, self.change
         );
     }
 
@@ -320,7 +383,7 @@ impl Round {
     fn assert_applied(&self, cluster: &Scenario<'_>, log: &UnitLog) {
         cluster.await_serving(&cluster.nodes);
         match self.change {
-            Change::Add | Change::Remove(_) | Change::Restore => return,
+            Change::Add | Change::Remove(_) | Change::Restore | Change::MoveToTls => return,
             Change::Defragment | Change::FullDatabase(_) => {
                 let history = r#"{"key":"aw==","revision":2}"#;
                 return assert_eq!(cluster.post(cluster.nodes[0], "kv/range", history), None);
@@ -341,7 +404,7 @@ impl Round {
                 cluster.on(&cluster.nodes, "[ ! -e /var/lib/etcd/member ]\n");
             }
             Change::Upgrade => cluster.assert_version(cluster.version.expect("a version")),
-            Change::NewCa => {
+            Change::NewCa | Change::ExpiredCa => {
                 let counts = cluster.on(&cluster.nodes, "grep -c BEGIN /etc/etcd/ca.pem\n");
                 assert_eq!(counts, vec!["1"; self.members], "only the new CA is trusted");
             }

@@ -13,8 +13,10 @@ use openssl::{
 };
 
 use crate::machines::support::{
+    expiry::expire_ca,
     lab::{Lab, wait_until},
     members::Members,
+    scenario::{N1, Scenario},
 };
 
 const ETCDCTL: &str = ". /etc/profile.d/etcdctl.sh; etcdctl";
@@ -103,6 +105,24 @@ pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
     three.up(lab, &[]).assert_exit(0);
     assert!(can_write(lab));
     three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+}
+
+pub(crate) fn an_expired_ca_is_named_and_its_advice_brings_the_cluster_back(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    lab.run_on(N1, "etcdctl put kept yes\n");
+    let _folder = expire_ca(&mut cluster);
+    cluster.run(&["status"]).assert_exit(1).assert_prints("the CA has expired");
+    cluster.refuses(&["up"]).assert_prints("The CA has expired");
+    let check = cluster.run(&["check"]);
+    check
+        .assert_prints("The CA has expired")
+        .assert_prints("quorate certs renew practice --new-ca");
+
+    cluster.run(&["certs", "renew", "--new-ca"]).assert_exit(0);
+    cluster.run(&["up"]).assert_exit(0);
+    assert_eq!(lab.run_on(N1, "etcdctl get kept --print-value-only\n").trim(), "yes");
+    cluster.run(&["up"]).assert_exit(0).assert_prints("No changes");
+    cluster.run(&["status"]).assert_exit(0);
 }
 
 /// They all get other addresses at once, and later the old ones again.

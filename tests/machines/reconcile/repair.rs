@@ -125,3 +125,16 @@ pub(crate) fn with_authentication_a_member_change_needs_the_root_role(lab: &Lab)
     lab.run_on(N1, "etcdctl --user root:pw auth disable\n");
     cluster.assert_healthy(client);
 }
+
+pub(crate) fn a_member_with_a_host_name_that_has_lost_its_data_joins_again(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    cluster.on(&cluster.nodes, &format!("echo '{} {N3}' >>/etc/hosts\n", lab.address(N3)));
+    let id = format!("$(etcdctl member list | grep {N3} | cut -d , -f 1)");
+    lab.run_on(N1, &format!("etcdctl member update {id} --peer-urls https://{N3}:2380\n"));
+    lab.run_on(N3, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+    let check = cluster.run(&["check"]).output();
+    assert!(check.contains("lost-data") && !check.contains("unlisted-member"), "{check}");
+    let client = cluster.client();
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.assert_healthy(client);
+}

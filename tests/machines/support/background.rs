@@ -3,6 +3,7 @@
 use std::{
     fs::{self, File},
     io::{BufRead, BufReader},
+    path::PathBuf,
     process::{Child, Output},
     thread,
     time::{Duration, SystemTime},
@@ -28,7 +29,7 @@ pub(crate) struct TaskStart {
     pub(crate) at: SystemTime,
 }
 
-/// A running `up`, `restore` or `defrag`. Killed when dropped.
+/// A running operation. Killed when dropped.
 pub(crate) struct BackgroundRun {
     child: Child,
     state: TempDir,
@@ -51,9 +52,13 @@ impl BackgroundRun {
 
     /// Runs `command` with the cluster file as its last argument.
     pub(crate) fn start(lab: &Lab, command: &[&str], file: &str) -> Self {
+        Self::start_with(lab, &[command, &[file, "--plain", "--yes"]].concat())
+    }
+
+    pub(crate) fn start_with(lab: &Lab, arguments: &[&str]) -> Self {
         let state = TempDir::new().expect("a directory");
         let output = File::create(state.path().join("output")).expect("a file");
-        let mut command = lab.program(&[command, &[file, "--plain", "--yes"]].concat());
+        let mut command = lab.program(arguments);
         command.env("QUORATE_STATE", state.path());
         command.stderr(output.try_clone().expect("a file")).stdout(output);
         let spawned_at = SystemTime::now();
@@ -127,11 +132,19 @@ impl BackgroundRun {
         self.spawned_at.elapsed().unwrap_or_default()
     }
 
+    /// The whole run log.
+    pub(crate) fn log(&self) -> String {
+        fs::read_to_string(self.log_path().expect("a run log")).expect("the run log")
+    }
+
+    fn log_path(&self) -> Option<PathBuf> {
+        let cluster = fs::read_dir(self.state.path().join("runs")).ok()?.flatten().next()?;
+        let mut paths = fs::read_dir(cluster.path()).ok()?.flatten().map(|entry| entry.path());
+        paths.find(|path| path.extension().is_some_and(|end| end == "ndjson"))
+    }
+
     fn open_log(&self) -> Option<BufReader<File>> {
-        let entries = fs::read_dir(self.state.path().join("runs/practice")).ok()?.flatten();
-        let mut paths = entries.map(|entry| entry.path());
-        let path = paths.find(|path| path.extension().is_some_and(|end| end == "ndjson"))?;
-        File::open(path).ok().map(BufReader::new)
+        File::open(self.log_path()?).ok().map(BufReader::new)
     }
 
     fn read_log(&mut self) {

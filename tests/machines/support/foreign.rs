@@ -8,7 +8,7 @@ use tempfile::TempDir;
 use super::{
     import::import_arguments,
     lab::{Lab, wait_until},
-    releases::releases,
+    releases::{PREVIOUS, releases},
     run::RunOutput,
     scenario::{N1, advised_options},
 };
@@ -18,6 +18,10 @@ pub(crate) const PASSWORD: &str = "Etcd.Root$1!x";
 /// etcdctl's flags for a client with its own certificate.
 pub(crate) const AS_CLIENT: &str =
     "--cacert /srv/dist/ca.crt --cert /srv/dist/client.crt --key /srv/dist/client.key";
+
+/// The same with the files that quorate has put on the node.
+pub(crate) const AS_MEMBER: &str =
+    "--cacert /etc/etcd/ca.pem --cert /etc/etcd/kubernetes.pem --key /etc/etcd/kubernetes-key.pem";
 
 pub(crate) struct Foreign<'a> {
     pub(crate) lab: &'a Lab,
@@ -54,6 +58,25 @@ impl<'a> Foreign<'a> {
             }
         });
         this
+    }
+
+    /// A cluster without TLS under a writing client, and etcdctl's flags for it.
+    pub(crate) fn without_tls(lab: &'a Lab) -> (Self, String) {
+        let layout = include_str!("../import/layouts/autobase.sh");
+        let cluster = Self::start(lab, PREVIOUS, "scheme=http", layout);
+        let flags = cluster.endpoints("http", 2379);
+        cluster.start_writing(&flags);
+        (cluster, flags)
+    }
+
+    /// Asserts that the members serve every write with quorate's files, and that `up` changes nothing.
+    #[track_caller]
+    pub(crate) fn assert_is_managed(&self, login: &str) {
+        let endpoints = self.endpoints("https", 2379);
+        self.assert_no_write_is_lost(&format!("{endpoints} {AS_MEMBER} {login}"));
+        self.quorate(&["up", "prod", "--plain", "--yes"])
+            .assert_exit(0)
+            .assert_prints("No changes");
     }
 
     /// A script that writes `/srv/dist/FILE.crt` and `.key`. The pair was issued `age_days` ago, for a year.

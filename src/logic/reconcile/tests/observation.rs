@@ -26,7 +26,7 @@ fn fields(world: &mut World) -> Fields {
     let mut fields = Fields::new();
     let first = world.list()[0].id;
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust
-        has_member_list target_version corrupt access space unmounted restore
+        has_member_list target_version downgrade corrupt access space unmounted restore
         unrecorded_restore serving_old_data; nodes reports firewalls);
     add!(fields, firewalls, Firewalls: managed with_missing_rules with_stale_rules);
     if let Some(lock) = lock {
@@ -37,7 +37,7 @@ fn fields(world: &mut World) -> Fields {
     if let Some(node) = nodes[0] {
         add!(fields, node, Node: old_address second_address unit data certificate trust
             runs_with_new_ca install_source installed_version candidate_version needs_repair
-            needs_housekeeping moves_data awaits_mount; settings);
+            needs_housekeeping moves_data awaits_mount needs_tls tls_move; settings);
         add!(fields, settings, Settings: initial up_to_date);
         if let Some(data) = data {
             add!(fields, data, Data: cluster member revision version unused has_v2_keys damaged);
@@ -113,7 +113,7 @@ fn case(field: &'static str, change: fn(&mut World), value: impl std::fmt::Debug
 
 #[rustfmt::skip]
 fn cases() -> Vec<Case> {
-    use plan::{InitialState, OldAddress, MemberLocation, InstallSource, RestoreProgress, Space, Unit};
+    use plan::{InitialState, OldAddress, MemberLocation, InstallSource, RestoreProgress, Space, TlsProgress, Unit};
     const NONE: Option<()> = None;
     const V: EtcdVersion = EtcdVersion::new(3, 6, 17);
     vec![
@@ -124,6 +124,7 @@ fn cases() -> Vec<Case> {
         case("Observed.has_member_list", |w| w.stop(1..=5), false),
         case("Observed.older_file", World::change_elsewhere, true),
         case("Observed.target_version", |w| w.set_target_version("3.6.17"), Some(V)),
+        case("Observed.downgrade", |w| w.etcd(2).downgrade = Some(V), Some(V)),
         case("Observed.corrupt", |w| w.etcd(2).is_corrupt = true, true),
         case("Observed.access", |w| w.etcd(2).access = Access::Denied, Some(Access::Denied)),
         case("Observed.access", |w| w.stop(1..=5), NONE),
@@ -160,6 +161,8 @@ fn cases() -> Vec<Case> {
         case("Node.needs_repair", |w| drifts(w, "enabled"), true),
         case("Node.needs_housekeeping", |w| drifts(w, "backup-schedule"), true),
         case("Node.awaits_mount", |w| w.node(1).unmounted = Some("/var".to_owned()), true),
+        case("Node.needs_tls", |w| w.node(1).process.as_mut().unwrap().unit = None, true),
+        case("Node.tls_move", |w| w.node(1).tls_move = Some(TlsProgress::Halted { has_written: Some(false) }), Some(TlsProgress::Exchanged { revision: None })),
         case("Node.moves_data", |w| w.keep_data_in("/old"), true),
         case("Observed.kept_trust", |w| { w.change_ca(); w.request.operation = crate::logic::steps::Operation::Recover; }, Some(Trust::Old)),
         case("Settings.initial", |w| w.node(1).settings_lines.clear(), InitialState::Unwritten),

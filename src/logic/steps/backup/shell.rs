@@ -53,11 +53,7 @@ fn connection_flags(node: &NodeContext<'_>) -> String {
 }
 
 /// The functions for any etcd, with the paths and certificates of its running process.
-pub(in crate::logic::steps) fn for_process(
-    cluster: &Cluster,
-    facts: &Facts,
-    failure: &str,
-) -> String {
+pub(crate) fn for_process(cluster: &Cluster, facts: &Facts, failure: &str) -> String {
     let data = facts.data_dir(cluster).to_string_lossy();
     let installed = || layout::program_path(facts.upstream, "");
     let tools = facts.process.as_ref().map_or_else(installed, Process::program_dir);

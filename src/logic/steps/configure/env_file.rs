@@ -301,6 +301,9 @@ pub(crate) fn write_script(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder 
         .include(include_str!("env_file/keep_other_lines.sh"))
 }
 
+/// Turns the settings in `$temp` into those of a member that has joined.
+pub(crate) const SET_JOINED: &str = include_str!("env_file/set_joined.sh");
+
 /// Returns a script that writes only the managed settings to `temp`, and sets `$temp`.
 pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder {
     Script::builder()
@@ -309,7 +312,9 @@ pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder
         .var("data", node.moves_data_from().unwrap_or(&node.cluster.data_dir).display())
         .var("own_entry", own_entry(node.member))
         .var("joined_comment", JOINED_COMMENT)
-        .include(include_str!("env_file/keep_joined.sh"))
+        .line("# A member that has data must never start as a new one again.")
+        .line(r#"[ ! -d "$data/member/wal" ] ||"#)
+        .include(SET_JOINED)
 }
 
 /// Returns a probe that exits with [`OUTDATED`] if the member could still bootstrap a new cluster.

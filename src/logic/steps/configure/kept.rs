@@ -95,17 +95,26 @@ fn of_process(address: Address, process: &Process) -> KeptSettings {
     kept.into_iter().flatten().collect()
 }
 
-/// A member that gets TLS keeps its addresses and ports, and its clients their passwords.
+/// A member that gets TLS keeps its addresses and ports, and its clients their passwords. It keeps
+/// advertising the host names that its certificate has.
 fn with_tls(address: Address, process: &Process, facts: &Facts) -> KeptSettings {
+    let is_certified = |url: &&str| {
+        let name = Url::parse(url).filter(|url| url.ip().is_none()).map(|url| url.host);
+        name.zip(facts.tls.as_ref()).is_some_and(|(name, tls)| tls.local_names.contains(name))
+    };
+    let names = process.urls(ADVERTISE).filter(is_certified).collect::<Vec<_>>().join(",");
     let mut secured = process.clone();
-    secured.settings.remove(ADVERTISE);
-    secured
-        .settings
-        .entry(LISTEN.to_owned())
-        .and_modify(|urls| *urls = urls.replace("http:", "https:"));
+    secured.settings.insert(ADVERTISE.to_owned(), names);
+    secured.settings.retain(|_, value| !value.is_empty());
+    for key in [LISTEN, ADVERTISE] {
+        secured
+            .settings
+            .entry(key.to_owned())
+            .and_modify(|urls| *urls = urls.replace("http:", "https:"));
+    }
     let mut kept = of_process(address, &secured);
     let has_users = facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open);
-    kept.retain(|key, _| *key == LISTEN || *key == CERT_AUTH && has_users);
+    kept.retain(|key, _| [LISTEN, ADVERTISE].contains(key) || *key == CERT_AUTH && has_users);
     kept
 }
 
@@ -118,15 +127,16 @@ fn with_own_listener(urls: &str, address: Address) -> String {
     own.as_deref().into_iter().chain(others).collect::<Vec<_>>().join(",")
 }
 
-/// Why a takeover cannot keep the process's client URLs, as a clause.
-pub(crate) fn obstacle(address: Address, process: &Process) -> Option<String> {
+/// Why a takeover cannot keep the process's client URLs, as a clause, and the URL.
+pub(crate) fn obstacle(address: Address, process: &Process) -> Option<(String, &str)> {
     let own = SocketAddr::new(address.ip(), CLIENT_PORT);
     let is_in_the_way =
         |url: &&str| Url::parse(url).is_some_and(|url| url.listens_on(own) && !url.has_tls);
     let plain = process.urls(LISTEN).find(is_in_the_way);
     let odd = process.urls(LISTEN).chain(process.urls(ADVERTISE)).find(|url| !is_safe(url));
-    let plain = plain.map(|url| format!("it listens on {url}, where quorate needs TLS"));
-    plain.or(odd.map(|url| format!("the URL {url:?} cannot be written into an environment file")))
+    let plain = plain.map(|url| (format!("it listens on {url}, where quorate needs TLS"), url));
+    let unwritable = |url| format!("the URL {url:?} cannot be written into an environment file");
+    plain.or(odd.map(|url| (unwritable(url), url)))
 }
 
 fn is_safe(value: &str) -> bool {

@@ -20,11 +20,12 @@ use crate::{
 /// - `answers URL` succeeds if the member serves a linearizable read, which needs a quorum.
 #[must_use]
 pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> String {
-    let etcdctl = match inputs.assignment.as_ref().filter(|assignment| assignment.kind.switches()) {
-        // The link to the current release changes during a switch.
-        Some(_) => layout::program_path(inputs.release(cluster, facts), "etcdctl"),
-        None => tarball::program(cluster, facts, inputs, "etcdctl"),
-    };
+    let etcdctl =
+        match inputs.assignment.as_ref().filter(|assignment| assignment.kind.stages_files()) {
+            // The link to the current release changes during a switch.
+            Some(_) => layout::program_path(inputs.release(cluster, facts), "etcdctl"),
+            None => tarball::program(cluster, facts, inputs, "etcdctl"),
+        };
     // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.
     let version = inputs.release(cluster, facts).or(facts.installed).or(facts.offered);
     let is_v3 = version.is_some_and(|version| version >= EtcdVersion::new(3, 4, 0));

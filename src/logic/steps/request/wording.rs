@@ -12,6 +12,7 @@ impl OperationKind {
             Self::Recover => "The cluster is recovered from its newest data",
             Self::Restore => "The snapshot is restored on all members at once",
             Self::Defragment => "The members are defragmented, one at a time",
+            Self::EnableTls => "The cluster moves to TLS, all members at once",
             Self::Apply | Self::Reset | Self::Other => "The cluster changes, one member at a time",
         }
     }
@@ -25,6 +26,7 @@ impl OperationKind {
             Self::Recover => "Recovering the cluster",
             Self::Restore => "Restoring the snapshot",
             Self::Defragment => "Defragmenting the members",
+            Self::EnableTls => "Moving the cluster to TLS",
             Self::Apply | Self::Reset | Self::Other => "Changing the cluster",
         }
     }
@@ -39,6 +41,7 @@ impl OperationKind {
             Self::Recover => "recovering",
             Self::Restore => "restoring a snapshot on",
             Self::Defragment => "defragmenting",
+            Self::EnableTls => "enabling TLS on",
             Self::Reset => "resetting",
             Self::Other => "changing",
         }
@@ -54,6 +57,7 @@ impl OperationKind {
             Self::Recover => "recover",
             Self::Restore => "restore",
             Self::Defragment => "defrag",
+            Self::EnableTls => "enable-tls",
             Self::Reset => "reset",
         }
     }

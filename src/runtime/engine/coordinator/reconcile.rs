@@ -7,7 +7,7 @@ use crate::{
     event::{Ended, Intent, Observation, RunEvent},
     logic::{
         findings::{Diagnosis, found},
-        plan::{Change, Decision, Reason, Reconciler, Scope},
+        plan::{Change, ChangeKind, Decision, Reason, Reconciler, Scope},
         reconcile::{self, Advice, Approval, KnownCluster},
         record::{Detail, Entry, guidance::PausedChange},
         survey::records::FileVersion,
@@ -28,6 +28,9 @@ impl Coordinator {
         (self.run.observing, self.run.survey_delay) = (false, Duration::ZERO);
         let overview = Overview::new(&self.config, self.run.surveys());
         self.run.share_assessment(&overview.assessment);
+        if let Some(members) = overview.members_after_tls_move(&self.config) {
+            self.config.vault.follow_move_to_tls(members);
+        }
         if self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping {
             if self.run.unreachable_at_survey != self.run.unreachable() {
                 self.run.observe();
@@ -76,7 +79,8 @@ impl Coordinator {
                 ..finding
             });
         }
-        self.run.defers_changes |= assessment.request.scope == Scope::Database;
+        self.run.defers_changes |=
+            matches!(assessment.request.scope, Scope::Database | Scope::Files);
         if plan.changes.is_empty() {
             self.run.phase = Phase::Verifying;
             return;
@@ -105,6 +109,8 @@ impl Coordinator {
             // After a failure, the summary needs one more survey. Then the user can try the node again.
             if self.run.has_ended_round() {
                 self.run.phase = Phase::Deciding;
+            } else if self.reconciler.as_mut().is_some_and(Reconciler::abandon) {
+                self.run.abandon_round(&self.config);
             } else if self.overview.is_some() {
                 return false;
             }
@@ -198,7 +204,12 @@ impl Coordinator {
     fn report_changes(&mut self, overview: &Overview, next: Option<&Change>) {
         let (Some(reconciler), cluster) = (&self.reconciler, &self.config.cluster) else { return };
         let (finished, current) = (reconciler.finished(), reconciler.current().or(next));
-        let remaining = change_report::remaining(cluster, &mut self.reviewed, finished, current);
+        let mut remaining =
+            change_report::remaining(cluster, &mut self.reviewed, finished, current);
+        // What was planned after a failed move to TLS no longer applies.
+        if reconciler.abandoned().is_some() {
+            remaining.truncate(usize::from(current.is_some()));
+        }
         let voters = change_report::voters(cluster, &overview.assessment);
         self.emit_all(change_report::entries(remaining, voters));
     }
@@ -222,6 +233,11 @@ impl Coordinator {
     pub(super) fn summary(&self) -> Option<Diagnosis> {
         let (overview, reconciler) = self.overview.as_ref().zip(self.reconciler.as_ref())?;
         let (finished, current) = (reconciler.finished(), reconciler.current());
+        // The rollback's own finding says who serves.
+        if finished.iter().any(|change| change.kind == ChangeKind::RollBackTlsMove) {
+            return None;
+        }
+        let current = current.or(reconciler.abandoned());
         Some(reconcile::summary(&self.config.cluster, &overview.assessment, finished, current))
     }
 

@@ -1,13 +1,16 @@
 //! Preflight checks of the certificates on this computer.
 
+mod disallowed;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Display,
 };
 
 use crate::{
+    base::units::{TimeStyle, utc_time},
     cluster::{Member, MemberName},
-    event::words::all,
+    event::{Severity, words::all},
     logic::{
         findings::{Diagnosis, found},
         steps::SurveyedNode,
@@ -15,6 +18,8 @@ use crate::{
     pki::{Bundle, Check, Need, Requirement, Verdict, extra_names, inspect::BadBundle},
     runtime::engine::config::RunConfig,
 };
+
+const DATES: &str = "certificate-dates";
 
 /// A member and the result of parsing its certificate files.
 pub(super) type MemberBundle<'a> = (&'a Member, Result<Bundle, BadBundle>);
@@ -34,11 +39,18 @@ pub(super) fn check(
     bundles: &[MemberBundle<'_>],
     surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Vec<Diagnosis> {
+    let ca = ca_expiry(config, bundles);
     let mut merged: Vec<(Problem, Vec<&MemberName>)> = Vec::new();
     for bundle in bundles {
         let name = &bundle.0.name;
         let skew_secs = surveys.get(name).map_or(0, |node| node.facts.ahead_ms / 1000);
-        for problem in member_problems(config, bundle, config.started_unix + skew_secs) {
+        let mut problems = member_problems(config, bundle, config.started_unix + skew_secs);
+        // A new CA brings new certificates. Only an expired one is more urgent than a CA that expires.
+        problems.retain(|problem| {
+            let is_covered = |ca: &Diagnosis| problem.is_warning || ca.severity == Severity::Stop;
+            problem.finding_id != DATES || !ca.as_ref().is_some_and(is_covered)
+        });
+        for problem in problems {
             match merged.iter_mut().find(|(known, _)| known.reason == problem.reason) {
                 Some((_, names)) => names.push(name),
                 None => merged.push((problem, vec![name])),
@@ -55,7 +67,18 @@ pub(super) fn check(
     });
     let client = client_problems(config).into_iter();
     let client = client.map(|problem| problem.finding("client", None, ""));
-    members.chain(client).chain(missing_extra_names(config)).collect()
+    let others = missing_extra_names(config).into_iter().chain(disallowed::finding(config));
+    ca.into_iter().chain(members).chain(client).chain(others).collect()
+}
+
+/// Reports a CA that has expired or soon will, by this computer's clock.
+fn ca_expiry(config: &RunConfig, bundles: &[MemberBundle<'_>]) -> Option<Diagnosis> {
+    let end = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ca_ends()).min()?;
+    let days = (end - config.started_unix).div_euclid(86_400);
+    let day = utc_time(jiff::Timestamp::from_second(end).ok()?, TimeStyle::IsoDay);
+    let id = if days < 0 { "ca-expired" } else { "ca-expires" };
+    let is_due = days < i64::from(config.expiry_warning_days);
+    is_due.then(|| found(id, None, &[("day", &day), ("name", &config.cluster.name)]))
 }
 
 /// `up` adds the names by itself if it has the CA's key, so it gets here only without the key.
@@ -126,7 +149,7 @@ impl Problem {
         let finding_id = match requirement.check {
             Check::Chain => "certificate-chain",
             Check::Key => "certificate-key",
-            Check::Dates => "certificate-dates",
+            Check::Dates => DATES,
             Check::Address | Check::Loopback => "certificate-names",
             Check::Server | Check::Client => "certificate-usage",
             Check::Strength => "certificate-weak",
@@ -161,7 +184,6 @@ impl Problem {
 mod tests {
     use super::*;
     use crate::{
-        event::Severity,
         logic::{findings::explain, survey::Facts},
         runtime::engine::tests::fake_host::config,
     };

@@ -109,6 +109,10 @@ impl Examination<'_> {
         } else {
             SHORT_READ_TIMEOUT
         };
+        // Clients are waiting, and the record of the move has all that the planner needs.
+        if facts.tls_move.is_some() && facts.process.is_none() {
+            return Ok(());
+        }
         if facts.data.is_some() {
             self.inspect(host, facts, inputs, probes, timeout)?;
         } else if inspect::has_flags_to_check(facts, &inputs.etcd)

@@ -55,6 +55,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             certificate: CertificateState::Current,
             has_same_cas: true,
             other_cas: BTreeSet::new(),
+            local_names: BTreeSet::new(),
             other_names: BTreeSet::new(),
             new_names: BTreeSet::new(),
             ca_change: None,
@@ -73,21 +74,29 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
     let others = others.chain(node_client_cas.iter().filter(|ca| !local_client_cas.contains(ca)));
     let other_cas: BTreeSet<_> =
         others.filter_map(|ca| String::from_utf8(ca.to_pem().ok()?).ok()).collect();
-    let trust = if !cas.is_empty() && !is_signed(&local_chain, &cas) {
+    let now = Asn1Time::from_unix(now_unix).ok();
+    let is_valid = |cert: &X509| now.as_ref().is_some_and(|now| cert.not_after() > *now);
+    // The signatures lead to one of the CAs, but only through a certificate that has expired.
+    let has_lapsed = |chain: &[X509], cas: &[X509]| {
+        is_signed(chain, cas) && !has_valid_path(chain, cas, &is_valid)
+    };
+    // A CA that was issued again with its old key signs the same certificates as the expired one.
+    let needs_local_ca = has_lapsed(&local_chain, &cas) && !has_lapsed(&local_chain, &local_cas);
+    let trust = if !cas.is_empty() && !is_signed(&local_chain, &cas) || needs_local_ca {
         Trust::Old
     } else if other_cas.is_empty() {
         Trust::New
     } else {
         Trust::Both
     };
-    let now = Asn1Time::from_unix(now_unix).ok();
-    let is_valid = |leaf: &X509| now.as_ref().is_some_and(|now| leaf.not_after() > *now);
     let certificate =
         match (has_text(facts, CERT, &files.cert), has_digest(facts, KEY, &files.key.digest)) {
             _ if facts.is_foreign() && is_signed(&chain, &local_cas) => CertificateState::Differs,
-            (true, true) => CertificateState::Current,
-            (true, false) => CertificateState::Unusable,
-            _ if !chain.first().is_some_and(is_valid) => CertificateState::Unusable,
+            (true, true) if !needs_local_ca => CertificateState::Current,
+            (true, _) => CertificateState::Unusable,
+            _ if !chain.first().is_some_and(is_valid) || has_lapsed(&chain, &cas) => {
+                CertificateState::Unusable
+            }
             _ if is_signed(&chain, &local_cas) => CertificateState::Differs,
             _ => CertificateState::OldCa,
         };
@@ -97,6 +106,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
         certificate,
         has_same_cas: has_same_cas(files, facts),
         other_cas,
+        local_names: names(&local_chain),
         other_names: &node_names - &names(&local_chain),
         new_names: if chain.is_empty() {
             BTreeSet::new()
@@ -150,16 +160,66 @@ fn parse(pem: &[u8]) -> Vec<X509> {
     X509::stack_from_pem(pem).into_iter().flatten().collect()
 }
 
+fn signs(ca: &X509, certificate: &X509) -> bool {
+    ca.issued(certificate) == X509VerifyResult::OK
+        && ca.public_key().and_then(|key| certificate.verify(&key)).is_ok_and(|valid| valid)
+}
+
 /// Whether one of the CAs has signed a certificate of the chain.
 fn is_signed(chain: &[X509], cas: &[X509]) -> bool {
-    let signs = |ca: &X509, certificate: &X509| {
-        ca.issued(certificate) == X509VerifyResult::OK
-            && ca.public_key().and_then(|key| certificate.verify(&key)).is_ok_and(|valid| valid)
-    };
     chain.iter().any(|certificate| cas.iter().any(|ca| ca == certificate || signs(ca, certificate)))
+}
+
+/// Whether valid certificates alone lead from the leaf to one of the CAs.
+fn has_valid_path(chain: &[X509], cas: &[X509], is_valid: &dyn Fn(&X509) -> bool) -> bool {
+    let valid =
+        |all: &[X509]| all.iter().filter(|cert| is_valid(cert)).cloned().collect::<Vec<_>>();
+    let Some((leaf, rest)) = chain.split_first().filter(|(leaf, _)| is_valid(leaf)) else {
+        return false;
+    };
+    let (mut path, mut unused) = (vec![leaf.clone()], valid(rest));
+    while let Some(at) = unused.iter().position(|ca| path.iter().any(|cert| signs(ca, cert))) {
+        path.push(unused.swap_remove(at));
+    }
+    is_signed(&path, &valid(cas))
 }
 
 fn names(chain: &[X509]) -> BTreeSet<String> {
     let Some(names) = chain.first().map(describe::names) else { return BTreeSet::new() };
     names.ips.iter().map(ToString::to_string).chain(names.dns).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::pki::{Authority, Subject};
+
+    const NOW: i64 = 1_800_000_000;
+    const DAY: i64 = 86_400;
+
+    /// A CA that lasts this many days from now, and a certificate from it for a year.
+    fn issue(ca_days: u32) -> [String; 2] {
+        let ca = Authority::new("CA", NOW, ca_days).unwrap();
+        let subject = Subject { common_name: "n1".to_owned(), dns: Vec::new(), ips: Vec::new() };
+        let cert = ca.issue(&subject, NOW, 365).unwrap().cert_pem;
+        [ca.cert_pem().unwrap(), cert].map(|pem| String::from_utf8(pem).unwrap())
+    }
+
+    #[test]
+    fn a_certificate_is_unusable_once_its_ca_has_expired() {
+        let ([old_ca, old_cert], [ca, cert]) = (issue(10), issue(900));
+        let files = NodeFiles { ca, cert, ..NodeFiles::placeholder("key".into(), Arc::default()) };
+        let mut facts = Facts::default();
+        facts.inspection.pem =
+            [(PEER_CA.0.to_owned(), old_ca.into()), (PEER_CERT.0.to_owned(), old_cert.into())]
+                .into();
+        let after = |days: i64| compare(&files, &facts, NOW + days * DAY);
+        assert_eq!((after(9).trust, after(9).certificate), (Trust::Old, CertificateState::OldCa));
+        assert_eq!(
+            (after(11).trust, after(11).certificate),
+            (Trust::Old, CertificateState::Unusable)
+        );
+    }
 }

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::Step,
+    event::{Step, StepOutcome},
     logic::steps::Assignment,
     runtime::engine::{config::RunConfig, scheduler::progress::Phase},
 };
@@ -87,6 +87,15 @@ impl RunProgress {
             progress.go_to(*first);
         }
         self.phase = Phase::Round(round);
+    }
+
+    /// Leaves a round that has failed. Nodes that can still be reached take part in the next one.
+    pub(crate) fn abandon_round(&mut self, config: &RunConfig) {
+        for progress in self.nodes.values_mut().filter(|progress| !progress.given_up) {
+            progress.ended.retain(|_, outcome| *outcome != StepOutcome::Failed);
+        }
+        self.phase = Phase::Deciding;
+        self.let_all_run(config);
     }
 
     /// After the last change, all nodes are probed and verified.

@@ -155,6 +155,7 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
         keep_open: false,
         request: Arc::default(),
         lock: None,
+        backups: None,
         reviewed: None,
         nonce: "1".to_owned(),
         expiry_warning_days: 1,

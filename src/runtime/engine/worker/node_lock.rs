@@ -1,17 +1,21 @@
 //! Locks a node before it is changed. If another run has locked it, this one waits a while, and then
 //! fails.
 
-use std::time::Duration;
+use std::{
+    env,
+    time::{Duration, Instant},
+};
 
 use super::{Worker, not_connected};
 use crate::{
+    base::units::{TimeStyle, utc_time},
     event::RunEvent,
     logic::{
         script::Script,
-        steps::node_lock::{Holder, LOCK_TIMEOUT, NodeLock, RETRY_INTERVAL},
+        steps::node_lock::{Holder, LOCK_TIMEOUT, NodeLock, RETRY_INTERVAL, parse_holder},
     },
     runtime::{
-        engine::{config::RunConfig, job::JobResult, node_locks},
+        engine::{config::RunConfig, diagnose::failures, job::JobResult},
         ssh::{Call, HostError, ScriptOutput},
     },
 };
@@ -33,13 +37,21 @@ pub(super) struct LockState {
 impl LockState {
     pub(super) fn new(config: &RunConfig) -> Self {
         let required = config.is_mutating() && config.approved;
-        Self { lock: node_locks::identity(config), required, held: false }
+        Self { lock: identity(config), required, held: false }
     }
 
     /// The script that locks the node, if it should run with the survey.
     pub(super) fn script_for_survey(&self) -> Option<Script> {
         (self.required && !self.held).then(|| self.lock.acquire())
     }
+}
+
+/// How a run identifies itself on the nodes that it locks.
+fn identity(config: &RunConfig) -> NodeLock {
+    let user = ["SUDO_USER", "USER", "LOGNAME"].iter().find_map(|name| env::var(name).ok());
+    let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
+    let run = format!("{:0>16}-{}-{host}", config.nonce, std::process::id());
+    NodeLock { run, user: user.unwrap_or_default(), host, cluster: config.cluster.name.clone() }
 }
 
 fn timeout_for(lock: &NodeLock, holder: &Holder) -> Duration {
@@ -95,24 +107,32 @@ impl Worker {
         first: &ScriptOutput,
     ) -> Result<Option<JobResult>, HostError> {
         let (node, lock) = (self.member.name.clone(), self.lock.lock.clone());
-        let mut announced = None;
-        let retry = |holder: &Holder| {
+        let (started_at, mut output, mut announced) = (Instant::now(), first.clone(), None);
+        while output.status != 0 {
+            let conflict = |finding| Ok(Some(JobResult::LockConflict(Box::new(finding))));
+            let Some(holder) = parse_holder(&output.stdout) else {
+                let error = output.stderr.lines().last().unwrap_or("no output");
+                return conflict(failures::lock_failed(&node, error));
+            };
+            if started_at.elapsed() >= timeout_for(&lock, &holder) {
+                let since = utc_time(jiff::Timestamp::now() - holder.held_for, TimeStyle::Minute);
+                return conflict(failures::node_locked(&node, &holder, &format!("{since} UTC")));
+            }
             let NodeLock { user, host, .. } = &holder.owner;
             let program =
                 holder.program.iter().map(|name| format!("; its {name} is still running"));
             let activity = format!("waiting for the run that {user} began on {host}")
                 + &program.collect::<String>();
             if announced.replace(activity.clone()).as_ref() != Some(&activity) {
-                self.emit(RunEvent::Waiting { node: self.member.name.clone(), doing: activity });
+                self.emit(RunEvent::Waiting { node: node.clone(), doing: activity });
             }
             if self.cancel.sleep(RETRY_INTERVAL) {
                 return Err(HostError::Cancelled);
             }
-            self.run(&[&lock.acquire()], &mut |_, _, _| {})?.pop().ok_or_else(not_connected)
-        };
-        let timeout = |holder: &Holder| timeout_for(&lock, holder);
-        let conflict = node_locks::wait_for_lock(&node, first.clone(), timeout, retry)?;
-        self.lock.held = conflict.is_none();
-        Ok(conflict.map(|finding| JobResult::LockConflict(Box::new(finding))))
+            let mut outputs = self.run(&[&lock.acquire()], &mut |_, _, _| {})?;
+            output = outputs.pop().ok_or_else(not_connected)?;
+        }
+        self.lock.held = true;
+        Ok(None)
     }
 }

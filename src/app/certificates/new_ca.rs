@@ -1,0 +1,76 @@
+//! Replaces a cluster's CA, and every certificate that it has signed.
+
+use std::path::Path;
+
+use super::renewal::{DAY_SECS, Renewal, RenewalError};
+use crate::{
+    app::cluster_file::LoadedCluster,
+    pki::{
+        Authority, BadAuthority,
+        inspect::SOON,
+        missing::{OldCertificates, Wanted},
+    },
+};
+
+/// Whether a CA of quorate's own has expired, so that only a new one can renew anything.
+pub(crate) fn is_needed(loaded: &LoadedCluster) -> bool {
+    let now = jiff::Timestamp::now().as_second();
+    let cas = [&loaded.cluster.tls.ca].into_iter().chain(&loaded.etcd.client_ca);
+    cas.into_iter().any(|ca| has_expired(ca, now))
+}
+
+/// Issues all certificates again, with their old names. The members get a new CA if
+/// `replaces_members_ca` is set. Any CA that has expired, or soon will, is replaced too.
+pub(crate) fn issue(
+    loaded: &LoadedCluster,
+    days: u32,
+    replaces_members_ca: bool,
+) -> Result<Renewal, RenewalError> {
+    let (ca, client_ca) = (&*loaded.cluster.tls.ca, loaded.etcd.client_ca.as_deref());
+    let folder = ca.parent().unwrap_or(Path::new("."));
+    let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
+    let now = jiff::Timestamp::now().as_second();
+    let is_due = |path: &Path| {
+        path == ca && replaces_members_ca || has_expired(path, now + i64::from(SOON) * DAY_SECS)
+    };
+    let [mut old, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
+    old.extend([ca].into_iter().chain(client_ca).filter(|ca| is_due(ca)).map(Path::to_owned));
+    let issued = wanted.reissue(&OldCertificates::read(&old), &loaded.extra_names, now, days)?;
+    Ok(Renewal::of(folder, issued.set))
+}
+
+fn has_expired(ca: &Path, now_unix: i64) -> bool {
+    matches!(Authority::read(ca, now_unix), Err(BadAuthority::Expired(_)))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+    use crate::{
+        app::{certificates::are_usable, cluster_file},
+        pki::{Pairs, issue_for},
+    };
+
+    #[test]
+    fn an_expired_ca_is_replaced_with_all_its_certificates_and_the_old_files_stay() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = include_str!("../../../assets/cluster.toml");
+        let loaded = cluster_file::parse(&dir.path().join("cluster.toml"), text).unwrap();
+        let long_ago = jiff::Timestamp::now().as_second() - 20 * 365 * DAY_SECS;
+        let set = issue_for(&loaded.cluster, Pairs::Shared, long_ago, 365).unwrap();
+        set.write_set(dir.path()).unwrap();
+        let (tls, member) = (&loaded.cluster.tls, &loaded.cluster.members[0]);
+        let old_ca = fs::read(&tls.ca).unwrap();
+        assert!(is_needed(&loaded) && !are_usable(tls, member));
+
+        let files = issue(&loaded, 365, false).unwrap().write().unwrap();
+        assert!(!is_needed(&loaded) && are_usable(tls, member));
+        assert!(files.moved_aside().iter().any(|old| fs::read(old).unwrap() == old_ca));
+
+        let second_ca = fs::read(&tls.ca).unwrap();
+        issue(&loaded, 365, true).unwrap().write().unwrap();
+        assert!(are_usable(tls, member) && fs::read(&tls.ca).unwrap() != second_ca);
+    }
+}

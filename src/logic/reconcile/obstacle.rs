@@ -1,0 +1,128 @@
+//! Why quorate's unit cannot run a member as it runs now, and how to get past each obstacle.
+
+use std::fmt::Display;
+
+use super::takeover::{WAL_DIR, log_files};
+use crate::{
+    cluster::Member,
+    logic::{
+        findings::{Diagnosis, found},
+        script::quote,
+        steps::{
+            NodeContext,
+            configure::{env_file, kept},
+        },
+        survey::{Facts, process::Process},
+    },
+};
+
+/// Moves the HTTP API away from where quorate expects it.
+const HTTP_URLS: &str = "ETCD_LISTEN_CLIENT_HTTP_URLS";
+
+struct Obstacle {
+    /// The catalog's key, whose variant has the remedy.
+    key: &'static str,
+    /// A clause.
+    why: String,
+    /// What the remedy is about: a setting, a URL or a path.
+    subject: String,
+}
+
+impl Obstacle {
+    fn new(key: &'static str, why: impl Display, subject: impl Display) -> Self {
+        Self { key, why: why.to_string(), subject: subject.to_string() }
+    }
+}
+
+/// Refuses a member that neither a takeover nor a move to TLS can handle.
+pub(super) fn finding(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let Obstacle { key, why, subject } = find(node.member, node.facts)?;
+    let wal = node.facts.data_dir(node.cluster).join("member/wal");
+    let values: [(&str, &dyn Display); 4] = [
+        ("why", &why),
+        ("subject", &subject),
+        ("wal", &quote(&wal.to_string_lossy()).into_owned()),
+        ("name", &node.cluster.name),
+    ];
+    Some(found(key, Some(&node.member.name), &values))
+}
+
+/// Why a takeover cannot handle a member, as a clause.
+#[must_use]
+pub fn clause(member: &Member, facts: &Facts) -> Option<String> {
+    find(member, facts).map(|obstacle| obstacle.why)
+}
+
+fn find(member: &Member, facts: &Facts) -> Option<Obstacle> {
+    let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
+    let setting = |key| {
+        let running = facts.process.as_ref().and_then(|process| process.setting(key));
+        running.or(env_file::value(facts, key)).filter(|value| !value.is_empty())
+    };
+    // A takeover moves the log of a running member.
+    if let Some(dir) = setting(WAL_DIR).filter(|_| foreign.is_none_or(|p| p.wal_dir.is_none())) {
+        let why = format!("it uses {WAL_DIR}");
+        return Some(Obstacle::new("cannot-take-over/wal-dir", why, quote(dir)));
+    }
+    if setting(HTTP_URLS).is_some() {
+        let why = format!("it uses {HTTP_URLS}");
+        return Some(Obstacle::new("cannot-take-over/http-urls", why, HTTP_URLS));
+    }
+    let process = foreign?;
+    in_unit(facts, process).or_else(|| for_clients(member, facts, process))
+}
+
+fn in_unit(facts: &Facts, process: &Process) -> Option<Obstacle> {
+    const SETTING: &str = "cannot-take-over/setting";
+    Some(if process.unit.is_none() {
+        let why = "no systemd service starts it, so it may be a container or a static pod";
+        Obstacle::new("cannot-take-over", why, "")
+    } else if process.has_private_network || facts.data_dir_is_private() {
+        Obstacle::new("cannot-take-over", "it runs in a container", "")
+    } else if let Some(part) = process.unreadable.first() {
+        let why = format!("{part} in its configuration would be lost");
+        Obstacle::new("cannot-take-over/unreadable", why, part)
+    } else if needs_unsupported_arch(facts, process) {
+        let why = "its etcd runs only with ETCD_UNSUPPORTED_ARCH; upgrade it to 3.5 first";
+        Obstacle::new("cannot-take-over/upgrade", why, "")
+    } else if process.is_on("ETCD_ENABLE_LOG_ROTATION") {
+        let why = "it rotates its own log file, which quorate's unit would not let it do";
+        Obstacle::new(SETTING, why, "enable-log-rotation")
+    } else if log_files(process).any(|path| !is_plain_path(path)) {
+        let why =
+            "the path of its log file is relative, or has a character that a unit cannot have";
+        Obstacle::new(SETTING, why, "log-outputs")
+    } else {
+        return None;
+    })
+}
+
+/// A member without TLS has no client that could stay as it is.
+fn for_clients(member: &Member, facts: &Facts, process: &Process) -> Option<Obstacle> {
+    if facts.lacks_tls() {
+        return None;
+    }
+    if facts.tls.as_ref().is_some_and(|tls| !tls.other_cas.is_empty()) {
+        let why =
+            "it trusts a CA that is not in the cluster file, whose clients would be locked out";
+        let files = ["ETCD_TRUSTED_CA_FILE", "ETCD_PEER_TRUSTED_CA_FILE"];
+        let mut files: Vec<_> = files.iter().filter_map(|key| process.setting(key)).collect();
+        files.dedup();
+        return Some(Obstacle::new("cannot-take-over/other-ca", why, files.join(" and ")));
+    }
+    let (why, url) = kept::obstacle(member.address, process)?;
+    Some(Obstacle::new("cannot-take-over/url", why, url))
+}
+
+fn is_plain_path(path: &str) -> bool {
+    path.starts_with('/') && path.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c))
+}
+
+/// Before 3.5, upstream's etcd exits on arm64 without this variable. Debian's package does not.
+fn needs_unsupported_arch(facts: &Facts, process: &Process) -> bool {
+    let version = facts.running.as_ref().and_then(|etcd| etcd.version);
+    process.setting("ETCD_UNSUPPORTED_ARCH").is_some()
+        && facts.arch == "aarch64"
+        && facts.installed.is_none()
+        && version.is_some_and(|version| version.minor < 5)
+}

@@ -1,0 +1,31 @@
+//! What a move to TLS costs the clients.
+
+use crate::{
+    base::units::bytes,
+    cluster::Cluster,
+    logic::{
+        findings::{Diagnosis, found},
+        plan::{ChangeKind, Plan},
+        reconcile::Assessment,
+    },
+};
+
+pub(in crate::logic::reconcile) fn of_plan(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    plan: &Plan,
+) -> Vec<Diagnosis> {
+    if !plan.has(ChangeKind::MoveToTls) {
+        return Vec::new();
+    }
+    let size = assessment.db_bytes.map_or_else(|| "the database".to_owned(), bytes);
+    let urls: Vec<_> = cluster.members.iter().map(|member| member.address.client_url()).collect();
+    let evidence = vec![
+        format!("Outage: about ten seconds, plus copying {size} here and to each node"),
+        format!("Afterwards, clients connect to {}", urls.join(",")),
+        format!("They trust {}, and present a certificate from it", cluster.tls.ca.display()),
+    ];
+    let outage = Diagnosis { evidence, ..found("tls-outage", None, &[("name", &cluster.name)]) };
+    let v2 = assessment.v2_api.is_on().then(|| found("v2-keys-lost", None, &[]));
+    [outage].into_iter().chain(v2).collect()
+}

@@ -1,0 +1,48 @@
+//! Gives a run the folder of backups, for the snapshots that pass through this computer.
+
+use std::{
+    collections::BTreeMap,
+    path::PathBuf,
+    sync::{Mutex, PoisonError},
+};
+
+use super::{Progress, snapshot_file::open, take::fetch_from};
+use crate::{
+    cluster::ClusterName,
+    logic::script::LocalFile,
+    runtime::engine::{Node, config::BackupFolder},
+};
+
+pub struct Folder {
+    cluster: ClusterName,
+    dir: PathBuf,
+    /// Keyed by the path on the node.
+    fetched: Mutex<BTreeMap<String, LocalFile>>,
+}
+
+impl Folder {
+    #[must_use]
+    pub fn new(cluster: ClusterName, dir: PathBuf) -> Self {
+        Self { cluster, dir, fetched: Mutex::default() }
+    }
+}
+
+impl BackupFolder for Folder {
+    fn fetch(
+        &self,
+        node: &mut Node,
+        path: &str,
+        progress: Progress<'_>,
+    ) -> Result<LocalFile, String> {
+        let fetched = || self.fetched.lock().unwrap_or_else(PoisonError::into_inner);
+        fetched().remove(path);
+        let backup = fetch_from(node, &self.cluster, path, &self.dir, progress);
+        let file = backup.and_then(|backup| open(&backup.path)).map_err(|e| e.to_string())?.file;
+        fetched().insert(path.to_owned(), file.clone());
+        Ok(file)
+    }
+
+    fn fetched(&self, path: &str) -> Option<LocalFile> {
+        self.fetched.lock().unwrap_or_else(PoisonError::into_inner).get(path).cloned()
+    }
+}

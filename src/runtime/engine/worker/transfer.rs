@@ -1,0 +1,77 @@
+//! Uploads the file that a task needs, and fetches the snapshot that it has made.
+
+use super::{Worker, not_connected, output::TaskOutput, progress::ProgressFilter};
+use crate::{
+    event::{RunEvent, TaskOutcome},
+    logic::{
+        record::{Detail, Entry},
+        script::{self, Relay, Task},
+    },
+    runtime::{
+        engine::{Node, message::Message},
+        ssh::{HostError, Upload},
+    },
+};
+
+impl Worker {
+    pub(super) fn upload(&mut self, task: &Task) -> Result<(), HostError> {
+        let relayed = match &task.change.relay {
+            Some(Relay::Send { from, to }) => {
+                let file = self.config.backups.as_ref().and_then(|folder| folder.fetched(from));
+                let missing = "the snapshot has not arrived on this computer".to_owned();
+                let file = file.ok_or(HostError::UploadFailed(missing))?;
+                Some(script::Upload { file, to: to.clone() })
+            }
+            _ => None,
+        };
+        let Some(upload) = relayed.as_ref().or(task.change.upload.as_ref()) else { return Ok(()) };
+        let (from, bytes) = (upload.file.path.as_path(), upload.file.bytes as u64);
+        let file = Upload { from, bytes, to: &upload.to, stop: &self.stopping };
+        let activity = format!("uploading {}", upload.file.name);
+        let mut filter = ProgressFilter::default();
+        let (node, reports) = (&self.member.name, &self.reports);
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
+        host.upload(&file, &mut |sent| {
+            let percent = u8::try_from(sent * 100 / bytes.max(1)).unwrap_or(100);
+            if filter.should_emit(percent, &activity) {
+                let (node, task, activity) = (node.clone(), task.id.clone(), activity.clone());
+                let event = RunEvent::Progress { node, task, percent, doing: activity };
+                let entry = Entry::new(event, Detail::Upload { sent, bytes });
+                // The channel closes only during shutdown.
+                let _ = reports.send(Message::Event(entry));
+            }
+        })
+    }
+
+    /// The outcome of a task whose scripts have succeeded.
+    pub(super) fn fetch_snapshot(&mut self, task: &Task) -> TaskOutcome {
+        let Some(Relay::Fetch { from }) = &task.change.relay else { return TaskOutcome::Changed };
+        let (name, reports) = (&self.member.name, &self.reports);
+        let (mut filter, activity) = (ProgressFilter::default(), "copying it to this computer");
+        let mut progress = |received: u64, bytes: u64| {
+            let percent = u8::try_from(received * 100 / bytes.max(1)).unwrap_or(100);
+            if filter.should_emit(percent, activity) {
+                let (node, task, doing) = (name.clone(), task.id.clone(), activity.to_owned());
+                let event = RunEvent::Progress { node, task, percent, doing };
+                // The channel closes only during shutdown.
+                let _ = reports.send(Message::Event(event.into()));
+            }
+        };
+        let fetched = self.config.backups.as_ref().and_then(|folder| {
+            Node::with_host(name, &mut self.host, |node| folder.fetch(node, from, &mut progress))
+        });
+        match fetched.unwrap_or_else(|| Err("there is no folder for backups".to_owned())) {
+            Ok(file) => {
+                let mut output = TaskOutput::new(name.clone(), task.id.clone(), reports.clone());
+                output.push(&format!("Saved {} on this computer", file.path.display()));
+                output.finish();
+                TaskOutcome::Changed
+            }
+            Err(error) => {
+                // A transfer that breaks off discards the shell, which releases the lock.
+                self.lock.held = false;
+                TaskOutcome::Failed { error, tail: Vec::new() }
+            }
+        }
+    }
+}
