@@ -35,7 +35,7 @@ impl OperationKind {
     #[must_use]
     pub fn verb(self) -> &'static str {
         match self {
-            Self::Apply => "setting up",
+            Self::Apply => "applying the cluster file to",
             Self::Restart => "restarting",
             Self::Replace => "replacing one of",
             Self::Recover => "recovering",
