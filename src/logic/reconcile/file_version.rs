@@ -13,7 +13,7 @@ use crate::{
     logic::{
         record::change::{Difference, Subject},
         script::{Script, Task, layout::STATE_DIR, task_name},
-        steps::{NodeFiles, SurveyedNode},
+        steps::{NodeFiles, SurveyedNode, files::DURABLE},
         survey::records::{FileVersion, ReplacedValue},
     },
 };
@@ -69,7 +69,7 @@ impl FileVersion {
         let probe = variables.clone().line(
             r#"{ grep -qsx "$version" "$state/applied" && grep -qsx "$replaced" "$state/replaced"; } || { echo 'not noted yet'; exit 1; }"#,
         );
-        let change = variables.include(include_str!("file_version.sh"));
+        let change = variables.include(DURABLE).include(include_str!("file_version.sh"));
         Task::new(
             step,
             task_name::APPLIED,

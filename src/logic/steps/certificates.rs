@@ -5,7 +5,9 @@
 
 use super::{
     NodeContext,
-    files::{ExpectedFile, back_up_existing, cat, temp_path, write_atomically, write_temp_file},
+    files::{
+        DURABLE, ExpectedFile, back_up_existing, cat, temp_path, write_atomically, write_temp_file,
+    },
 };
 use crate::{
     event::Step,
@@ -84,10 +86,14 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
         .line("set -e")
         .include(write_temp_file(CERT, "root:root", "0644", |temp| cat(&node.files.cert, temp)))
         .include(write_temp_file(KEY, "root:etcd", "0640", |temp| cat(&key_line, temp)))
+        .include(DURABLE)
         .include(back_up_existing(CERT, node.facts))
         .include(back_up_existing(KEY, node.facts))
+        // Not `put_in_place`: no wait for the disk may come between the two renames.
+        .line(format!("flush {} {}", temp_path(CERT), temp_path(KEY)))
         .line(format!("mv -f {} {CERT}", temp_path(CERT)))
-        .line(format!("mv -f {} {KEY}", temp_path(KEY)));
+        .line(format!("mv -f {} {KEY}", temp_path(KEY)))
+        .line("flush /etc/etcd");
     Task::new(
         Step::Certificates,
         task_name::CERTIFICATE,

@@ -13,6 +13,10 @@ use crate::{
 /// Defines the shell function `remove_generated FILE SHA256`.
 pub(crate) const REMOVE_GENERATED: &str = include_str!("files/remove_generated.sh");
 
+/// Defines the shell functions `flush` and `put_in_place`. Every file that quorate leaves on a node goes
+/// through one of them: a rename alone can leave an empty file after a power cut.
+pub(crate) const DURABLE: &str = include_str!("files/durable.sh");
+
 /// Who can read a file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Access {
@@ -61,7 +65,7 @@ pub(crate) fn probe_content(path: &str, digest: &impl Display) -> ScriptBuilder 
 }
 
 /// Returns a script that writes a file atomically. The commands from `create` write a temporary
-/// file, which gets its final owner and mode, is synced, and is then renamed.
+/// file, which gets its final owner and mode, and is then put in place.
 pub(crate) fn write_atomically(
     path: &str,
     owner: &str,
@@ -72,8 +76,9 @@ pub(crate) fn write_atomically(
     Script::builder()
         .line("set -e")
         .include(write_temp_file(path, owner, mode, create))
+        .include(DURABLE)
         .include(back_up_existing(path, facts))
-        .line(format!("mv -f {} {path}", temp_path(path)))
+        .line(format!("put_in_place {} {path}", temp_path(path)))
 }
 
 /// The lessons quote these commands, so they have real paths instead of variables.
@@ -90,7 +95,6 @@ pub(crate) fn write_temp_file(
         .include(create(&temp))
         .line(format!("chown {owner} {temp}"))
         .line(format!("chmod {mode} {temp}"))
-        .line(format!("sync {temp}"))
 }
 
 /// The temporary name of a file. It contains the shell's process ID, so that no two writers share it,
@@ -100,8 +104,13 @@ pub(crate) fn temp_path(path: &str) -> String {
     format!("{dir}/.{name}.new.$$")
 }
 
+/// Needs [`DURABLE`].
 pub(crate) fn back_up_existing(path: &str, facts: &Facts) -> String {
-    if facts.has_file(path) { move_aside::back_up_numbered(path) } else { String::new() }
+    if facts.has_file(path) {
+        format!("{}flush {path}.[0-9]*\n", move_aside::back_up_numbered(path))
+    } else {
+        String::new()
+    }
 }
 
 /// Writes `content`, which ends in a newline, to the path that the shell word `target` expands to.
@@ -114,6 +123,20 @@ mod tests {
     use std::{fs, os::unix::fs::PermissionsExt, process::Command};
 
     use super::*;
+
+    #[test]
+    fn promise_5_a_file_is_synced_before_its_rename_and_its_folder_afterwards() {
+        let dir = tempfile::tempdir().unwrap();
+        let sync = dir.path().join("sync");
+        fs::write(&sync, "#!/bin/sh\necho \"sync $* with\" $(ls state)\n").unwrap();
+        fs::set_permissions(&sync, fs::Permissions::from_mode(0o755)).unwrap();
+        let script = format!(
+            "{DURABLE}PATH=$PWD:$PATH\nmkdir state\n: >state/new\nput_in_place state/new state/record\n"
+        );
+        let output = Command::new("sh").args(["-ec", &script]).current_dir(&dir).output().unwrap();
+        let calls = String::from_utf8(output.stdout).unwrap();
+        assert_eq!(calls, "sync state/new with new\nsync state/ with record\n");
+    }
 
     #[test]
     fn the_survey_and_the_probe_agree_about_a_file() {

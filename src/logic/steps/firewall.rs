@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use super::{NodeContext, SurveyedNode};
+use super::{NodeContext, SurveyedNode, files::DURABLE};
 use crate::{
     cluster::{Address, Cluster, Member, MemberId, MemberName, firewall::FirewallPolicy},
     event::{Step, observation::KnownMember},
@@ -230,6 +230,7 @@ fn set_rules(
             .include(last)
             .build()
     };
-    let (probe, change) = (include_str!("firewall/probe.sh"), include_str!("firewall/change.sh"));
+    let probe = include_str!("firewall/probe.sh");
+    let change = &[DURABLE, include_str!("firewall/change.sh")].concat();
     Task::new(step, task_name::FIREWALL, title, script(probe), script(change).with_timeout(TIMEOUT))
 }

@@ -15,6 +15,7 @@ use std::time::Duration;
 use super::{
     NodeContext,
     configure::env_file,
+    files::DURABLE,
     install::{drop_in, tarball},
 };
 use crate::{
@@ -88,7 +89,11 @@ pub(crate) fn enable_etcd(facts: &Facts) -> Task {
         Script::new(include_str!("start/probe_enabled.sh")),
         // The package manages the SysV init links. Updating them costs 0.3 s and two systemd
         // reloads. With `--no-reload`, `systemctl status` would still print "disabled".
-        Script::new("SYSTEMCTL_SKIP_SYSV=1 systemctl enable etcd\n"),
+        Script::builder()
+            .line("SYSTEMCTL_SKIP_SYSV=1 systemctl enable etcd || exit")
+            .include(DURABLE)
+            .line("flush /etc/systemd/system/multi-user.target.wants")
+            .build(),
     )
     .with_command("systemctl enable etcd")
     .with_undo("systemctl disable etcd\n")

@@ -14,7 +14,7 @@ save() {
     mkdir -p "$state/saving${path%/*}"
     ! exists "$path" || cp -a "$path" "$state/saving$path" || return 1
   done
-  find "$state/saving" ! -type l -exec sync {} + && mv -T "$state/saving" "$state/old"
+  put_in_place "$state/saving" "$state/old"
 }
 
 # put old|new: a path that the folder lacks is removed.
@@ -23,9 +23,8 @@ put() {
     if exists "$state/$1$path"; then
       temporary=${path%/*}/.quorate-switch
       rm -rf "$temporary" && cp -a "$state/$1$path" "$temporary" || return 1
-      [ -L "$temporary" ] || sync "$temporary"
       [ -L "$path" ] || [ ! -d "$path" ] || rm -r "$path"
-      mv -fT "$temporary" "$path" || return 1
+      put_in_place "$temporary" "$path" || return 1
       relabel "$path"
     else
       rm -rf "$path"
@@ -41,8 +40,8 @@ finish() {
   while read -r path; do
     old=$state/old$path
     if [ -e "$old" ] && [ ! -L "$old" ] && [ "$(checksums "$old")" != "$(checksums "$path")" ]; then
-      cp -aT --backup=numbered "$old" "$path.$date" || return 1
+      cp -aT --backup=numbered "$old" "$path.$date" && flush "$path.$date" || return 1
     fi
   done <"$state/old/paths"
-  rm -rf "$state/saving" && mv -T "$state/old" "$state/saving" && rm -r "$state/saving"
+  rm -rf "$state/saving" && mv -T "$state/old" "$state/saving" && sync "$state" && rm -r "$state/saving"
 }

@@ -8,7 +8,7 @@ use crate::{
     cluster::{Cluster, ClusterId, EtcdVersion, Identity, Member, MemberName, Token},
     logic::{
         script::{Script, ScriptBuilder, layout::STATE_DIR},
-        steps::SurveyedNode,
+        steps::{SurveyedNode, files::DURABLE},
         survey::{Facts, records::RestoreRecord},
     },
 };
@@ -113,7 +113,7 @@ impl RestoreRecord {
     pub(super) fn write_function(&self) -> ScriptBuilder {
         let variables =
             Script::builder().var("state", STATE_DIR).var("record", self.to_line().trim_end());
-        variables.include(include_str!("record_restore.sh"))
+        variables.include(DURABLE).include(include_str!("record_restore.sh"))
     }
 
     pub(super) fn probe_script(&self) -> String {

@@ -1,7 +1,5 @@
 record_restore() {
   mkdir -p "$state"
   printf '%s\n' "$record" >"$state/restored.new"
-  sync "$state/restored.new"
-  mv -f "$state/restored.new" "$state/restored"
-  sync "$state"
+  put_in_place "$state/restored.new" "$state/restored"
 }

@@ -14,6 +14,6 @@ restore_into() {
   output=$(snapshot_tool restore "$@" --data-dir "$staged" --name "$name" --initial-cluster-token "$token" \
     --initial-cluster "$initial_cluster" --initial-advertise-peer-urls "$peer_url" 2>&1) ||
     { rm -rf "$staged"; fail "$(error_in "$output")"; }
-  { chown -R etcd:etcd "$staged" && find "$staged" -exec sync {} + && mkdir "$staged/$token"; } ||
+  { chown -R etcd:etcd "$staged" && flush "$staged" && mkdir "$staged/$token"; } ||
     fail "$staged cannot be written"
 }

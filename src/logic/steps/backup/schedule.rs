@@ -12,7 +12,7 @@ use crate::{
         },
         steps::{
             NodeContext,
-            files::{cat, write_atomically},
+            files::{DURABLE, cat, write_atomically},
         },
     },
 };
@@ -70,12 +70,14 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
         .line(format!("systemd-analyze calendar {} || exit 1", quote(schedule)))
         .var("script", SCRIPT)
         .var("ledger", BACKUP_LEDGER)
+        .include(DURABLE)
         .include(include_str!("start_ledger.sh"))
         .include(script)
         .line(format!("{SCRIPT} --reschedule"))
         .include(service)
         .include(timer)
         .line("systemctl enable -q quorate-backup.timer")
+        .line("flush /etc/systemd/system/timers.target.wants")
         .line("systemctl restart quorate-backup.timer");
     Task::new(
         Step::Configure,

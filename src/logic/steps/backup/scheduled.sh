@@ -19,7 +19,7 @@ back_up() {
 
 # The ledger has a line for each backup, newest first: cluster ID, revision and path.
 write_ledger() {
-  { mkdir -p "${ledger%/*}" && cat >"$ledger.new" && sync "$ledger.new" && mv -f "$ledger.new" "$ledger"; } ||
+  { mkdir -p "${ledger%/*}" && cat >"$ledger.new" && put_in_place "$ledger.new" "$ledger"; } ||
     fail "$ledger cannot be written"
 }
 
@@ -73,7 +73,7 @@ record() {
     sed -n 's/^ *\(Next elapse\|(in UTC)\): [^ ]* \([0-9-]* [0-9:]*\).*/\2/p' | tail -n 1)
   [ -n "$due" ] || fail "systemd finds no next time for the schedule '$schedule'"
   mkdir -p "${status_file%/*}"
-  printf '%s %s\n' "$(date -u -d "$due" +%s)" "$1" >"$status_file.new" && mv -f "$status_file.new" "$status_file"
+  printf '%s %s\n' "$(date -u -d "$due" +%s)" "$1" >"$status_file.new" && put_in_place "$status_file.new" "$status_file"
 }
 
 if [ "${1:-}" = --reschedule ]; then

@@ -10,7 +10,7 @@ use crate::{
             layout::{self, CA, MIN_FREE_KIB, client_pair},
             quote,
         },
-        steps::NodeContext,
+        steps::{NodeContext, files::DURABLE},
         survey::{Facts, inspect, local_etcd, process::Process},
     },
 };
@@ -70,6 +70,7 @@ fn functions(data: &str, tools: &str, ctl: &str, failure: &str) -> String {
         .line(format!("data={data} tools={tools} reserve_kib={MIN_FREE_KIB}"))
         .line(format!(r#"own_ctl() {{ {ctl} "$@"; }}"#))
         .line(format!(r#"fail() {{ echo "{failure}$*" >&2; exit 1; }}"#))
+        .include(DURABLE)
         .include(inspect::REVISION)
         .include(VERIFY)
         .include(include_str!("shell.sh"))

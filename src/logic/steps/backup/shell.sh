@@ -62,7 +62,7 @@ keep_backup() {
     trap 'rm -f "$partial" "$partial.part"' EXIT
     "$1" "$partial"
     matches_checksum "$partial" || fail 'the snapshot does not match its checksum'
-    chmod 0600 "$partial" && sync "$partial" && mv -f "$partial" "$2" && sync "${2%/*}"
+    chmod 0600 "$partial" && put_in_place "$partial" "$2"
   ) || exit 1
   echo "Saved $2"
 }

@@ -5,5 +5,5 @@ if [ ! -e "$ledger" ]; then
     for file in "$(sed -n '/^prefix=/{s///p;q;}' "$script")"*_scheduled.db; do
       [ ! -e "$file" ] || echo "- - $file"
     done
-  fi | LC_ALL=C sort -r >"$ledger.new" && mv "$ledger.new" "$ledger" || exit 1
+  fi | LC_ALL=C sort -r >"$ledger.new" && put_in_place "$ledger.new" "$ledger" || exit 1
 fi

@@ -11,7 +11,10 @@ use crate::{
             layout::{CLIENT_CA, ENV_FILE},
             task::OUTDATED,
         },
-        steps::{NodeContext, NodeInputs, files::cat},
+        steps::{
+            NodeContext, NodeInputs,
+            files::{DURABLE, cat},
+        },
         survey::{
             Facts,
             settings::{
@@ -329,6 +332,7 @@ pub fn probe_joined(member: &Member) -> String {
 pub fn mark_joined(member: &Member) -> String {
     other_lines("ETCD_INITIAL_CLUSTER(_STATE)?", "")
         .var("own_entry", own_entry(member))
+        .include(DURABLE)
         .include(include_str!("env_file/mark_joined.sh"))
         .into()
 }
@@ -336,7 +340,10 @@ pub fn mark_joined(member: &Member) -> String {
 /// Returns a script that removes the managed settings and keeps a dated copy of the file.
 #[must_use]
 pub fn remove_managed(facts: &Facts, inputs: &NodeInputs) -> String {
-    unmanaged_lines(facts, inputs).include(include_str!("env_file/remove_managed.sh")).into()
+    unmanaged_lines(facts, inputs)
+        .include(DURABLE)
+        .include(include_str!("env_file/remove_managed.sh"))
+        .into()
 }
 
 /// Returns a probe that fails if the file contains managed settings.

@@ -24,4 +24,6 @@ edit_ufw() {
 echo "$changes" | cut -d ' ' -f 1,2 | uniq | while read -r verb place; do
   echo "$changes" | awk -v verb="$verb" -v place="$place" '$1 == verb && $2 == place { print $3, $4 }' |
     if [ "$place" = ufw ]; then edit_ufw "$verb"; else edit_firewalld "$verb" "$place"; fi || exit
-done
+done || exit
+# The rules have to outlast a power cut, or the members cannot reach each other afterwards.
+for dir in /etc/firewalld /etc/ufw; do [ ! -d "$dir" ] || flush "$dir" || exit; done

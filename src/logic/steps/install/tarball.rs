@@ -18,7 +18,7 @@ use crate::{
             layout::{RELEASES_DIR, program_path},
             task_name,
         },
-        steps::{NodeContext, NodeInputs, certificates::public_file},
+        steps::{NodeContext, NodeInputs, certificates::public_file, files::DURABLE},
         survey::{Facts, obstacles::LocalUnit},
     },
 };
@@ -192,8 +192,9 @@ fn retire_package(node: &NodeContext<'_>) -> Task {
 /// package is purged before the release starts, with the data moved out of the way meanwhile.
 fn purge_package(cluster: &Cluster, member: &Member) -> Task {
     let probe = include_str!("tarball/probe_no_package.sh");
-    let change =
-        drop_in::remove_function(cluster, member).include(include_str!("tarball/purge_package.sh"));
+    let change = drop_in::remove_function(cluster, member)
+        .include(DURABLE)
+        .include(include_str!("tarball/purge_package.sh"));
     Task::new(
         Step::Install,
         task_name::PACKAGE_AWAY,
@@ -265,7 +266,7 @@ fn local_archive<'k>(node: &NodeContext<'k>, version: EtcdVersion) -> Option<&'k
 fn link_current(version: EtcdVersion) -> Task {
     let variables = Script::builder().var("releases", RELEASES_DIR).var("version", version);
     let probe = variables.clone().include(include_str!("tarball/probe_current.sh"));
-    let change = variables.include(include_str!("tarball/link_current.sh"));
+    let change = variables.include(DURABLE).include(include_str!("tarball/link_current.sh"));
     let title = format!("Make etcd {version} the current one");
     Task::new(Step::Install, task_name::CURRENT, &title, probe.build(), change.build())
         .with_undo(unlink_script())

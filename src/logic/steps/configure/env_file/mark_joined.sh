@@ -7,5 +7,4 @@ temp=/etc/default/.etcd.new.$$
   echo 'ETCD_INITIAL_CLUSTER_STATE="existing"'
 } >"$temp"
 chmod 0644 "$temp"
-sync "$temp"
-mv -f "$temp" /etc/default/etcd
+put_in_place "$temp" /etc/default/etcd

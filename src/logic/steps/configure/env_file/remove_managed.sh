@@ -3,4 +3,4 @@ temp=/etc/default/.etcd.new.$$
 other_lines >"$temp"
 chmod 0644 "$temp"
 ln /etc/default/etcd "/etc/default/etcd.$(date -u +%Y%m%dT%H%M%SZ)"
-mv -f "$temp" /etc/default/etcd
+put_in_place "$temp" /etc/default/etcd

@@ -5,6 +5,7 @@ use crate::{
     cluster::{Digest, EtcdVersion},
     logic::{
         script::{RELABEL, Script, ScriptBuilder, layout::RELEASES_DIR},
+        steps::files::DURABLE,
         survey::process::Process,
     },
 };
@@ -75,6 +76,7 @@ fn prelude(version: EtcdVersion) -> ScriptBuilder {
         .var("new", STAGING_DIR)
         .var("marker", MARKER_FILE)
         .include(RELABEL)
+        .include(DURABLE)
 }
 
 #[cfg(test)]
