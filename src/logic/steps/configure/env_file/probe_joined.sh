@@ -1,2 +1,3 @@
-[ "$(grep -cxF -e "ETCD_INITIAL_CLUSTER=\"$own_entry\"" -e 'ETCD_INITIAL_CLUSTER_STATE="existing"' /etc/default/etcd)" = 2 ] ||
+[ "$(grep -cxF -e "ETCD_INITIAL_CLUSTER=\"$own_entry\"" -e 'ETCD_INITIAL_CLUSTER_STATE="existing"' /etc/default/etcd)" = 2 ] &&
+  [ "$(grep -cE '^[[:space:]]*ETCD_INITIAL_CLUSTER(_STATE)?[[:space:]]*=' /etc/default/etcd)" = 2 ] ||
   { echo 'without its data, this member would start as a new one'; exit "$outdated"; }
