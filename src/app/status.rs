@@ -14,10 +14,10 @@ use super::{
 use crate::{
     cluster::{Identity, Member},
     logic::{
-        findings::Diagnosis,
+        findings::{Diagnosis, Tag},
         reconcile::{unfinished_restore, unfinished_upgrade},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
-        steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
+        steps::backup::status::BackupStatus,
         survey::endpoint::{Endpoint, Port},
     },
     pki::Bundle,
@@ -34,7 +34,7 @@ pub(crate) enum Depth {
     Metrics,
     /// Also whether a restore is unfinished.
     Verdict,
-    /// Also why a member is down.
+    /// Also why a member is down or slow.
     Causes,
 }
 
@@ -45,7 +45,7 @@ pub(crate) struct StatusReport {
     pub is_switched_off: bool,
     /// Caveats about how the members were asked, as sentences.
     pub notes: Vec<&'static str>,
-    /// Unfinished operations, a database near its quota, and client certificates that expire.
+    /// Everything that has a remedy, such as an unfinished operation or a slow machine.
     pub warnings: Vec<Diagnosis>,
     /// A clause about the members' certificates, if they expire soon or are not valid.
     pub certificate_warning: Option<String>,
@@ -55,7 +55,7 @@ pub(crate) struct StatusReport {
 impl StatusReport {
     pub(crate) fn exit(&self) -> Exit {
         let has_warnings = self.certificate_warning.is_some()
-            || !self.warnings.is_empty()
+            || self.warnings.iter().any(|warning| !warning.has_tag(Tag::Informational))
             || !self.backups.warnings.is_empty();
         match self.status.health() {
             Health::Healthy if !has_warnings => Exit::Success,
@@ -88,8 +88,7 @@ pub(crate) fn query(
     let now = jiff::Timestamp::now();
     let now_unix = now.as_second();
     let certificate_warning = expiry_warning(loaded, now).map(|(_, message)| message);
-    warnings
-        .extend(status.nearly_full().map(|used| nearly_full_finding(&loaded.cluster.name, used)));
+    warnings.splice(..0, status.findings(&loaded.cluster.name));
     warnings.extend(client_expiry::warnings(loaded, now_unix, certificate_warning.is_some()));
     Ok(StatusReport {
         status,
@@ -126,7 +125,7 @@ fn switched_off_status(loaded: &LoadedCluster) -> Status {
     Status { members: loaded.cluster.members.iter().map(member).collect() }
 }
 
-/// Queries the members. Returns their status, any caveats, and the operations that are unfinished.
+/// Queries the members. Returns their status, any caveats, and what their nodes warn of.
 fn query_members(
     loaded: &LoadedCluster,
     ssh: SshConnector,
@@ -156,7 +155,12 @@ fn query_members(
     let versions = status.members.iter().filter_map(|m| Some(m.response.as_ref().ok()?.version));
     let unfinished =
         restore.into_iter().chain(unfinished_upgrade(name, loaded.etcd.version, versions));
-    let unfinished = unfinished.collect();
+    let mut warnings: Vec<_> = unfinished.collect();
+    if with_causes {
+        let strain = diagnoser.explain_strain(&status, &reader.strain_metrics(), DIAGNOSIS_WAIT);
+        status.add_slow_machines(&strain);
+        warnings.extend(strain);
+    }
     let tunneled = reader.is_tunneled().then_some(
         "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \
          `quorate check` tests that port between the nodes.",
@@ -169,5 +173,5 @@ fn query_members(
         "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
          authentication is on. `quorate enable-tls` shows the way to TLS.",
     );
-    Ok((status, [tunneled, authentication, plain].into_iter().flatten().collect(), unfinished))
+    Ok((status, [tunneled, authentication, plain].into_iter().flatten().collect(), warnings))
 }

@@ -9,13 +9,23 @@ use serde::{Deserialize, Serialize};
 pub use self::no_answer::{DownCause, NoAnswer, NoAnswerKind};
 
 use crate::{
-    cluster::{Address, MemberId, fault_tolerance, quorum},
+    cluster::{Address, ClusterName, MemberId, fault_tolerance, quorum},
     event::{
         observation::{KnownMember, MemberSeen},
-        words::{all, capitalize, number},
+        words::{all, capitalize, list, number},
     },
-    logic::steps::verify::{self, measurement::nearly_full},
+    logic::{
+        findings::Diagnosis,
+        steps::verify::{
+            self,
+            measurement::{is_at_quota, nearly_full, nearly_full_finding, unstarted_learner},
+            stall::{self, Stall},
+        },
+    },
 };
+
+/// Half of etcd's default election timeout.
+const SLOW_READ_US: u64 = 500_000;
 
 /// The result of polling all members once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -50,7 +60,7 @@ pub struct Readings {
 pub enum Health {
     /// All members are up.
     Healthy,
-    /// Clients can write, but not all members are up.
+    /// Clients can write, but not through every member.
     Degraded,
     /// Clients cannot write.
     NoWrites,
@@ -122,6 +132,10 @@ impl MemberStatus {
         state(self) == state(other)
     }
 
+    fn stall(&self) -> Option<Stall> {
+        Stall::of(self.response.as_ref().ok()?)
+    }
+
     fn has_alarm(&self, kind: &str) -> bool {
         self.response.as_ref().is_ok_and(|seen| seen.has_alarm(kind))
     }
@@ -169,6 +183,17 @@ impl Status {
         }
     }
 
+    /// Gives each member that runs, but does not serve, the finding about its machine as the cause.
+    pub(crate) fn add_slow_machines(&mut self, findings: &[Diagnosis]) {
+        for member in self.members.iter_mut().filter(|m| !m.is_up() && m.cause.is_none()) {
+            let is_own = |found: &&Diagnosis| {
+                found.node.as_ref().is_some_and(|node| node.as_str() == member.name)
+            };
+            let cause = |found: &Diagnosis| DownCause { message: found.short(), ..<_>::default() };
+            member.cause = findings.iter().find(is_own).map(cause);
+        }
+    }
+
     /// Reduces an expired certificate to its symptom, for a user who is to find that out.
     pub(crate) fn conceal_expiry(&mut self) {
         for member in self.members.iter_mut().filter(|member| member.has_expired()) {
@@ -210,16 +235,50 @@ impl Status {
         voters.filter(|member| predicate(member)).count()
     }
 
-    /// Whether an alarm is blocking writes.
+    fn answers(&self) -> impl Iterator<Item = &MemberSeen> {
+        self.members.iter().filter_map(|member| member.response.as_ref().ok())
+    }
+
+    /// Whether an alarm, a full database or a stall blocks writes, even with a quorum.
     #[must_use]
     pub fn has_alarm(&self) -> bool {
-        self.is_full() || self.members.iter().any(|member| member.has_alarm("CORRUPT"))
+        self.is_full()
+            || self.members.iter().any(|member| member.has_alarm("CORRUPT"))
+            || stall::blocks_all_writes(self.answers())
+    }
+
+    /// Whether a member that may be running was slow to answer, or did not.
+    #[must_use]
+    pub fn is_slow(&self) -> bool {
+        self.members.iter().any(|member| match &member.response {
+            Ok(seen) if !seen.reads => !seen.is_learner(),
+            Ok(_) => member.stall().is_some() || member.readings.read_us > Some(SLOW_READ_US),
+            Err(error) => error.kind == NoAnswerKind::TimedOut && self.health() != Health::Unknown,
+        })
+    }
+
+    /// The problems that the members' answers show, and that have a remedy.
+    #[must_use]
+    pub fn findings(&self, cluster: &ClusterName) -> Vec<Diagnosis> {
+        let has_node = |known: &KnownMember| {
+            let mut addresses = known.peer_urls.iter().filter_map(|url| Address::in_url(url));
+            addresses.any(|address| self.members.iter().any(|member| member.address == address))
+        };
+        let unstarted = self.member_list().iter();
+        let unstarted = unstarted.filter(|m| m.learner && m.name.is_empty() && !has_node(m));
+        let learners = unstarted.map(|known| unstarted_learner(cluster, known));
+        let stall = stall::finding(cluster, &self.answers().collect::<Vec<_>>());
+        let space = self.nearly_full().map(|used| nearly_full_finding(cluster, used));
+        stall.into_iter().chain(space).chain(learners).collect()
     }
 
     /// Whether the database has reached its quota.
     #[must_use]
     pub fn is_full(&self) -> bool {
-        self.members.iter().any(|member| member.has_alarm("NOSPACE"))
+        self.members.iter().any(|member| {
+            let size = member.response.as_ref().map(|seen| seen.db_bytes);
+            member.has_alarm("NOSPACE") || size.is_ok_and(|db| is_at_quota(db, member.quota_bytes))
+        })
     }
 
     /// All certificates have expired: no client can connect, even if the members are up.
@@ -255,7 +314,8 @@ impl Status {
         if up == 0 || self.has_alarm() {
             return Health::NoWrites;
         }
-        let all = up == self.voters() && self.members.iter().all(MemberStatus::is_up);
+        let serves = |member: &MemberStatus| member.is_up() && member.stall().is_none();
+        let all = up == self.voters() && self.members.iter().all(serves);
         if all { Health::Healthy } else { Health::Degraded }
     }
 
@@ -270,6 +330,12 @@ impl Status {
     pub fn sentences(&self) -> [String; 2] {
         match self.health() {
             Health::Healthy => healthy_sentences(self.voters()),
+            Health::Degraded if self.members.iter().any(|member| member.stall().is_some()) => {
+                let stalled = self.members.iter().filter(|member| member.stall().is_some());
+                let names: Vec<_> = stalled.map(|member| &member.name).collect();
+                let event = format!("Writes through {} time out.", list(&names));
+                [event, "They still work through another member.".to_owned()]
+            }
             Health::Degraded => {
                 let tolerance = match self.spare_voters() {
                     0 => ", but no other member may fail".to_owned(),
@@ -310,6 +376,8 @@ impl Status {
                 _ if unavailable.iter().all(is_stranger) => "are not part of this cluster",
                 (.., 1) if unavailable.iter().all(|member| member.is_learner()) => "is a learner",
                 _ if unavailable.iter().any(|member| member.is_learner()) => "do not serve clients",
+                (_, true, 1) if unavailable.iter().all(|m| m.cause.is_some()) => "is too slow",
+                (_, true, _) if unavailable.iter().all(|m| m.cause.is_some()) => "are too slow",
                 (_, true, _) => "cannot reach the others",
                 _ if unavailable.iter().all(|member| member.needs_login()) => {
                     "cannot be checked without SSH"
@@ -331,11 +399,20 @@ impl Status {
 
     fn why_no_writes(&self) -> String {
         let alarm = |kind| self.members.iter().any(|member| member.has_alarm(kind));
-        if alarm("NOSPACE") {
+        if self.is_full() {
             return "No writes: the database is full.".to_owned();
         }
         if alarm("CORRUPT") {
             return "No writes: the members' data differs.".to_owned();
+        }
+        if stall::blocks_all_writes(self.answers()) {
+            let is_behind =
+                self.members.iter().any(|m| m.stall() == Some(Stall::LogBehindDatabase));
+            return if is_behind {
+                "No writes: the members' Raft log is behind their database.".to_owned()
+            } else {
+                "No writes: they time out, although reads work.".to_owned()
+            };
         }
         if self.has_expired() {
             return "No client can connect: the members' certificates have expired.".to_owned();
@@ -363,7 +440,10 @@ impl Status {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::cluster::{ClusterId, EtcdVersion};
+    use crate::{
+        cluster::{ClusterId, EtcdVersion},
+        logic::findings::found,
+    };
 
     pub(crate) fn no_answer(kind: NoAnswerKind) -> Result<bool, NoAnswer> {
         Err(NoAnswer::new(kind, "no answer"))
@@ -515,6 +595,61 @@ pub(crate) mod tests {
             status.members[0].response.as_mut().unwrap().db_bytes = 900;
             status.members[0].quota_bytes = quota;
             assert_eq!(status.nearly_full(), expected, "{quota:?}");
+        }
+    }
+
+    #[test]
+    fn members_that_complete_no_write_are_never_just_up() {
+        let with_stall = |stall: Stall, count: usize| {
+            let mut status = status(&[Ok(true), Ok(true), Ok(true)]);
+            for member in &mut status.members[..count] {
+                member.response.as_mut().unwrap().errors.push(stall.marker().to_owned());
+            }
+            let found = status.findings(&"prod".parse().unwrap());
+            format!("{} {} {}", status.health().id(), found[0].finding().id, status.headline())
+        };
+        assert_eq!(
+            with_stall(Stall::LogBehindDatabase, 3),
+            "no-writes log-behind-database No writes: the members' Raft log is behind their database."
+        );
+        assert_eq!(
+            with_stall(Stall::Unexplained, 3),
+            "no-writes writes-time-out No writes: they time out, although reads work."
+        );
+        assert_eq!(
+            with_stall(Stall::Unexplained, 1),
+            "degraded writes-time-out Writes through n1 time out. They still work through another member."
+        );
+    }
+
+    #[test]
+    fn a_member_on_a_slow_machine_is_not_called_cut_off() {
+        let mut status = status(&[Ok(true), Ok(true), Ok(false)]);
+        status.add_slow_machines(&[found("disk-stalls", Some(&"n3".parse().unwrap()), &[])]);
+        assert!(status.headline().starts_with("n3 is too slow."), "{}", status.headline());
+    }
+
+    #[test]
+    fn a_database_at_its_quota_is_full_before_the_alarm() {
+        let mut status = status(&[Ok(true)]);
+        status.members[0].response.as_mut().unwrap().db_bytes = 1000;
+        status.members[0].quota_bytes = Some(1000);
+        assert_eq!(status.headline(), "No writes: the database is full.");
+    }
+
+    #[test]
+    fn a_learner_that_never_started_is_named_unless_the_file_has_its_node() {
+        for (host, count) in [("10.0.0.9", 1), ("10.0.0.1", 0)] {
+            let mut status = status(&[Ok(true)]);
+            status.members[0].response.as_mut().unwrap().knows.push(KnownMember {
+                id: MemberId(9),
+                name: String::new(),
+                peer_urls: vec![format!("https://{host}:2380")],
+                client_urls: Vec::new(),
+                learner: true,
+            });
+            assert_eq!(status.health(), Health::Healthy);
+            assert_eq!(status.findings(&"prod".parse().unwrap()).len(), count, "{host}");
         }
     }
 

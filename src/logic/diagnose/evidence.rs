@@ -19,6 +19,7 @@ use crate::{
             CONNECT,
             inspect::FATAL,
             route::{self, Route},
+            wal::HAS_NO_DATA,
         },
     },
 };
@@ -40,8 +41,10 @@ pub struct Evidence {
     earlier_log: Vec<String>,
     /// How many seconds ago etcd ended.
     pub ended_secs: Option<u64>,
-    /// The data directory has no write-ahead log.
+    /// The data directory has no write-ahead log, and no database that was ever used.
     pub lacks_data: bool,
+    /// The data directory has a database, but no write-ahead log.
+    pub lacks_log: bool,
     /// The process is stopped by a signal, or its cgroup is frozen.
     pub is_suspended: bool,
     /// systemd's last job for the unit was a start. If etcd is down, nobody has stopped it since.
@@ -88,6 +91,7 @@ pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
         .include(FATAL)
         .include(CONNECT)
         .include(route::FUNCTION)
+        .include(HAS_NO_DATA)
         .include(include_str!("evidence/unit.sh"))
         .include(include_str!("evidence/process.sh"))
         .include(include_str!("evidence/paths.sh"))
@@ -101,7 +105,7 @@ pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
 #[must_use]
 pub fn unit_script(cluster: &Cluster) -> Script {
     let script = Script::builder().var("data", cluster.data_dir.display()).include(FATAL);
-    script.include(include_str!("evidence/unit.sh")).build()
+    script.include(HAS_NO_DATA).include(include_str!("evidence/unit.sh")).build()
 }
 
 impl Evidence {
@@ -117,7 +121,8 @@ impl Evidence {
                 "process" => evidence.is_suspended = rest.starts_with(['T', 't']),
                 "earlier" => evidence.earlier_log.push(rest.to_owned()),
                 "ended" => evidence.ended_secs = rest.parse().ok(),
-                "data" => evidence.lacks_data = rest == "none",
+                "data" if rest == "none" => evidence.lacks_data = true,
+                "data" => evidence.lacks_log = rest == "no-log",
                 "job" => evidence.was_started = rest == "start",
                 "restarts" => evidence.restarts_repeatedly = true,
                 "blocked" => evidence.dependency = Some(rest.to_owned()),

@@ -53,7 +53,13 @@ pub(super) fn diagnose(
         UnitState::Failed => {
             let line = evidence.decisive_line();
             let known = line.as_deref().and_then(|line| cause_in_log(name, &[line]));
-            known.unwrap_or_else(|| quoting(line, "/failed"))
+            match known {
+                // etcd says the same whether all its data is gone, or only the log.
+                Some(known) if known.id() == "member-was-wiped" && evidence.lacks_log => {
+                    Diagnosis { evidence: known.evidence, ..found("damaged-data", Some(name), &[]) }
+                }
+                known => known.unwrap_or_else(|| quoting(line, "/failed")),
+            }
         }
         UnitState::Starting if !has_quorum => symptom("/activating"),
         UnitState::Starting => quoting(evidence.last_complaint(), "/left-out"),
@@ -124,6 +130,11 @@ mod tests {
                 true,
             ),
             (&format!("{failed}\ndata none"), "etcd's data is gone", false),
+            (
+                &format!("{failed}\ndata no-log\nfatal member 58a4 has already been bootstrapped"),
+                "etcd has its database, but no Raft log",
+                false,
+            ),
             (&format!("{failed}\nended 12"), "etcd failed just now", false),
             (
                 &format!("{failed}\n{setting}"),

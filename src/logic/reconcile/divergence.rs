@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::MemberName,
-    logic::steps::{SurveyedNode, verify::data::Comparison},
+    logic::steps::{
+        SurveyedNode,
+        verify::{data::Comparison, stall::Position},
+    },
 };
 
 /// Compares the hashes of the existing cluster's members.
@@ -15,7 +18,11 @@ pub(super) fn compare(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Compariso
         (cluster == existing?.id).then_some((name, node.facts.data_hash?))
     });
     let members = existing.and_then(|existing| existing.members.as_ref());
-    Comparison::new(hashes, members.map_or(surveys.len(), Vec::len))
+    let positions = surveys.iter().filter_map(|(name, node)| {
+        let etcd = node.facts.running.as_ref()?;
+        Some((name, Position { index: etcd.index, revision: etcd.revision? }))
+    });
+    Comparison::new(hashes, members.map_or(surveys.len(), Vec::len)).with_positions(positions)
 }
 
 #[must_use]

@@ -14,7 +14,7 @@ use crate::{
     cluster::{Digest, EtcdVersion, Member, kubeadm},
     event::{observation::NodeSeen, words},
     logic::{
-        findings::{Diagnosis, found},
+        findings::{self, Diagnosis, found},
         script::layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
         steps::preflight::layout::MIN_FREE_KIB,
         survey::{
@@ -219,6 +219,15 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
     });
     let data =
         node.foreign_data().filter(|_| !node.inputs.may_move_aside && !harmless && !in_cluster)?;
+    // The members know this node's member, so a database without a log is its own.
+    let failures: Vec<_> = node.facts.inspection.failures.iter().map(String::as_str).collect();
+    let mut logged = findings::journal(&node.member.name, &failures).into_iter();
+    if let Some(Diagnosis { evidence, .. }) = logged.find(|line| line.id() == "member-was-wiped")
+        && data == Data::Unknown
+    {
+        let finding = node_finding(node, "damaged-data", &[("name", &node.cluster.name)]);
+        return Some(Diagnosis { evidence, ..finding });
+    }
     let owner = match data {
         Data::Member(member, cluster) => format!("member {member} of cluster {cluster}"),
         Data::Unknown => "an unknown cluster".to_owned(),

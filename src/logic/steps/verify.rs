@@ -6,14 +6,18 @@
 
 pub mod data;
 mod findings;
+mod histogram;
 pub mod history;
 pub mod measurement;
 mod membership;
 mod paths;
 mod query;
+pub mod stall;
+pub mod strain;
 
 use openssl::base64::encode_block;
 
+use self::histogram::Histogram;
 use crate::{
     cluster::EtcdVersion,
     event::Step,
@@ -90,18 +94,9 @@ pub fn status_has_alarms(version: EtcdVersion) -> bool {
     reason = "small and non-negative"
 )]
 pub fn fsync_p99(metrics: &str) -> Option<(u64, u64)> {
-    const BUCKET: &str = "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"";
-    // Counts are floats, printed like 1.234567e+06 from a million up.
-    let buckets: Vec<(f64, f64)> = metrics
-        .lines()
-        .filter_map(|line| {
-            let (upper_bound, count) = line.strip_prefix(BUCKET)?.split_once("\"} ")?;
-            Some((upper_bound.parse().ok()?, count.trim().parse().ok()?))
-        })
-        .collect();
-    let total = buckets.last().map(|(_, count)| *count).filter(|count| *count > 0.0)?;
-    let p99_rank = total - (total / 100.0).floor();
-    let (upper_bound, _) = buckets.iter().find(|(_, count)| *count >= p99_rank)?;
+    let fsyncs = Histogram::of_fsyncs(metrics);
+    let total = Some(fsyncs.total()).filter(|count| *count > 0.0)?;
+    let upper_bound = fsyncs.bound_of(total - (total / 100.0).floor())?;
     Some(((upper_bound.min(3600.0) * 1e6) as u64, total as u64))
 }
 
@@ -112,10 +107,15 @@ pub fn quota(metrics: &str) -> Option<u64> {
 }
 
 /// A negative value is returned as 0.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a whole number")]
 fn gauge(metrics: &str, name: &str) -> Option<u64> {
     let value = metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '))?;
-    value.trim().parse().ok().map(|value: f64| value as u64)
+    value.trim().parse().ok().map(whole)
+}
+
+/// Prometheus prints every value as a float.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a whole number")]
+fn whole(value: f64) -> u64 {
+    value as u64
 }
 
 #[cfg(test)]

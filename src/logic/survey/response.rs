@@ -54,6 +54,9 @@ pub(crate) struct StatusResponse {
     leader: u64,
     #[serde(deserialize_with = "integer")]
     pub(crate) raft_index: u64,
+    /// Added in etcd 3.4.
+    #[serde(deserialize_with = "integer")]
+    pub(crate) raft_applied_index: u64,
     /// Includes the active alarms. Added in etcd 3.4.
     errors: Option<Vec<String>>,
     is_learner: bool,

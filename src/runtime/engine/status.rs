@@ -25,8 +25,13 @@ use crate::{
             evidence::{self, Evidence},
             unit::down_cause,
         },
+        findings::Diagnosis,
         script::{Script, layout::STATE_DIR},
         status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+        steps::verify::{
+            measurement::is_at_quota,
+            strain::{self, InspectedMember, NodeStrain, StrainMetrics},
+        },
         survey::{
             endpoint::{Endpoint, Port},
             journal::{self, JournalTail},
@@ -40,6 +45,7 @@ use crate::{
                 RequestError,
                 client::{identity_for, query_as_client},
             },
+            exec::unix_ms,
             node::Node,
             vault::Vault,
         },
@@ -65,6 +71,8 @@ pub struct StatusReader {
     causes: Mutex<Causes>,
     /// For the members that answered the last poll.
     constants: Mutex<BTreeMap<Address, Constants>>,
+    /// From each member's first answer.
+    strain: Mutex<BTreeMap<Address, StrainMetrics>>,
 }
 
 /// What changes only when etcd restarts. Asking for it again would double a poll's TLS handshakes,
@@ -93,8 +101,8 @@ impl StatusReader {
         connector: Option<Arc<dyn Connector>>,
     ) -> Self {
         let (tunneled, nodes) = (AtomicBool::new(false), Mutex::default());
-        let (causes, constants) = (Mutex::default(), Mutex::default());
-        Self { cluster, vault, network, connector, tunneled, nodes, causes, constants }
+        let (causes, constants, strain) = (Mutex::default(), Mutex::default(), Mutex::default());
+        Self { cluster, vault, network, connector, tunneled, nodes, causes, constants, strain }
     }
 
     /// Polls all members, and diagnoses those that are down.
@@ -171,26 +179,71 @@ impl StatusReader {
         wait: Duration,
         ask: impl Fn(&MemberStatus) -> bool,
     ) -> bool {
+        let script = Script::new(format!("cat {STATE_DIR}/restored 2>/dev/null\n"));
+        let outputs = self.read_all(status, &script, wait, ask).into_values();
+        let records = outputs.filter_map(|text| serde_json::from_str::<RestoreRecord>(&text).ok());
+        let latest = records.max_by_key(|record| (record.serial, record.pending.is_none()));
+        latest.is_some_and(|record| record.pending.is_some())
+    }
+
+    /// The counters of the members that have answered a poll.
+    pub fn strain_metrics(&self) -> BTreeMap<Address, StrainMetrics> {
+        self.strain.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Tells a slow machine from a slow network. Logs in only if `status` or `metrics` show a sign of
+    /// either. Nodes that take longer than `wait` are left out.
+    pub fn explain_strain(
+        self: &Arc<Self>,
+        status: &Status,
+        metrics: &BTreeMap<Address, StrainMetrics>,
+        wait: Duration,
+    ) -> Vec<Diagnosis> {
+        let now_unix = unix_ms().unsigned_abs() / 1000;
+        if !metrics.values().any(|own| own.show_strain(now_unix)) && !status.is_slow() {
+            return Vec::new();
+        }
+        let may_run = |member: &MemberStatus| !member.fails_with(NoAnswerKind::NotListening);
+        let outputs = self.read_all(status, &strain::script(), wait, may_run);
+        let nodes = self.cluster.members.iter().zip(&status.members).filter_map(|(member, own)| {
+            Some((member, own, NodeStrain::parse(outputs.get(&member.name)?)?))
+        });
+        let nodes: Vec<_> = nodes.collect();
+        let inspected = nodes.iter().map(|(member, own, node)| InspectedMember {
+            name: &member.name,
+            ip: member.address.ip(),
+            id: own.response.as_ref().ok().map(|seen| seen.id),
+            node,
+            metrics: metrics.get(&member.address),
+        });
+        let inspected: Vec<_> = inspected.collect();
+        let network = strain::network_finding(&inspected);
+        strain::machine_findings(&inspected).into_iter().chain(network).collect()
+    }
+
+    /// Runs a read-only script on the nodes that `ask` selects. Returns the outputs that arrive
+    /// within `wait`.
+    fn read_all(
+        self: &Arc<Self>,
+        status: &Status,
+        script: &Script,
+        wait: Duration,
+        ask: impl Fn(&MemberStatus) -> bool,
+    ) -> BTreeMap<MemberName, String> {
         let (done, answers) = channel();
         let pairs = self.cluster.members.iter().zip(&status.members);
         for (member, _) in pairs.filter(|(_, member_status)| ask(member_status)) {
-            let (reader, member, done) = (Arc::clone(self), member.clone(), done.clone());
+            let (reader, name) = (Arc::clone(self), member.name.clone());
+            let (script, done) = (script.clone(), done.clone());
             // A thread that cannot start is like a node that does not answer.
-            let _ = thread::Builder::new().name("restore".to_owned()).spawn(move || {
-                let _ = done.send(reader.last_restore(&member));
+            let _ = thread::Builder::new().name("read".to_owned()).spawn(move || {
+                let _ = done.send(reader.read(&name, &script).ok().map(|output| (name, output)));
             });
         }
         drop(done);
         let deadline = Instant::now() + wait;
         let next = || answers.recv_timeout(deadline.saturating_duration_since(Instant::now())).ok();
-        let records = std::iter::from_fn(next).flatten();
-        let latest = records.max_by_key(|record| (record.serial, record.pending.is_none()));
-        latest.is_some_and(|record| record.pending.is_some())
-    }
-
-    fn last_restore(&self, member: &Member) -> Option<RestoreRecord> {
-        let script = Script::new(format!("cat {STATE_DIR}/restored 2>/dev/null\n"));
-        serde_json::from_str(&self.take_node(member).ok()?.run(&script).ok()?).ok()
+        std::iter::from_fn(next).flatten().collect()
     }
 
     /// Reads the end of etcd's journal on a member's node; `None` if it still ends at `cursor`.
@@ -302,9 +355,17 @@ impl StatusReader {
     fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<Answer, RequestError> {
         let identity = identity_for(&self.vault, &member.name)?;
         let known = self.constants().remove(&member.address);
-        let (seen, readings, quota_bytes) =
+        let (seen, readings, metrics) =
             query_as_client(host, member, identity, known.map(|known| known.version))?;
-        let quota_bytes = known.map_or(quota_bytes, |known| known.quota_bytes);
+        // A restart between two polls may have raised the quota.
+        if known.is_some_and(|known| is_at_quota(seen.db_bytes, known.quota_bytes)) {
+            return self.query_one(host, member);
+        }
+        let quota_bytes = known.map_or(metrics.quota_bytes, |known| known.quota_bytes);
+        if known.is_none() {
+            let mut strain = self.strain.lock().unwrap_or_else(PoisonError::into_inner);
+            strain.insert(member.address, metrics.strain);
+        }
         self.constants().insert(member.address, Constants { version: seen.version, quota_bytes });
         Ok((seen, readings))
     }

@@ -14,7 +14,7 @@ use super::{
     diagnose::failures,
     etcd::{
         RequestError,
-        client::{EtcdClient, MemberDetails},
+        client::{EtcdClient, Extras, MemberDetails},
         identity::TlsIdentity,
     },
     exec::{elapsed_micros, run_all, unix_ms},
@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
-    event::{Observation, RunEvent},
+    event::{Intent, Observation, RunEvent},
     logic::{
         findings::Diagnosis,
         record::Entry,
@@ -31,6 +31,7 @@ use crate::{
         steps::verify::{
             self, Query,
             measurement::{FailedRequest, Measurement},
+            strain::{self, NodeStrain},
         },
         survey::response::{self, RangeResponse},
     },
@@ -62,6 +63,8 @@ pub struct Verifier {
     vault: Arc<Vault>,
     /// When the run began, in Unix seconds.
     started_unix: i64,
+    /// Only a check looks for a slow machine or network.
+    is_check: bool,
 }
 
 enum QueryOutcome {
@@ -102,6 +105,7 @@ impl Verifier {
             identity,
             vault,
             started_unix: config.started_unix,
+            is_check: config.intent == Intent::Check,
         })
     }
 
@@ -141,10 +145,17 @@ impl Verifier {
                         self.check_paths(&mut node, hash.as_ref(), cancel, measurement, emit)?;
                     measurement.peer_hash = hash.as_ref().map(|h| h.member.clone()).zip(fetched);
                 }
-                if !matches!(outcome, QueryOutcome::NoResponse) {
-                    let elapsed = started_at.elapsed();
-                    let output = run_all(node.host.as_mut(), &[&node.uptime.text])?.pop();
-                    let unit = output.map(|answer| answer.stdout).unwrap_or_default();
+                let (elapsed, strain) = (started_at.elapsed(), strain::script());
+                let has_answered = !matches!(outcome, QueryOutcome::NoResponse);
+                let scripts = [(has_answered, &node.uptime), (self.is_check, &strain)];
+                let scripts = scripts.iter().filter(|(is_due, _)| *is_due);
+                let scripts: Vec<_> = scripts.map(|(_, script)| script.text.as_str()).collect();
+                let mut outputs = run_all(node.host.as_mut(), &scripts)?;
+                if self.is_check {
+                    measurement.strain = outputs.pop().and_then(|o| NodeStrain::parse(&o.stdout));
+                }
+                if has_answered {
+                    let unit = outputs.pop().map(|answer| answer.stdout).unwrap_or_default();
                     let uptime_ms = uptime(&unit).and_then(|up| i64::try_from(up.as_millis()).ok());
                     measurement.started_ms = uptime_ms.map(|ms| unix_ms() - ms);
                     measurement.recent_restarts = recent_restarts(&unit);
@@ -191,8 +202,10 @@ impl Verifier {
     ) -> Result<QueryOutcome, HostError> {
         let started_at = Instant::now();
         for attempt in 1.. {
-            match self.client(version, host).query(true) {
-                Ok(MemberDetails { observation: seen, metrics, .. }) => {
+            match self.client(version, host).query(Extras { metrics: true, write_path: true }) {
+                Ok(details) => {
+                    measurement.position = details.position();
+                    let MemberDetails { observation: seen, metrics, .. } = details;
                     // The cluster may have more members than the cluster file.
                     let started = seen.knows.iter().filter(|known| !known.client_urls.is_empty());
                     let knows_all = started.count() > self.others.len();
@@ -202,6 +215,7 @@ impl Verifier {
                         emit(RunEvent::Seen { what: Observation::Member(seen) }.into());
                         measurement.quota_bytes = metrics.quota_bytes;
                         measurement.revisions = metrics.revisions;
+                        measurement.strain_metrics = Some(metrics.strain);
                         if let Some((p99_us, samples)) = metrics.fsync {
                             let node = self.member.name.clone();
                             let observation = Observation::Fsync { node, p99_us, of: samples };

@@ -13,8 +13,9 @@ use crate::{
         words::{all, number},
     },
     logic::{
-        findings::{Fix, Tag, has_tag},
+        findings::{Diagnosis, Fix, Tag, has_tag},
         run_view::{Repair, RunView},
+        steps::verify::stall,
     },
 };
 
@@ -81,7 +82,11 @@ fn describe_failure(state: &RunView, name: &ClusterName) -> String {
     if answered == 0 && state.nodes.iter().all(is_fresh) {
         return format!("{name} is not set up yet. To set it up: quorate up {name}");
     }
-    if answered == count {
+    let is_alarm = |found: &Diagnosis| found.has_variant("nospace") || found.has_variant("corrupt");
+    if stall::blocks_all_writes(members.iter().copied()) || state.diagnoses().iter().any(is_alarm) {
+        return format!("{name} accepts no writes: see above.");
+    }
+    if answered == count && has_quorum(state) {
         return format!("{name} is up, but something is wrong: see above.");
     }
     let quorum = has_quorum(state);

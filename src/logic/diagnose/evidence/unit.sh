@@ -5,7 +5,7 @@ pid=$(property MainPID) id=$(property InvocationID) restarts=$(property NRestart
 ended=$(property InactiveEnterTimestampMonotonic)
 read -r now _ </proc/uptime
 [ "${ended:-0}" = 0 ] || echo "ended $((${now%.*} - ended / 1000000))"
-[ -d "$data/member/wal" ] || echo 'data none'
+if has_no_data "$data"; then echo 'data none'; elif [ ! -d "$data/member/wal" ]; then echo 'data no-log'; fi
 [ "$pid" = 0 ] || sed -n 's/^State:[[:space:]]*/process /p' "/proc/$pid/status"
 
 # What systemd was last asked to do, and the units that keep etcd from running.

@@ -1,7 +1,8 @@
 //! Compares the members' data, through the hash that each one calculates over its keys.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt::Display};
 
+use super::stall::Position;
 use crate::{
     cluster::{ClusterName, MemberName, quorum},
     event::words::list,
@@ -17,6 +18,7 @@ pub struct Comparison<'a> {
     hashes: Vec<(&'a MemberName, DataHash)>,
     /// The size of the cluster.
     members: usize,
+    positions: BTreeMap<&'a MemberName, Position>,
 }
 
 impl<'a> Comparison<'a> {
@@ -27,7 +29,13 @@ impl<'a> Comparison<'a> {
         }
         let mut hashes = by_range.into_values().max_by_key(Vec::len).unwrap_or_default();
         hashes.sort_by_key(|(name, _)| *name);
-        Self { hashes, members }
+        Self { hashes, members, positions: BTreeMap::new() }
+    }
+
+    /// Adds the members' current positions, which show whether one has writes that the others lack.
+    #[must_use]
+    pub fn with_positions(self, all: impl Iterator<Item = (&'a MemberName, Position)>) -> Self {
+        Self { positions: all.collect(), ..self }
     }
 
     #[must_use]
@@ -46,6 +54,28 @@ impl<'a> Comparison<'a> {
         self.hashes.iter().filter(|(_, hash)| *hash != majority).map(|(name, _)| *name).collect()
     }
 
+    /// The finding for an outvoted member with more revisions than the quorum. `up` refuses to move
+    /// such data aside.
+    fn newer_data(&self, cluster: &ClusterName) -> Option<Diagnosis> {
+        let positions =
+            self.hashes.iter().filter_map(|(name, _)| Some((*name, *self.positions.get(name)?)));
+        let outvoted = self.outvoted();
+        let (odd, quorum): (Vec<_>, Vec<_>) = positions.partition(|(n, _)| outvoted.contains(n));
+        let (other, ours) = quorum.iter().max_by_key(|(_, at)| at.revision)?;
+        // A member that was asked later may just have seen one more write.
+        let is_ahead = |at: &Position| {
+            at.revision > ours.revision && quorum.iter().any(|(_, theirs)| theirs.index >= at.index)
+        };
+        let (node, theirs) = odd.iter().find(|(_, at)| is_ahead(at))?;
+        let values: [(_, &dyn Display); 4] = [
+            ("theirs", &theirs.revision),
+            ("ours", &ours.revision),
+            ("other", other),
+            ("name", cluster),
+        ];
+        Some(found("data-differs/newer", Some(node), &values))
+    }
+
     /// Returns `None` if all hashes are equal.
     #[must_use]
     pub fn finding(&self, cluster: &ClusterName) -> Option<Diagnosis> {
@@ -60,6 +90,7 @@ impl<'a> Comparison<'a> {
         let nodes: Vec<_> = odd.into_iter().cloned().collect();
         let finding =
             if nodes.is_empty() { finding } else { finding.with_fix(Fix::MoveAside { nodes }) };
+        let finding = self.newer_data(cluster).unwrap_or(finding);
         let line = |(name, own): &(&MemberName, DataHash)| {
             format!("{name}: hash {} at revision {}", own.hash, own.revision)
         };
@@ -73,13 +104,22 @@ mod tests {
 
     /// Each entry is a revision, a compacted revision and a hash.
     fn remedy(hashes: &[(u64, i64, u64)], members: usize) -> Option<String> {
+        remedy_at(hashes, members, |_| None)
+    }
+
+    fn remedy_at(
+        hashes: &[(u64, i64, u64)],
+        members: usize,
+        position: impl Fn(&MemberName) -> Option<Position>,
+    ) -> Option<String> {
         let names: Vec<MemberName> = (1..=5).map(|n| format!("n{n}").parse().unwrap()).collect();
         let hashes = hashes.iter().map(|&(revision, compacted, hash)| DataHash {
             revision,
             compacted,
             hash,
         });
-        let comparison = Comparison::new(names.iter().zip(hashes), members);
+        let comparison = Comparison::new(names.iter().zip(hashes), members)
+            .with_positions(names.iter().filter_map(|name| Some((name, position(name)?))));
         comparison.finding(&"prod".parse().unwrap()).map(|finding| finding.finding().remedy)
     }
 
@@ -89,6 +129,19 @@ mod tests {
         assert_eq!(remedy(&[(9, -1, 7), (9, -1, 7), (10, -1, 8)], 3), None);
         assert_eq!(remedy(&[(9, -1, 7), (9, -1, 7), (9, 4, 8)], 3), None);
         assert_eq!(remedy(&[], 3), None);
+    }
+
+    #[test]
+    fn data_that_up_would_refuse_to_move_gets_other_advice() {
+        for (index, revision, is_newer) in [(100, 93, true), (100, 92, false), (101, 93, false)] {
+            let position = |name: &MemberName| match name.as_str() {
+                "n3" => Some(Position { index, revision }),
+                _ => Some(Position { index: 100, revision: 92 }),
+            };
+            let remedy = remedy_at(&[(9, -1, 7), (9, -1, 7), (9, -1, 8)], 3, position).unwrap();
+            assert_eq!(remedy.contains("--move-aside n3"), !is_newer, "{remedy}");
+            assert_eq!(remedy.contains("quorate restore FILE prod"), is_newer, "{remedy}");
+        }
     }
 
     #[test]

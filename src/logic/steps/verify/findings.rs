@@ -2,7 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{AUTH_ENABLED, NO_GATEWAY, measurement::Measurements, membership, paths};
+use super::{
+    AUTH_ENABLED, NO_GATEWAY,
+    measurement::{Measurements, inspected_members},
+    membership, paths,
+    stall::Stall,
+    strain,
+};
 use crate::{
     cluster::{MemberId, MemberName},
     event::{Finding, RunState, Severity, observation::MemberSeen, state::NodeState},
@@ -48,7 +54,7 @@ pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis>
     let no_leader = check_leader(state, is_cut_off);
     found.extend(broken_paths);
     found.extend(alarms(state));
-    found.extend(slow_disks(state));
+    found.extend(slow_disks(state, measurements));
     found.extend(no_leader);
     found.extend(check_auth(state, &found));
     if any_member_reports(state, OLD_CA) {
@@ -121,6 +127,7 @@ fn parse_alarm<'a>(
     else {
         // "etcdserver: no leader" is not an alarm, and has its own finding.
         let other = ![AUTH_ENABLED, NO_GATEWAY, OLD_CA].contains(&error)
+            && !Stall::ALL.map(Stall::marker).contains(&error)
             && !error.starts_with("etcdserver: ");
         return other.then(|| (Some(reporter), error.to_owned()));
     };
@@ -152,19 +159,25 @@ pub fn has_slow_disk(node: &NodeState) -> bool {
 }
 
 /// Reports all slow disks in one finding, because practice machines share a disk.
-fn slow_disks(state: &RunState) -> Option<Diagnosis> {
+fn slow_disks(state: &RunState, measurements: &Measurements) -> Option<Diagnosis> {
+    // etcd's sync times include any wait for a CPU, so a finding about the machine knows better.
+    let explained = strain::machine_findings(&inspected_members(state, measurements));
+    let is_starved =
+        |name| explained.iter().any(|f| f.id() == "starved-cpu" && f.node.as_ref() == Some(name));
     let slow: Vec<_> = state
         .nodes
         .iter()
         .filter_map(|n| {
             let (us, _) = n.fsync?;
-            has_slow_disk(n).then_some((n.plan.name.as_str(), us))
+            (has_slow_disk(n) && !is_starved(&n.plan.name)).then_some((n.plan.name.as_str(), us))
         })
         .collect();
     let worst = slow.iter().map(|(_, us)| us / 1000).max()?;
     let names: Vec<_> = slow.iter().map(|(name, _)| *name).collect();
     let ms = worst / 2;
-    Some(findings::found("slow-disk", None, &[("ms", &ms), ("nodes", &names.join(", "))]))
+    let is_practice = state.started.as_ref().is_some_and(|started| started.practice);
+    let key = if is_practice { "slow-disk/practice" } else { "slow-disk" };
+    Some(findings::found(key, None, &[("ms", &ms), ("nodes", &names.join(", "))]))
 }
 
 fn check_leader(state: &RunState, is_cut_off: impl Fn(&MemberName) -> bool) -> Option<Diagnosis> {

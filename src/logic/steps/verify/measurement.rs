@@ -1,14 +1,20 @@
 //! The results of verification that the run log does not store, and the findings they lead to.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt::Display};
 
-use super::{PathFault, data::Comparison, history::Revisions};
+use super::{
+    PathFault,
+    data::Comparison,
+    history::Revisions,
+    stall::{self, Position},
+    strain::{self, InspectedMember, NodeStrain, StrainMetrics},
+};
 use crate::{
     base::units::age,
     cluster::{ClusterName, EtcdVersion, MemberName},
     event::{
         Intent, RunState,
-        observation::MemberSeen,
+        observation::{KnownMember, MemberSeen},
         words::{all, capitalize, list},
     },
     logic::{
@@ -29,6 +35,9 @@ pub struct Measurement {
     pub failure: Option<FailedRequest>,
     pub quota_bytes: Option<u64>,
     pub revisions: Option<Revisions>,
+    pub position: Option<Position>,
+    pub strain: Option<NodeStrain>,
+    pub strain_metrics: Option<StrainMetrics>,
     /// When etcd started, in Unix milliseconds on this computer.
     pub started_ms: Option<i64>,
     /// The number of automatic restarts, if etcd is in a restart loop.
@@ -69,6 +78,12 @@ pub fn nearly_full(db_bytes: u64, quota_bytes: Option<u64>) -> Option<u64> {
     (percent > 80).then_some(percent)
 }
 
+/// Whether the database has reached its quota. etcd raises its alarm only at the next write.
+#[must_use]
+pub fn is_at_quota(db_bytes: u64, quota_bytes: Option<u64>) -> bool {
+    nearly_full(db_bytes, quota_bytes) >= Some(100)
+}
+
 #[must_use]
 pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) -> Vec<Diagnosis> {
     let Some(started) = state.started.as_ref().filter(|run| run.intent != Intent::Members) else {
@@ -92,7 +107,29 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
     let loops = measurements.iter().filter_map(|(name, own)| {
         Some(found("restart-loop", Some(name), &[("count", &own.recent_restarts?)]))
     });
-    [data, space, restart].into_iter().flatten().chain(loops).chain(learners).collect()
+    let stall = stall::finding(&started.cluster, &members);
+    let inspected = inspected_members(state, measurements);
+    // A connection that is broken now has its own finding.
+    let network = is_complete.then(|| strain::network_finding(&inspected)).flatten();
+    let found = [stall, data, space, restart, network].into_iter().flatten();
+    found.chain(strain::machine_findings(&inspected)).chain(loops).chain(learners).collect()
+}
+
+pub(super) fn inspected_members<'a>(
+    state: &'a RunState,
+    measurements: &'a Measurements,
+) -> Vec<InspectedMember<'a>> {
+    let inspected = state.nodes.iter().filter_map(|node| {
+        let own = measurements.get(&node.plan.name)?;
+        Some(InspectedMember {
+            name: &node.plan.name,
+            ip: node.plan.address.ip(),
+            id: node.member.as_ref().map(|seen| seen.id),
+            node: own.strain.as_ref()?,
+            metrics: own.strain_metrics.as_ref(),
+        })
+    });
+    inspected.collect()
 }
 
 /// Unless the cluster `is_complete`, other findings explain why a hash is missing.
@@ -105,7 +142,8 @@ fn check_data(
     let hashes = measurements.values().filter_map(|own| own.peer_hash.as_ref());
     let hashes = hashes.filter(|(name, _)| members.iter().any(|seen| seen.node == *name));
     let size = members.iter().map(|seen| seen.knows.len()).max()?;
-    let comparison = Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size);
+    let comparison = Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size)
+        .with_positions(measurements.iter().filter_map(|(name, own)| Some((name, own.position?))));
     comparison.finding(cluster).or_else(|| {
         // Most releases before 3.4 have no hash on their peer port.
         let missing = members.iter().filter(|seen| {
@@ -122,16 +160,28 @@ fn check_space(
     members: &[&MemberSeen],
     measurements: &Measurements,
 ) -> Option<Diagnosis> {
-    let usage = members
-        .iter()
-        .filter(|seen| !seen.has_alarm("NOSPACE"))
-        .filter_map(|seen| nearly_full(seen.db_bytes, measurements.get(&seen.node)?.quota_bytes));
+    let quota = |seen: &MemberSeen| measurements.get(&seen.node)?.quota_bytes;
+    let unalarmed = members.iter().filter(|seen| !seen.has_alarm("NOSPACE"));
+    let full = unalarmed.clone().filter(|seen| is_at_quota(seen.db_bytes, quota(seen)));
+    let full: Vec<_> = full.map(|seen| &seen.node).collect();
+    if !full.is_empty() {
+        let values: [(_, &dyn Display); 2] = [("members", &list(&full)), ("name", cluster)];
+        return Some(found("alarm/nospace/not-raised", None, &values));
+    }
+    let usage = unalarmed.filter_map(|seen| nearly_full(seen.db_bytes, quota(seen)));
     Some(nearly_full_finding(cluster, usage.max()?))
 }
 
 #[must_use]
 pub fn nearly_full_finding(cluster: &ClusterName, percent: u64) -> Diagnosis {
     found("database-nearly-full", None, &[("percent", &percent), ("name", cluster)])
+}
+
+/// The finding for a learner that was added, but has never run.
+#[must_use]
+pub fn unstarted_learner(cluster: &ClusterName, learner: &KnownMember) -> Diagnosis {
+    let url = learner.peer_urls.join(", ");
+    found("learner-never-started", None, &[("url", &url), ("id", &learner.id), ("name", cluster)])
 }
 
 fn check_restart(

@@ -17,7 +17,11 @@ use crate::{
     logic::{
         plan::Access,
         status::Readings,
-        steps::verify::{self, Query},
+        steps::verify::{
+            self, Query,
+            stall::{Position, Stall},
+            strain::StrainMetrics,
+        },
         survey::{
             Facts,
             endpoint::{Endpoint, Port},
@@ -54,7 +58,7 @@ pub(crate) fn query_member(
 ) -> Result<RunningEtcd, RequestError> {
     let identity = identity_for(vault, &member.name)?;
     with_certificate_fallback(identity, |identity| {
-        EtcdClient { host, member, version, identity }.query(false)
+        EtcdClient { host, member, version, identity }.query(Extras::default())
     })
     .map(|details| {
         let access = if details.is_read_denied() {
@@ -76,7 +80,7 @@ pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdenti
 }
 
 /// Queries a member. Without the `version` from an earlier answer, asks for it on a connection of
-/// its own, and also returns the database quota in bytes.
+/// its own, and also reads its metrics.
 ///
 /// # Errors
 /// See [`query_member`].
@@ -85,7 +89,7 @@ pub(crate) fn query_as_client(
     member: &Member,
     identity: TlsIdentity,
     version: Option<EtcdVersion>,
-) -> Result<(MemberSeen, Readings, Option<u64>), RequestError> {
+) -> Result<(MemberSeen, Readings, Metrics), RequestError> {
     with_certificate_fallback(identity, |identity| {
         let assumed = version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let mut client = EtcdClient { host, member, version: assumed, identity };
@@ -98,11 +102,11 @@ pub(crate) fn query_as_client(
                 Err(error) => return Err(error),
             }
         }
-        match client.query(version.is_none()) {
+        match client.query(Extras { metrics: version.is_none(), write_path: true }) {
             Ok(MemberDetails { observation, status, read_us, metrics, .. }) => {
                 let revision = Some(status.header.revision).filter(|revision| *revision != 0);
                 let readings = Readings { revision, read_us };
-                Ok((observation, readings, metrics.quota_bytes))
+                Ok((observation, readings, metrics))
             }
             // The member has gone since its last answer, so asking again would only take time.
             Err(error @ (RequestError::TimedOut | RequestError::NotListening(_)))
@@ -111,7 +115,8 @@ pub(crate) fn query_as_client(
                 Err(error)
             }
             Err(error) => {
-                client.query_learner().map(|seen| (seen, Readings::default(), None)).ok_or(error)
+                let seen = client.query_learner().ok_or(error)?;
+                Ok((seen, Readings::default(), Metrics::default()))
             }
         }
     })
@@ -188,6 +193,14 @@ fn query_peer_port<T: DeserializeOwned>(
     identity.open(host, member, Port::Peer, timeout).ok()?.call(request).ok()
 }
 
+/// What a query finds out besides a member's status, member list and linearizable read.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Extras {
+    pub(crate) metrics: bool,
+    /// Whether a write would complete. See [`verify::stall`].
+    pub(crate) write_path: bool,
+}
+
 /// Values from `/metrics`. Empty if they were not requested.
 #[derive(Default)]
 pub(crate) struct Metrics {
@@ -196,6 +209,7 @@ pub(crate) struct Metrics {
     /// The maximum database size.
     pub(crate) quota_bytes: Option<u64>,
     pub(crate) revisions: Option<verify::history::Revisions>,
+    pub(crate) strain: StrainMetrics,
 }
 
 /// A member's self-reported state.
@@ -207,9 +221,17 @@ pub(crate) struct MemberDetails {
     /// Authentication is on, as inferred from the gateway's error message.
     auth_enabled: bool,
     pub(crate) metrics: Metrics,
+    /// The member serves reads, but has not answered a request that takes the path of a write.
+    write_path_timed_out: bool,
 }
 
 impl MemberDetails {
+    pub(crate) fn position(&self) -> Option<Position> {
+        let StatusResponse { raft_applied_index, raft_index, header, .. } = &self.status;
+        let index = [*raft_applied_index, *raft_index].into_iter().find(|index| *index != 0)?;
+        (header.revision != 0).then_some(Position { index, revision: header.revision })
+    }
+
     fn is_read_denied(&self) -> bool {
         self.observation.errors.iter().any(|error| error == verify::AUTH_ENABLED)
     }
@@ -228,10 +250,24 @@ impl EtcdClient<'_> {
         self.identity.open(self.host, self.member, port, TIMEOUT)
     }
 
-    /// Queries the member's status, member list and alarms, and optionally its metrics.
-    pub(crate) fn query(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+    /// Queries the member's status, member list and alarms.
+    pub(crate) fn query(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
+        let first = self.query_with_login(extras)?;
+        if !first.write_path_timed_out {
+            return Ok(first);
+        }
+        // A change of leader can drop one request.
+        let mut second = self.query_with_login(extras)?;
+        if second.write_path_timed_out {
+            let stall = Stall::explain(first.position(), second.position());
+            second.observation.errors.push(stall.marker().to_owned());
+        }
+        Ok(second)
+    }
+
+    fn query_with_login(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
         loop {
-            let result = self.query_once(with_metrics);
+            let result = self.query_once(extras);
             let denial = match &result {
                 Ok(details) => details.is_read_denied().then_some(Denial::Minor),
                 Err(error) => error.denial(),
@@ -245,14 +281,14 @@ impl EtcdClient<'_> {
     }
 
     /// Only `etcdctl` gets the user and password.
-    fn query_once(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
-        match self.query_gateway(with_metrics) {
+    fn query_once(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
+        match self.query_gateway(extras) {
             Ok(details) if details.is_read_denied() && self.host.has_etcd_login() => {
-                self.query_without_gateway(with_metrics)
+                self.query_without_gateway(extras)
             }
             Err(error) if error.is_gateway_unavailable() || error.is_permission_denied() => {
                 let auth_enabled = error.is_permission_denied() || error.refuses_common_name();
-                Ok(MemberDetails { auth_enabled, ..self.query_without_gateway(with_metrics)? })
+                Ok(MemberDetails { auth_enabled, ..self.query_without_gateway(extras)? })
             }
             Err(error) if self.needs_old_certificate(&error) => {
                 let mut details = self.query_etcdctl()?;
@@ -263,10 +299,14 @@ impl EtcdClient<'_> {
         }
     }
 
-    fn query_without_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+    fn query_without_gateway(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
         let mut details = self.query_etcdctl()?;
         details.observation.errors.push(verify::NO_GATEWAY.to_owned());
-        if with_metrics
+        if extras.write_path && details.observation.reads {
+            let mut answers = self.etcdctl(&[&Query::Alarms])?.into_iter();
+            details.write_path_timed_out = answers.any(|answer| has_timed_out(&answer));
+        }
+        if extras.metrics
             && let Ok(mut connection) = self.open(Port::Client)
             && connection.pipeline([&get("/metrics")]).is_ok()
         {
@@ -309,7 +349,7 @@ impl EtcdClient<'_> {
     }
 
     /// Pipelines the requests on one connection, and reconnects only if the read times out.
-    fn query_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+    fn query_gateway(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
         let (started_at, member, version) = (Instant::now(), self.member, self.version);
         let mut connection = self.open(Port::Client)?;
         let status: StatusResponse = connection.call(&post(Query::Status.request(version)))?;
@@ -319,14 +359,16 @@ impl EtcdClient<'_> {
         if !verify::status_has_alarms(version) {
             requests.push(post(Query::Alarms.request(version)));
         }
-        if with_metrics {
+        if extras.metrics {
             requests.push(get("/metrics"));
         }
+        // Sent last, so that its timeout costs no other answer.
+        let write_path = extras.write_path.then(|| post(Query::Alarms.request(version)));
         let read_started_at = Instant::now();
         // Without a leader, a linearizable read would only time out.
         let read = if status.leader().is_some() {
             let read = post(Query::Read.request(version));
-            connection.pipeline(std::iter::once(&read).chain(&requests))?;
+            connection.pipeline(std::iter::once(&read).chain(&requests).chain(&write_path))?;
             Some(connection.receive())
         } else {
             connection.pipeline(&requests)?;
@@ -344,7 +386,11 @@ impl EtcdClient<'_> {
         } else {
             connection.receive()?
         };
-        let metrics = if with_metrics { read_metrics(&mut connection) } else { Metrics::default() };
+        let metrics =
+            if extras.metrics { read_metrics(&mut connection) } else { Metrics::default() };
+        let write_path_timed_out = write_path.is_some()
+            && matches!(read, Some(Ok(_)))
+            && has_timed_out(&connection.receive::<IgnoredAny>());
         drop(connection);
         let list = match list {
             // A learner serves the member list only on its peer port.
@@ -362,6 +408,7 @@ impl EtcdClient<'_> {
             read_us,
             auth_enabled: false,
             metrics,
+            write_path_timed_out,
         })
     }
 
@@ -379,6 +426,7 @@ impl EtcdClient<'_> {
             read_us: None,
             auth_enabled: false,
             metrics: Metrics::default(),
+            write_path_timed_out: false,
         })
     }
 
@@ -428,6 +476,17 @@ fn observe_member(
     Ok(MemberSeen { reads, errors, ..seen })
 }
 
+/// Whether the client or etcd has given up waiting. Any other error says nothing about writes.
+fn has_timed_out<T>(answer: &Result<T, RequestError>) -> bool {
+    match answer {
+        Err(RequestError::TimedOut) => true,
+        Err(RequestError::Unusable(message)) => {
+            message.contains("request timed out") || message.contains("deadline exceeded")
+        }
+        _ => false,
+    }
+}
+
 fn parse_etcdctl_output(output: &ScriptOutput) -> Result<Value, RequestError> {
     if output.status != 0 {
         // `endpoint status` reports a denial before its last line.
@@ -454,5 +513,6 @@ fn read_metrics(connection: &mut EtcdConnection<'_>) -> Metrics {
         fsync: verify::fsync_p99(&text),
         quota_bytes: verify::quota(&text),
         revisions: verify::history::Revisions::from_metrics(&text),
+        strain: StrainMetrics::parse(&text),
     }
 }

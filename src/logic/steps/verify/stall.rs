@@ -1,0 +1,93 @@
+//! A member that serves reads, but completes no write.
+//!
+//! A linearizable read adds nothing to the Raft log, so it does not prove that writes work. Listing
+//! the alarms does, without changing any data: it is logged, synced, committed and applied like a
+//! write. `etcdctl endpoint health` makes the same request.
+
+use crate::{
+    cluster::ClusterName,
+    event::{observation::MemberSeen, words::list},
+    logic::findings::{Diagnosis, found},
+};
+
+/// How far a member has come in the Raft log, and in its store.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Position {
+    pub index: u64,
+    pub revision: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stall {
+    /// The member started with an empty log over an old database. etcd skips every entry up to the
+    /// index that the database has recorded, and answers none of them.
+    LogBehindDatabase,
+    Unexplained,
+}
+
+impl Stall {
+    pub const ALL: [Self; 2] = [Self::LogBehindDatabase, Self::Unexplained];
+
+    /// Explains two requests that timed out, from the member's position before each.
+    #[must_use]
+    pub fn explain(first: Option<Position>, second: Option<Position>) -> Self {
+        // Each revision takes an entry, so a log that is shorter did not produce this database.
+        let has_skipped = first.zip(second).is_some_and(|(first, second)| {
+            second.index > first.index
+                && second.revision == first.revision
+                && second.revision > second.index
+        });
+        if has_skipped { Self::LogBehindDatabase } else { Self::Unexplained }
+    }
+
+    /// The marker in [`MemberSeen::errors`].
+    #[must_use]
+    pub fn marker(self) -> &'static str {
+        match self {
+            Self::LogBehindDatabase => "the Raft log is behind the database",
+            Self::Unexplained => "writes time out",
+        }
+    }
+
+    #[must_use]
+    pub fn of(member: &MemberSeen) -> Option<Self> {
+        let is_reported = |stall: &Self| member.errors.iter().any(|error| error == stall.marker());
+        Self::ALL.into_iter().find(is_reported)
+    }
+}
+
+/// The finding for the members that are stalled, among all `members` that have answered.
+#[must_use]
+pub fn finding(cluster: &ClusterName, members: &[&MemberSeen]) -> Option<Diagnosis> {
+    let stalled: Vec<_> = members.iter().filter(|seen| Stall::of(seen).is_some()).collect();
+    let names: Vec<_> = stalled.iter().map(|seen| &seen.node).collect();
+    let is_behind = stalled.iter().any(|seen| Stall::of(seen) == Some(Stall::LogBehindDatabase));
+    let key = if is_behind { "log-behind-database" } else { "writes-time-out" };
+    (!names.is_empty()).then(|| found(key, None, &[("nodes", &list(&names)), ("name", cluster)]))
+}
+
+/// Whether no member that serves reads completes a write.
+pub fn blocks_all_writes<'a>(members: impl Iterator<Item = &'a MemberSeen>) -> bool {
+    let mut serving = members.filter(|seen| seen.reads).peekable();
+    serving.peek().is_some() && serving.all(|seen| Stall::of(seen).is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_log_is_behind_only_if_entries_pass_without_effect_and_it_is_too_short() {
+        let at = |(index, revision)| Some(Position { index, revision });
+        for (first, second, expected) in [
+            ((8, 320), (11, 320), Stall::LogBehindDatabase),
+            // A restored cluster has a short log too. Here, its disks hang.
+            ((8, 320), (8, 320), Stall::Unexplained),
+            ((8, 320), (11, 321), Stall::Unexplained),
+            ((400, 320), (403, 320), Stall::Unexplained),
+        ] {
+            assert_eq!(Stall::explain(at(first), at(second)), expected, "{first:?} {second:?}");
+        }
+        assert_eq!(Stall::explain(None, at((11, 320))), Stall::Unexplained);
+    }
+}

@@ -1,0 +1,261 @@
+//! Tells a machine that is too slow for etcd from a network that is.
+//!
+//! etcd's own signs mislead. A member without CPU time logs slow disk syncs, and its peers log
+//! network timeouts (measured with 3.4 and 3.6). So the kernel says what etcd has waited for, and
+//! the network is named only between two machines that show no strain.
+
+use std::net::IpAddr;
+
+use super::{Histogram, gauge, whole};
+use crate::{
+    cluster::{MemberId, MemberName},
+    event::words::list,
+    logic::{
+        findings::{Diagnosis, found, journal},
+        script::Script,
+    },
+};
+
+/// From this percentage of waiting, a lack of CPU time explains the other signs.
+const STARVED_PERCENT: u32 = 20;
+/// From this percentage, it needs no other sign.
+const SEVERELY_STARVED_PERCENT: u32 = 50;
+/// This percentage of five minutes is enough waiting to time out a peer's connection.
+const SUSPECT_PERCENT: u32 = 5;
+/// One second in five minutes, the shortest sync that etcd logs, in hundredths of a percent.
+const ONE_SLOW_SYNC: u32 = 33;
+/// etcd's read timeout on a peer connection. A peer that started later than this was just down.
+const PEER_TIMEOUT_SECS: u64 = 5;
+/// Above the distance between continents, and about TCP's shortest retransmission timeout.
+const SLOW_ROUND_TRIP_SECS: f64 = 0.2048;
+/// etcd measures two round trips to each peer every 30 s.
+const MIN_ROUND_TRIPS: f64 = 6.0;
+/// The first bucket above the second from which etcd logs a sync as slow.
+const SLOW_SYNC_SECS: f64 = 1.024;
+const MAX_QUOTED_CHARS: usize = 200;
+
+/// Returns the script whose output [`NodeStrain::parse`] reads.
+#[must_use]
+pub fn script() -> Script {
+    Script::new(include_str!("strain.sh"))
+}
+
+/// What a member's metrics have counted since etcd started.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StrainMetrics {
+    /// Late heartbeats, slow syncs and reads, and changes of leader.
+    incidents: u64,
+    started_unix: Option<u64>,
+    /// The peers to which most round trips were slow.
+    slow_peers: Vec<MemberId>,
+}
+
+impl StrainMetrics {
+    #[must_use]
+    pub fn parse(metrics: &str) -> Self {
+        const ROUND_TRIPS: &str = "etcd_network_peer_round_trip_time_seconds";
+        let counts = metrics.lines().filter_map(|line| line.strip_prefix(ROUND_TRIPS));
+        let peers =
+            counts.filter_map(|line| Some(line.strip_prefix("_count{To=\"")?.split_once('"')?.0));
+        let is_slow = |peer: &&str| {
+            let times = Histogram::parse(metrics, ROUND_TRIPS, &format!("To=\"{peer}\","));
+            times.total() >= MIN_ROUND_TRIPS
+                && times.above(SLOW_ROUND_TRIP_SECS) * 2.0 > times.total()
+        };
+        let slow_peers: Vec<_> = peers.filter(is_slow).filter_map(|id| id.parse().ok()).collect();
+        let count = |name| gauge(metrics, name);
+        let incidents = [
+            count("etcd_server_heartbeat_send_failures_total"),
+            count("etcd_server_slow_read_indexes_total"),
+            count("etcd_server_leader_changes_seen_total").map(|all| all.saturating_sub(1)),
+            Some(whole(Histogram::of_fsyncs(metrics).above(SLOW_SYNC_SECS))),
+        ];
+        Self {
+            incidents: incidents.into_iter().flatten().fold(0, u64::saturating_add),
+            started_unix: count("process_start_time_seconds"),
+            slow_peers,
+        }
+    }
+
+    /// Whether the node's recent log is worth a login. The counters never go down, so one incident
+    /// counts for an hour.
+    #[must_use]
+    pub fn show_strain(&self, now_unix: u64) -> bool {
+        let hours = self.started_unix.map(|started| now_unix.saturating_sub(started) / 3600);
+        !self.slow_peers.is_empty() || hours.is_some_and(|hours| self.incidents > hours)
+    }
+}
+
+/// The share of time in which etcd has waited for a resource, in hundredths of a percent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Pressure {
+    last_10_secs: u32,
+    last_minute: u32,
+    last_5_minutes: u32,
+}
+
+impl Pressure {
+    /// Parses `avg10=73.33 avg60=22.87 avg300=5.33 total=17513099`.
+    fn parse(line: &str) -> Option<Self> {
+        let mut averages =
+            line.split(' ').map(|word| word.split_once('=')?.1.replace('.', "").parse().ok());
+        Some(Self {
+            last_10_secs: averages.next()??,
+            last_minute: averages.next()??,
+            last_5_minutes: averages.next()??,
+        })
+    }
+
+    fn highest_percent(self) -> u32 {
+        self.last_10_secs.max(self.last_minute).max(self.last_5_minutes) / 100
+    }
+}
+
+/// The last five minutes of the etcd on one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeStrain {
+    uptime_secs: u64,
+    /// `None` on a kernel without pressure stall information, as is RHEL's by default.
+    cpu: Option<Pressure>,
+    io: Option<Pressure>,
+    slow_syncs: Vec<String>,
+    late_heartbeats: Vec<String>,
+    /// Each line with its age in seconds.
+    timeouts: Vec<(u64, String)>,
+}
+
+impl NodeStrain {
+    /// Returns `None` if etcd does not run on the node.
+    #[must_use]
+    pub fn parse(output: &str) -> Option<Self> {
+        let values = |key| output.lines().filter_map(move |line| line.strip_prefix(key));
+        let log = values("log ").filter_map(|line| {
+            let (age, text) = line.split_once(' ')?;
+            Some((age.parse().ok()?, text.to_owned()))
+        });
+        let with = |patterns: &[&str]| -> Vec<(u64, String)> {
+            log.clone().filter(|(_, text)| patterns.iter().any(|p| text.contains(p))).collect()
+        };
+        let texts = |patterns| with(patterns).into_iter().map(|(_, text)| text).collect();
+        Some(Self {
+            uptime_secs: values("uptime ").next()?.parse().ok()?,
+            cpu: values("cpu ").find_map(Pressure::parse),
+            io: values("io ").find_map(Pressure::parse),
+            slow_syncs: texts(&["slow fdatasync", "sync duration of"]),
+            late_heartbeats: texts(&["heartbeat on time"]),
+            timeouts: with(&["i/o timeout", "Client.Timeout"]),
+        })
+    }
+
+    fn last_stall(&self) -> Option<&String> {
+        self.slow_syncs.last().or(self.late_heartbeats.last())
+    }
+
+    /// Whether the kernel rules out that the slow syncs were only waits for a CPU.
+    fn has_waited_for_disk(&self) -> bool {
+        self.cpu.is_some_and(|cpu| {
+            cpu.last_5_minutes < ONE_SLOW_SYNC
+                || self.io.is_some_and(|io| io.last_5_minutes > cpu.last_5_minutes)
+        })
+    }
+
+    fn is_calm(&self) -> bool {
+        self.last_stall().is_none()
+            && self.cpu.is_none_or(|cpu| {
+                cpu.highest_percent() < STARVED_PERCENT
+                    && cpu.last_5_minutes / 100 < SUSPECT_PERCENT
+            })
+    }
+}
+
+/// A member whose node was inspected.
+#[derive(Clone, Copy, Debug)]
+pub struct InspectedMember<'a> {
+    pub name: &'a MemberName,
+    pub ip: IpAddr,
+    /// `None` if the member has not answered.
+    pub id: Option<MemberId>,
+    pub node: &'a NodeStrain,
+    pub metrics: Option<&'a StrainMetrics>,
+}
+
+impl InspectedMember<'_> {
+    /// The last sign that this member's messages were slow to reach `peer`, while that one ran.
+    fn complaint_about(&self, peer: &Self) -> Option<String> {
+        let host = if peer.ip.is_ipv6() { format!("[{}]", peer.ip) } else { peer.ip.to_string() };
+        let destinations =
+            [format!("->{host}:"), format!("dial tcp {host}:"), format!("//{host}:")];
+        let timeout = self.node.timeouts.iter().rfind(|(age, line)| {
+            age.saturating_add(PEER_TIMEOUT_SECS) < peer.node.uptime_secs
+                && destinations.iter().any(|destination| line.contains(destination))
+        });
+        let is_far =
+            self.metrics.zip(peer.id).is_some_and(|(own, id)| own.slow_peers.contains(&id));
+        timeout.map(|(_, line)| quote(self.name, line)).or_else(|| {
+            is_far.then(|| {
+                format!("{}: most round trips to {} take over 200 ms", self.name, peer.name)
+            })
+        })
+    }
+
+    fn machine_finding(&self, all: &[Self]) -> Option<Diagnosis> {
+        let Self { name, node, .. } = *self;
+        let stall = node.last_stall().map(|line| quote(name, line));
+        let complaint = || all.iter().find_map(|peer| peer.complaint_about(self));
+        let sign = stall.clone().or_else(complaint);
+        let starved = node.cpu.filter(|cpu| {
+            cpu.last_10_secs / 100 >= SEVERELY_STARVED_PERCENT
+                || sign.is_some() && cpu.highest_percent() >= STARVED_PERCENT
+        });
+        let finding = if let Some(cpu) = starved {
+            found("starved-cpu", Some(name), &[("percent", &cpu.highest_percent())])
+        } else if !node.slow_syncs.is_empty() && node.has_waited_for_disk() {
+            found("disk-stalls", Some(name), &[])
+        } else {
+            // One heartbeat can be late on any machine.
+            let is_repeated =
+                !node.slow_syncs.is_empty() || node.late_heartbeats.len() >= all.len();
+            is_repeated.then(|| found("slow-machine", Some(name), &[]))?
+        };
+        Some(Diagnosis { evidence: sign.into_iter().collect(), ..finding })
+    }
+}
+
+fn quote(node: &MemberName, line: &str) -> String {
+    format!("{node}: {}", journal::message(line)).chars().take(MAX_QUOTED_CHARS).collect()
+}
+
+/// One finding for each machine that is too slow.
+#[must_use]
+pub fn machine_findings(members: &[InspectedMember<'_>]) -> Vec<Diagnosis> {
+    members.iter().filter_map(|member| member.machine_finding(members)).collect()
+}
+
+/// Names the members that answer and show no strain, but had trouble reaching each other.
+#[must_use]
+pub fn network_finding(members: &[InspectedMember<'_>]) -> Option<Diagnosis> {
+    let calm: Vec<_> = members.iter().filter(|m| m.id.is_some() && m.node.is_calm()).collect();
+    let (mut pairs, mut evidence) = (Vec::new(), Vec::new());
+    for (index, one) in calm.iter().enumerate() {
+        for other in calm.iter().skip(index + 1) {
+            if let Some(line) = one.complaint_about(other).or_else(|| other.complaint_about(one)) {
+                pairs.push([one.name, other.name]);
+                evidence.push(line);
+            }
+        }
+    }
+    let is_in = |name: &&MemberName, pair: &[&MemberName; 2]| pair.contains(name);
+    let common = pairs.first()?.iter().copied().find(|n| pairs.iter().all(|pair| is_in(n, pair)));
+    let involved = calm.iter().map(|m| m.name).filter(|n| pairs.iter().any(|pair| is_in(n, pair)));
+    let others: Vec<_> = involved.filter(|name| Some(*name) != common).collect();
+    let between = match common {
+        Some(common) if others.len() > 1 => format!("{common} and its peers {}", list(&others)),
+        Some(common) => format!("{common} and {}", list(&others)),
+        None => list(&others),
+    };
+    evidence.truncate(3);
+    Some(Diagnosis { evidence, ..found("slow-network", None, &[("nodes", &between)]) })
+}
+
+#[cfg(test)]
+mod tests;
