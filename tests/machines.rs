@@ -40,6 +40,8 @@ mod machines {
         pub(crate) mod latency;
         pub(crate) mod node_diff;
         pub(crate) mod status;
+        pub(crate) mod strain;
+        pub(crate) mod writes;
     }
 
     pub(crate) mod import {
@@ -76,6 +78,7 @@ mod machines {
         pub(crate) mod hostile;
         pub(crate) mod locking;
         pub(crate) mod node;
+        pub(crate) mod power_cut;
         pub(crate) mod refusal;
         pub(crate) mod secret;
     }
@@ -101,6 +104,7 @@ mod machines {
         pub(crate) mod background;
         pub(crate) mod backup;
         pub(crate) mod client;
+        pub(crate) mod disk;
         pub(crate) mod expiry;
         pub(crate) mod firewall;
         pub(crate) mod fixture;

@@ -1,12 +1,14 @@
 //! "Agree" includes the data.
 
 use std::{
+    fs,
     io::{Seek, Write},
     process::Command,
     thread,
 };
 
 use quorate::runtime::ssh::https::Request;
+use serde_json::Value;
 
 use crate::machines::support::{
     lab::{Lab, wait_until},
@@ -60,6 +62,36 @@ pub(crate) fn promise_9_a_member_with_other_data_is_named_and_joins_again(lab: &
     cluster.assert_healthy(client);
 }
 
+/// Two members return to a copy of their data, as after a VM snapshot.
+pub(crate) fn a_member_with_writes_that_the_others_lost_can_be_the_one_to_keep(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let (start, stop) = ("systemctl start etcd\n", "systemctl stop etcd\n");
+    cluster.on(&cluster.nodes, &format!("{stop}cp -a /var/lib/etcd/member /srv\n"));
+    cluster.on(&cluster.nodes, start);
+    lab.run_on(N3, "for n in $(seq 10); do etcdctl put only/$n v; done\n");
+    cluster.on(&cluster.nodes, stop);
+    cluster.on(
+        &[N1, N2],
+        &format!("rm -r /var/lib/etcd/member; mv /srv/member /var/lib/etcd\n{start}"),
+    );
+    // The log outgrows that of the third member, but the revision does not.
+    lab.run_on(N1, "etcdctl put other v; for n in $(seq 30); do etcdctl lease grant 600; done\n");
+    lab.run_on(N3, start);
+    cluster.await_serving(&cluster.nodes);
+
+    for command in ["check", "up"] {
+        let run = cluster.run_sparing(&cluster.nodes, &[command]);
+        run.assert_prints("has more revisions").assert_prints("quorate restore FILE practice");
+        assert!(!run.output().contains("--move-aside"), "{}", run.output());
+    }
+    lab.run_on(N3, "etcdctl snapshot save $(hostname).db\n");
+    let file = lab.state().join("kept.db");
+    fs::write(&file, lab.try_run_on(N3, "cat $(hostname).db\n").stdout).expect("a copy");
+    cluster.run(&["restore", &file.display().to_string(), "--confirm", "practice"]).assert_exit(0);
+    assert_eq!(lab.run_on(N1, "etcdctl get only/10 --print-value-only\n"), "v");
+    cluster.assert_hashes_agree();
+}
+
 /// Machines that share a disk may get this warning at any time.
 fn slow_disks(output: &str) -> usize {
     output.matches("writes to the log takes longer than").count()
@@ -85,6 +117,20 @@ pub(crate) fn a_nearly_full_database_is_a_warning_and_a_metric(lab: &Lab) {
 
     cluster.run(&["defrag", "--compact"]).assert_exit(0);
     cluster.run(&["status"]).assert_exit(0);
+}
+
+pub(crate) fn a_backup_over_the_quota_is_refused_before_any_member_stops(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    lab.run_on(N1, "for n in $(seq 34); do head -c 500000 /dev/zero | etcdctl put k$n; done\n");
+    let backup = lab.quorate(&["backup", cluster.save(), "--json"]);
+    let backup: Value = serde_json::from_str(&backup.assert_exit(0).stdout).expect("JSON");
+    let path = backup["backup"]["path"].as_str().expect("a path");
+    let restore = ["restore", path, "--confirm", "practice"];
+    cluster.settings = "quota-backend-bytes = 16777216";
+    let refusal = cluster.refuses(&restore);
+    cluster.settings = "quota-backend-bytes = 67108864";
+    refusal.assert_prints("16777216").assert_prints(cluster.settings);
+    cluster.run(&restore).assert_exit(0);
 }
 
 fn assert_promtool_accepts(metrics: &str) {
