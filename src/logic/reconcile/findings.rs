@@ -22,7 +22,7 @@ use crate::{
             voters,
         },
         script::quote,
-        steps::{ExistingCluster, Role, SurveyedNode},
+        steps::{ExistingCluster, Role, SurveyedNode, verify::measurement::unstarted_learner},
         survey::Facts,
     },
 };
@@ -63,6 +63,7 @@ pub fn findings(
     }
     findings.extend(unfinished::findings(inputs, assessment, surveys, changes));
     findings.extend(new_ca(cluster, surveys, existing));
+    findings.extend(old_programs(surveys).filter(|_| changes && plan.has(ChangeKind::Upgrade)));
     if changes && file_version::is_behind(inputs, surveys) && !assessment.observed.older_file {
         findings.push(found("changed-elsewhere", None, &[]));
     }
@@ -95,6 +96,13 @@ pub fn findings(
         .filter_map(|word| observer.resolve_removal(word).err());
     findings.extend(unknown.map(|problem| problem.look()));
     findings
+}
+
+/// An upgrade does not replace programs that quorate did not install.
+fn old_programs(surveys: &Surveys) -> Option<Diagnosis> {
+    let paths = surveys.values().flat_map(|node| &node.facts.other_programs);
+    let paths = Vec::from_iter(paths.map(|path| quote(path)).collect::<BTreeSet<_>>());
+    (!paths.is_empty()).then(|| found("old-programs", None, &[("paths", &paths.join(" "))]))
 }
 
 /// Local user names and paths that appear in remedies.
@@ -258,6 +266,9 @@ fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMembe
             None,
             &[("member", &other.name), ("address", &address), ("name", &cluster.name)],
         );
+    }
+    if other.learner {
+        return unstarted_learner(&cluster.name, other);
     }
     let voters = members.iter().filter(|member| !member.learner).count();
     let quorum = quorum(voters);

@@ -590,18 +590,27 @@ fn failure(node: &MemberName, facts: &Facts, ids: &[&str]) -> Option<Diagnosis> 
 
 /// Whether the quota in the file leaves room for the database.
 pub(super) fn fits_quota(facts: &Facts, inputs: &NodeInputs, db_bytes: u64) -> bool {
-    let in_file = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
-    let own = env_file::value(facts, QUOTA_VARIABLE);
-    leaves_room(in_file.or(own.filter(|_| !facts.set_by_file.contains(QUOTA_VARIABLE))), db_bytes)
+    db_bytes < quota_bytes(facts, inputs) / 10 * 9
 }
 
-/// Whether the quota leaves a tenth free. A negative quota means unlimited.
+/// The quota that a member has once the file is applied.
+pub(super) fn quota_bytes(facts: &Facts, inputs: &NodeInputs) -> u64 {
+    let in_file = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
+    let own = env_file::value(facts, QUOTA_VARIABLE);
+    parse_quota(in_file.or(own.filter(|_| !facts.set_by_file.contains(QUOTA_VARIABLE))))
+}
+
+/// Whether the quota leaves a tenth free.
 fn leaves_room(quota: Option<&str>, db_bytes: u64) -> bool {
-    let quota = match quota.and_then(|value| value.parse::<i64>().ok()) {
+    db_bytes < parse_quota(quota) / 10 * 9
+}
+
+/// A negative quota means unlimited.
+fn parse_quota(quota: Option<&str>) -> u64 {
+    match quota.and_then(|value| value.parse::<i64>().ok()) {
         None | Some(0) => DEFAULT_QUOTA_BYTES,
         Some(bytes) => u64::try_from(bytes).unwrap_or(u64::MAX),
-    };
-    db_bytes < quota / 10 * 9
+    }
 }
 
 fn matches_selector(known: &KnownMember, word: &str) -> bool {

@@ -93,17 +93,7 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
         Reason::NeededForRestore(node) => about("needed-for-restore", node, &[]),
         Reason::NotTakenOver(node) => about("not-taken-over", node, &[]),
         Reason::SnapshotVersion { node, version, snapshot } => {
-            let series = format!("{}.{}", snapshot.major, snapshot.minor);
-            let known = newest_release(snapshot);
-            about(
-                if known.is_some() { "snapshot-version/known" } else { "snapshot-version" },
-                node,
-                &[
-                    ("series", &series),
-                    ("version", &version),
-                    ("release", &known.unwrap_or(snapshot)),
-                ],
-            )
+            snapshot_version(cluster, name(node), version, snapshot)
         }
         Reason::RestoreInterrupted => plain("restore-interrupted"),
         Reason::NoTls => plain("no-tls"),
@@ -128,6 +118,25 @@ pub(super) fn needs_version(node: &str, version: EtcdVersion, gets: &dyn Display
     let values: [(_, &dyn Display); 4] =
         [("subject", &node), ("version", &version), ("gets", gets), ("release", &release)];
     found("node-needs-version", None, &values)
+}
+
+/// `node` has etcd `version`, which cannot restore a snapshot of etcd `snapshot`.
+fn snapshot_version(
+    cluster: &Cluster,
+    node: &str,
+    version: EtcdVersion,
+    snapshot: EtcdVersion,
+) -> Diagnosis {
+    let known = newest_release(snapshot);
+    let key = if known.is_some() { "snapshot-version/known" } else { "snapshot-version" };
+    let values: [(_, &dyn Display); 5] = [
+        ("series", &format!("{}.{}", snapshot.major, snapshot.minor)),
+        ("version", &version),
+        ("release", &known.unwrap_or(snapshot)),
+        ("subject", &node),
+        ("name", &cluster.name),
+    ];
+    found(key, None, &values)
 }
 
 pub(super) fn newest_release(series: EtcdVersion) -> Option<EtcdVersion> {

@@ -12,7 +12,7 @@ use crate::{
             layout::{self, STATE_DIR},
             task_name,
         },
-        steps::{Assignment, NodeContext, configure::env_file, install::tarball},
+        steps::{Assignment, NodeContext, configure::env_file, files::DURABLE, install::tarball},
         survey::{inspect, settings},
     },
 };
@@ -80,8 +80,11 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Option<Ta
     let probe = format!(
         "grep -qsx {stamp} {STATE_DIR}/new/rehearsed || {{ echo 'not rehearsed yet'; exit 1; }}\n"
     );
-    let mut change =
-        Script::builder().include(&text).line(format!(r#"echo {stamp} >"$new/rehearsed""#)).build();
+    let mut change = Script::builder()
+        .include(&text)
+        .include(DURABLE)
+        .line(format!(r#"flush "$new" && echo {stamp} >"$new/rehearsed""#))
+        .build();
     if text.contains(&node.files.key.placeholder()) {
         change = change.with_inline_file(node.files.key.clone());
     }

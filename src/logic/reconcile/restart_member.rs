@@ -116,6 +116,12 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
             "release_member() { :; }; adopt() { :; }; hold_member() { :; }; disown_member() { :; }",
         )
     };
+    // The new release can have a program that the old one lacked.
+    let links = if assignment.kind == ChangeKind::Upgrade {
+        Script::builder().var("releases", layout::RELEASES_DIR).include(tarball::LINK_PROGRAMS)
+    } else {
+        Script::builder().line("link_programs() { :; }")
+    };
     let change = Script::builder()
         .var("data", node.cluster.data_dir.display())
         .var("own_id", facts.owner().map_or_else(|| "unknown".to_owned(), |(id, _)| id.to_string()))
@@ -131,6 +137,7 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
         .include(restart_guard::functions(node))
         .include(restart_guard::await_exit(facts))
         .include(ownership)
+        .include(links)
         .include(data_dir::move_functions(node.moves_data_from()))
         .include(UNIT_FUNCTIONS)
         .include(include_str!("restart_member.sh"));

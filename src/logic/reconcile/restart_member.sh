@@ -30,7 +30,7 @@ stop "$old_unit"
 # shellcheck disable=SC2086 # a list of files
 if reason=$({ finish && save $paths && release_member && move_data && put new && adopt; } 2>&1) && start etcd "$own_url"; then
   # Prove.
-  reason=$(alarms "$own_url" | grep -vxF "$known_alarms") || { finish && rm -r "$state/new"; exit; }
+  reason=$(alarms "$own_url" | grep -vxF "$known_alarms") || { link_programs; finish && rm -r "$state/new"; exit; }
 fi
 
 # Roll back.

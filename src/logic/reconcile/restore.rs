@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fmt::Display};
 
 use super::{
     Assessment, Inputs,
-    observe::{Observer, fits_quota},
+    observe::{Observer, quota_bytes},
 };
 use crate::{
     base::units::age,
@@ -114,10 +114,7 @@ pub(super) fn findings(
     let bytes = snapshot.file.bytes as u64;
     let mut findings: Vec<_> =
         surveys.iter().filter_map(|(name, node)| disk_space(name, node, bytes)).collect();
-    // A database at its quota is accepted, so that a full cluster can be restored and compacted.
-    if surveys.values().any(|node| !fits_quota(&node.facts, &node.inputs, bytes / 10 * 8)) {
-        findings.push(found("snapshot-exceeds-quota", None, &[("bytes", &bytes)]));
-    }
+    findings.extend(surveys.values().find_map(|node| exceeded_quota(node, bytes)));
     if !findings.is_empty() {
         return findings;
     }
@@ -146,6 +143,16 @@ pub(super) fn unreached(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Diagnos
     let file = quote(&snapshot.file.path.to_string_lossy()).into_owned();
     let gone = [inputs.request.consents.gone.clone(), names].concat();
     Some(diagnosis.with_fix(Fix::RestoreWithout { file, gone }))
+}
+
+/// A nearly full database is accepted, so that it can be restored and then compacted.
+fn exceeded_quota(node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
+    /// For the writes of the restore itself.
+    const RESERVE_BYTES: u64 = 256 << 10;
+    let quota = quota_bytes(&node.facts, &node.inputs);
+    let values: [(_, &dyn Display); 3] =
+        [("bytes", &bytes), ("quota", &quota), ("needed", &(2 * bytes).next_power_of_two())];
+    (bytes + RESERVE_BYTES > quota).then(|| found("snapshot-exceeds-quota", None, &values))
 }
 
 /// The uploaded file and the restored data are on the node at the same time.

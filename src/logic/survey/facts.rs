@@ -79,6 +79,8 @@ pub struct Facts {
     pub installed: Option<EtcdVersion>,
     /// The upstream release that quorate installed.
     pub upstream: Option<EtcdVersion>,
+    /// etcd's programs that someone else has put on the `PATH`.
+    pub other_programs: BTreeSet<String>,
     /// The etcd version that would be installed.
     pub offered: Option<EtcdVersion>,
     /// Whether apt has a package called `etcd`.
@@ -403,6 +405,7 @@ impl Facts {
             }
             ("#", _) => self.set_by_file = settings::parse_key_list(rest),
             ("upstream", [version]) => self.upstream = version.parse().ok(),
+            ("program", [path]) => drop(self.other_programs.insert((*path).to_owned())),
             ("ours", [path]) => drop(self.managed_files.insert((*path).to_owned())),
             ("data", _) => self.data = Some(Data::from_wal(rest)),
             ("db", [bytes]) => self.db_bytes = bytes.parse().ok(),

@@ -166,6 +166,10 @@ grep -qsE '^[^#]*[[:space:]]localhost([[:space:]#]|$)' /etc/hosts ||
 profile_is_managed && echo "ours /etc/profile.d/etcdctl.sh"
 [ -e /etc/default/etcd ] && grep -e "^$key_list" -e "^$kept_list" /etc/default/etcd
 [ -x /opt/etcd/current/etcd ] && echo "upstream $(readlink /opt/etcd/current)"
+for f in /usr/local/bin/etcd /usr/local/bin/etcdctl /usr/local/bin/etcdutl; do
+  # quorate's own files here are links, and a script.
+  [ -L $f ] || [ ! -f $f ] || [ "$(head -c 2 $f)" = '#!' ] || echo "program $f"
+done
 # An etcd.service here wins over the package's, and cannot be masked.
 unit=/etc/systemd/system/etcd.service
 if [ -e $unit ] && ! [ $unit -ef /dev/null ]; then

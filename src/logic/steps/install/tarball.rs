@@ -36,6 +36,8 @@ Package: etcd etcd-server etcd-client
 Pin: release *
 Pin-Priority: -1
 ";
+/// Defines the shell function `link_programs`, which needs `$releases`.
+pub(crate) const LINK_PROGRAMS: &str = include_str!("tarball/link_programs.sh");
 /// The exit status of a [`trial_download`] that has not received a file.
 pub const CANNOT_DOWNLOAD: i32 = 3;
 /// Long enough for downloads over a slow connection.
@@ -266,7 +268,10 @@ fn local_archive<'k>(node: &NodeContext<'k>, version: EtcdVersion) -> Option<&'k
 fn link_current(version: EtcdVersion) -> Task {
     let variables = Script::builder().var("releases", RELEASES_DIR).var("version", version);
     let probe = variables.clone().include(include_str!("tarball/probe_current.sh"));
-    let change = variables.include(DURABLE).include(include_str!("tarball/link_current.sh"));
+    let change = variables
+        .include(DURABLE)
+        .include(LINK_PROGRAMS)
+        .include(include_str!("tarball/link_current.sh"));
     let title = format!("Make etcd {version} the current one");
     Task::new(Step::Install, task_name::CURRENT, &title, probe.build(), change.build())
         .with_undo(unlink_script())
