@@ -101,10 +101,8 @@ impl PendingImport {
         );
         let name = &loaded.cluster.name;
         let changes = match &self.found.obstacle {
-            _ if self.found.lacks_tls => {
-                format!(
-                    "It has no TLS, which changes need: `quorate enable-tls {name}` shows the way."
-                )
+            _ if self.found.needs_tls_move => {
+                format!("Changes need the move to TLS: `quorate enable-tls {name}` shows the way.")
             }
             Some(why) => format!("quorate cannot make changes to it, because of this: {why}."),
             None if self.found.needs_takeover => {

@@ -15,7 +15,7 @@ use crate::{
     cluster::{Identity, Member},
     logic::{
         findings::{Diagnosis, Tag},
-        reconcile::{unfinished_restore, unfinished_upgrade},
+        reconcile::{tls_move_finding, unfinished_restore, unfinished_upgrade},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
         steps::backup::status::BackupStatus,
         survey::endpoint::{Endpoint, Port},
@@ -32,7 +32,7 @@ const DIAGNOSIS_WAIT: Duration = Duration::from_secs(2);
 pub(crate) enum Depth {
     /// Only what the members answer.
     Metrics,
-    /// Also whether a restore is unfinished.
+    /// Also whether a restore or a move to TLS is unfinished.
     Verdict,
     /// Also why a member is down or slow.
     Causes,
@@ -145,13 +145,21 @@ fn query_members(
     let lock = lock_file::open(loaded).ok().flatten().and_then(|lock| lock.read());
     let known =
         lock.map_or_else(|| Identity::predict(&loaded.cluster).cluster, |lock| lock.cluster);
-    let may_be_restored = |member: &MemberStatus| match &member.response {
-        Ok(report) => report.cluster != known && depth != Depth::Metrics,
-        Err(_) => with_causes && is_refused(member),
+    let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
+    let was_plain = loaded.cluster.members.iter().any(is_plain);
+    let may_be_replaced = |member: &MemberStatus| match &member.response {
+        _ if depth == Depth::Metrics => false,
+        Ok(report) => report.cluster != known,
+        Err(_) => was_plain || with_causes && is_refused(member),
     };
     let (name, is_healthy) = (&loaded.cluster.name, status.health() == Health::Healthy);
-    let restore = diagnoser.has_unfinished_restore(&status, DIAGNOSIS_WAIT, may_be_restored);
-    let restore = restore.then(|| unfinished_restore(name, is_healthy));
+    let recorded = diagnoser.read_records(&status, DIAGNOSIS_WAIT, may_be_replaced);
+    if let Some(cause) = tls_move_finding(name, recorded, was_plain) {
+        // The members were stopped on purpose, and any other advice would be refused.
+        status.members.iter_mut().for_each(|member| member.cause = None);
+        return Ok((status, Vec::new(), vec![cause]));
+    }
+    let restore = recorded.is_in_restore.then(|| unfinished_restore(name, is_healthy));
     let versions = status.members.iter().filter_map(|m| Some(m.response.as_ref().ok()?.version));
     let unfinished =
         restore.into_iter().chain(unfinished_upgrade(name, loaded.etcd.version, versions));
@@ -168,8 +176,7 @@ fn query_members(
     let authentication = status.has_authentication().then_some(
         "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.",
     );
-    let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
-    let plain = loaded.cluster.members.iter().any(is_plain).then_some(
+    let plain = was_plain.then_some(
         "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
          authentication is on. `quorate enable-tls` shows the way to TLS.",
     );

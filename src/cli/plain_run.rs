@@ -139,7 +139,7 @@ pub(crate) fn run_engine<W: Write>(
                 let renewals = std::mem::take(&mut renewals);
                 match asked.filter(|_| must_ask) {
                     Some(asked) => {
-                        result = confirm_start(global, loaded, asked, renewals, &run.commands)
+                        result = confirm_start(global, loaded, asked, renewals, &run.commands);
                     }
                     // The send fails if the run has already ended.
                     None => drop(run.commands.send(RunCommand::Go)),

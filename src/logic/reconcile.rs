@@ -36,7 +36,7 @@ pub use self::{
     preflight::{findings as preflight, ignored_settings, unmanageable},
     round::assignments,
     tasks::{assigned_tasks, probes, tasks},
-    unfinished::{unfinished_restore, unfinished_upgrade},
+    unfinished::{tls_move_finding, unfinished_restore, unfinished_upgrade},
 };
 use crate::{
     cluster::{Cluster, ClusterId, Digest, MemberName, firewall::FirewallPolicy},

@@ -132,7 +132,8 @@ impl MemberStatus {
         state(self) == state(other)
     }
 
-    fn stall(&self) -> Option<Stall> {
+    #[must_use]
+    pub fn stall(&self) -> Option<Stall> {
         Stall::of(self.response.as_ref().ok()?)
     }
 

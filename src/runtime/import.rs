@@ -40,8 +40,8 @@ pub struct Discovery {
     pub running: RunningEtcd,
     /// Why quorate cannot take the cluster over, as a clause.
     pub obstacle: Option<String>,
-    /// Clients or peers connect without TLS.
-    pub lacks_tls: bool,
+    /// Only `enable-tls` can bring the members under quorate's management.
+    pub needs_tls_move: bool,
     /// Whether another unit or configuration than quorate's starts the members.
     pub needs_takeover: bool,
     /// What the file leaves out or could not confirm, one sentence each.

@@ -3,7 +3,15 @@
 //! The old cluster and the new one have the same data, so either may stay until one of them stores
 //! a write. The nodes' records alone decide which one does.
 
-use super::{change::{Change, ChangeKind}, differences, observed::{Access, InitialState, Node, NodeIndex, Space, TlsProgress, TlsRequest, Scope}, reason::Reason, rules::Rule, situation::Situation, state};
+use super::{
+    change::{Change, ChangeKind},
+    differences,
+    observed::{Access, InitialState, Node, NodeIndex, Scope, Space, TlsProgress, TlsRequest},
+    reason::Reason,
+    rules::Rule,
+    situation::Situation,
+    state,
+};
 use crate::cluster::quorum;
 
 /// Refuses every other operation on a cluster that needs the move, or is in the middle of it. Only a

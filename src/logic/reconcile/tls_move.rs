@@ -60,7 +60,7 @@ pub(super) fn stop_old(assignment: &Assignment, node: &NodeContext<'_>) -> Task 
 
 pub(super) fn fetch_data(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
     let link = last_data_link();
-    let save = format!("save_last {} {link}", save::path(node, "before-tls"));
+    let save = format!("target={}\nsave_last \"$target\" {link}", save::path(node, "before-tls"));
     let change = call(assignment, node, &save).with_relay(Relay::Fetch { from: link.clone() });
     let title = "Copy the newest data to this computer";
     Task::new(Step::Configure, task_name::FETCH_DATA, title, probe_is_new(&link), change)

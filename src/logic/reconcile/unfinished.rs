@@ -12,6 +12,7 @@ use crate::{
         findings::{Diagnosis, found},
         plan::RestoreProgress,
         steps::SurveyedNode,
+        survey::records::RecordedState,
     },
 };
 
@@ -57,6 +58,21 @@ pub(super) fn findings(
 pub fn unfinished_restore(cluster: &ClusterName, is_replaced: bool) -> Diagnosis {
     let key = if is_replaced { "restore-unfinished" } else { "restore-unfinished/unchecked" };
     found(key, None, &[("name", cluster)])
+}
+
+/// Reports a move to TLS that is unfinished, or that another copy of the folder has made. `was_plain`:
+/// this folder's lock lists members without TLS.
+#[must_use]
+pub fn tls_move_finding(
+    cluster: &ClusterName,
+    recorded: RecordedState,
+    was_plain: bool,
+) -> Option<Diagnosis> {
+    let name: [(&str, &dyn Display); 1] = [("name", cluster)];
+    if recorded.is_in_tls_move {
+        return Some(found("tls-switch-unfinished", None, &name));
+    }
+    (recorded.is_managed && was_plain).then(|| found("older-file/has-tls", None, &name))
 }
 
 /// Reports members that run different versions, if the file names a release. Packages can differ for good.

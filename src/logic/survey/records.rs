@@ -4,7 +4,44 @@ use std::{collections::BTreeSet, fmt};
 
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::{ClusterId, Digest, MemberId, Token};
+use crate::{
+    cluster::{ClusterId, Digest, MemberId, Token},
+    logic::script::{Script, layout::STATE_DIR},
+};
+
+/// What the records of all nodes together say about a cluster, without a full survey.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RecordedState {
+    /// quorate has applied a cluster file, so the members have TLS.
+    pub is_managed: bool,
+    pub is_in_restore: bool,
+    pub is_in_tls_move: bool,
+}
+
+impl RecordedState {
+    /// Prints one line for each record that a node has.
+    #[must_use]
+    pub fn script() -> Script {
+        Script::new(format!(
+            "cd {STATE_DIR} 2>/dev/null || exit 0\n\
+             for f in applied tls-switch; do [ ! -e $f ] || echo $f; done\n\
+             [ ! -e restored ] || cat restored\n"
+        ))
+    }
+
+    /// Parses the output of [`Self::script`] on each node.
+    pub fn parse<'a>(outputs: impl Iterator<Item = &'a String>) -> Self {
+        let lines: Vec<_> = outputs.flat_map(|output| output.lines()).collect();
+        let restores =
+            lines.iter().filter_map(|line| serde_json::from_str::<RestoreRecord>(line).ok());
+        let latest = restores.max_by_key(|record| (record.serial, record.pending.is_none()));
+        Self {
+            is_managed: lines.contains(&"applied"),
+            is_in_restore: latest.is_some_and(|record| record.pending.is_some()),
+            is_in_tls_move: lines.contains(&"tls-switch"),
+        }
+    }
+}
 
 /// The cluster file with which a node was last changed.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use std::{
     net::SocketAddr,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
         mpsc::channel,
     },
     thread,
@@ -26,7 +26,7 @@ use crate::{
             unit::down_cause,
         },
         findings::Diagnosis,
-        script::{Script, layout::STATE_DIR},
+        script::Script,
         status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
         steps::verify::{
             measurement::is_at_quota,
@@ -35,7 +35,7 @@ use crate::{
         survey::{
             endpoint::{Endpoint, Port},
             journal::{self, JournalTail},
-            records::RestoreRecord,
+            records::RecordedState,
         },
     },
     runtime::{
@@ -73,6 +73,8 @@ pub struct StatusReader {
     constants: Mutex<BTreeMap<Address, Constants>>,
     /// From each member's first answer.
     strain: Mutex<BTreeMap<Address, StrainMetrics>>,
+    /// The polls since the first, or since one found a stall.
+    quiet_polls: AtomicUsize,
 }
 
 /// What changes only when etcd restarts. Asking for it again would double a poll's TLS handshakes,
@@ -102,7 +104,19 @@ impl StatusReader {
     ) -> Self {
         let (tunneled, nodes) = (AtomicBool::new(false), Mutex::default());
         let (causes, constants, strain) = (Mutex::default(), Mutex::default(), Mutex::default());
-        Self { cluster, vault, network, connector, tunneled, nodes, causes, constants, strain }
+        let quiet_polls = AtomicUsize::new(0);
+        Self {
+            cluster,
+            vault,
+            network,
+            connector,
+            tunneled,
+            nodes,
+            causes,
+            constants,
+            strain,
+            quiet_polls,
+        }
     }
 
     /// Polls all members, and diagnoses those that are down.
@@ -171,19 +185,15 @@ impl StatusReader {
         down_cause(&member.name, &Evidence::parse(&self.cluster, member, &output.stdout))
     }
 
-    /// Whether the nodes of the members that `ask` selects have recorded a restore that is not
-    /// finished. Nodes that take longer than `wait` are left out.
-    pub fn has_unfinished_restore(
+    /// Reads quorate's records on the nodes of the members that `ask` selects. Nodes that take longer
+    /// than `wait` are left out.
+    pub fn read_records(
         self: &Arc<Self>,
         status: &Status,
         wait: Duration,
         ask: impl Fn(&MemberStatus) -> bool,
-    ) -> bool {
-        let script = Script::new(format!("cat {STATE_DIR}/restored 2>/dev/null\n"));
-        let outputs = self.read_all(status, &script, wait, ask).into_values();
-        let records = outputs.filter_map(|text| serde_json::from_str::<RestoreRecord>(&text).ok());
-        let latest = records.max_by_key(|record| (record.serial, record.pending.is_none()));
-        latest.is_some_and(|record| record.pending.is_some())
+    ) -> RecordedState {
+        RecordedState::parse(self.read_all(status, &RecordedState::script(), wait, ask).values())
     }
 
     /// The counters of the members that have answered a poll.
@@ -340,7 +350,18 @@ impl StatusReader {
             member_status.quota_bytes =
                 self.constants().get(&member_status.address).and_then(|known| known.quota_bytes);
         }
+        if status.members.iter().any(|member| member.stall().is_some()) {
+            self.quiet_polls.store(0, Ordering::Relaxed);
+        } else {
+            self.quiet_polls.fetch_add(1, Ordering::Relaxed);
+        }
         status
+    }
+
+    /// Each test of the write path adds a Raft entry, so the members take turns while all is well.
+    fn tests_write_path(&self, member: &Member) -> bool {
+        let (polls, members) = (self.quiet_polls.load(Ordering::Relaxed), &self.cluster.members);
+        polls == 0 || members.get(polls % members.len().max(1)) == Some(member)
     }
 
     fn query_over_ssh(&self, mut node: Node, member: &Member) -> Result<Answer, RequestError> {
@@ -355,8 +376,9 @@ impl StatusReader {
     fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<Answer, RequestError> {
         let identity = identity_for(&self.vault, &member.name)?;
         let known = self.constants().remove(&member.address);
+        let write_path = known.is_none() || self.tests_write_path(member);
         let (seen, readings, metrics) =
-            query_as_client(host, member, identity, known.map(|known| known.version))?;
+            query_as_client(host, member, identity, known.map(|known| known.version), write_path)?;
         // A restart between two polls may have raised the quota.
         if known.is_some_and(|known| is_at_quota(seen.db_bytes, known.quota_bytes)) {
             return self.query_one(host, member);

@@ -82,7 +82,7 @@ pub(super) fn describe(
             let why = reconcile::takeover_obstacle(&node.member, &survey.facts)?;
             Some(format!("{}: {why}", node.member.name))
         }),
-        lacks_tls: all_facts().any(Facts::lacks_tls),
+        needs_tls_move: all_facts().any(Facts::needs_tls_move),
         needs_takeover: all_facts().any(Facts::is_foreign),
         notes: member_notes(&running, &nodes),
         running,

@@ -178,14 +178,10 @@ fn on_arm64_only_an_etcd_that_needs_its_override_cannot_be_taken_over() {
 #[test]
 fn what_quorate_cannot_manage_is_imported_with_the_reason() {
     type Edit = fn(u64, &mut Node);
-    let cases: [(Edit, &str); 6] = [
+    let cases: [(Edit, &str); 5] = [
         (|_, node| process(node).unit = None, "static pod"),
         (|_, node| node.survey.as_mut().unwrap().certificates.clear(), "do not connect with TLS"),
         (|_, node| set_pem(node, CLIENT_CA, "clients"), "share no CA"),
-        (
-            |n, node| process(node).data_dir = Some(format!("/srv/{n}")),
-            "different data directories",
-        ),
         (|_, node| process(node).data_dir = Some("/srv/a;b".to_owned()), "';'"),
         (|_, node| set(node, "ETCD_WAL_DIR", "/wal"), "ETCD_WAL_DIR"),
     ];

@@ -39,6 +39,10 @@ impl Coordinator {
         let evidence = self.run.evidence.take().unwrap_or_default();
         let deferred = std::mem::take(&mut self.deferred);
         let untried = self.overview.as_ref().filter(|_| self.config.intent != Intent::Up);
+        // Preflight has reported the unfinished move. Any other remedy would be refused until it ends.
+        if untried.is_some_and(|overview| overview.assessment.is_in_tls_move()) {
+            return Vec::new();
+        }
         let case = Case {
             cluster: &self.config.cluster,
             state: &self.state,

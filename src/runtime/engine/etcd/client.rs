@@ -80,7 +80,7 @@ pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdenti
 }
 
 /// Queries a member. Without the `version` from an earlier answer, asks for it on a connection of
-/// its own, and also reads its metrics.
+/// its own, and also reads its metrics. For `write_path`, see [`Extras`].
 ///
 /// # Errors
 /// See [`query_member`].
@@ -89,6 +89,7 @@ pub(crate) fn query_as_client(
     member: &Member,
     identity: TlsIdentity,
     version: Option<EtcdVersion>,
+    write_path: bool,
 ) -> Result<(MemberSeen, Readings, Metrics), RequestError> {
     with_certificate_fallback(identity, |identity| {
         let assumed = version.unwrap_or(EtcdVersion::new(3, 5, 0));
@@ -102,7 +103,7 @@ pub(crate) fn query_as_client(
                 Err(error) => return Err(error),
             }
         }
-        match client.query(Extras { metrics: version.is_none(), write_path: true }) {
+        match client.query(Extras { metrics: version.is_none(), write_path }) {
             Ok(MemberDetails { observation, status, read_us, metrics, .. }) => {
                 let revision = Some(status.header.revision).filter(|revision| *revision != 0);
                 let readings = Readings { revision, read_us };

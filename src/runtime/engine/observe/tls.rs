@@ -23,7 +23,7 @@ use crate::{
             inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
         },
     },
-    pki::describe,
+    pki::{describe, extra_names},
 };
 
 /// Whether the node has exactly these files. Then nothing needs to be read or parsed.
@@ -107,7 +107,11 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
         has_same_cas: has_same_cas(files, facts),
         other_cas,
         local_names: names(&local_chain),
-        other_names: &node_names - &names(&local_chain),
+        other_names: [PEER_CERT, SERVER_CERT]
+            .into_iter()
+            .filter_map(|(setting, _)| facts.inspection.pem.get(setting))
+            .flat_map(|pem| extra_names::lost(pem, files.cert.as_bytes()))
+            .collect(),
         new_names: if chain.is_empty() {
             BTreeSet::new()
         } else {
