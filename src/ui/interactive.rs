@@ -27,6 +27,7 @@ use self::{next_run::NextRun, reload::reload, services::RunServices};
 use crate::{
     app::{
         Error, Exit, FailedTo, Result,
+        certificates::new_ca,
         cluster_file::LoadedCluster,
         connector::{network, ssh_connector},
         edits::{PendingEdits, start_gate},
@@ -146,7 +147,8 @@ fn run_once(
     }
     let commands = start_gate::spawn(run.commands.clone(), edits.clone())?;
     let (events, log_thread) = spawn_log_writer(run, log, lock)?;
-    let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok();
+    let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok()
+        || new_ca::is_needed(loaded);
     let zone = jiff::tz::TimeZone::system();
     let model = Model::from(Context {
         signer,

@@ -224,21 +224,28 @@ fn a_member_is_selected_for_its_log_shell_or_replacement() {
 }
 
 #[test]
-fn a_new_ca_needs_the_name_of_the_cluster() {
-    let mut model = model_at(NO_PACKAGES, 500);
-    model.run.state.findings.push(found("clients-need-new-ca", None, &[]).finding());
-    key(&mut model, KeyCode::Right);
-    assert!(enter(&mut model).is_empty() && model.page == PageId::Review, "Guided asks, too");
-    key(&mut model, KeyCode::Esc);
-    key(&mut model, KeyCode::Left);
-    let starts =
-        |effects: Vec<Effect>| effects.iter().any(|e| matches!(e, Effect::Send(RunCommand::Go)));
-    assert!(!starts(enter(&mut model)));
-    assert!(ui_text(&model).contains("Clients will be locked out"), "{}", ui_text(&model));
-    assert!(!starts(enter(&mut model)));
-    let name = model.run.started.as_ref().expect("a run").cluster.to_string();
-    type_text(&mut model, &name);
-    assert!(starts(enter(&mut model)));
+fn a_new_ca_and_the_move_to_tls_need_the_name_of_the_cluster() {
+    let plans = [
+        ("clients-need-new-ca", "Clients will be locked out"),
+        ("tls-outage", "Move the cluster to TLS?"),
+    ];
+    for (cost, warning) in plans {
+        let mut model = model_at(NO_PACKAGES, 500);
+        model.run.state.findings.push(found(cost, None, &[("name", &"icc-etcd")]).finding());
+        key(&mut model, KeyCode::Right);
+        assert!(enter(&mut model).is_empty() && model.page == PageId::Review, "Guided asks, too");
+        key(&mut model, KeyCode::Esc);
+        key(&mut model, KeyCode::Left);
+        let starts = |effects: Vec<Effect>| {
+            effects.iter().any(|e| matches!(e, Effect::Send(RunCommand::Go)))
+        };
+        assert!(!starts(enter(&mut model)));
+        assert!(ui_text(&model).contains(warning), "{}", ui_text(&model));
+        assert!(!starts(enter(&mut model)));
+        let name = model.run.started.as_ref().expect("a run").cluster.to_string();
+        type_text(&mut model, &name);
+        assert!(starts(enter(&mut model)));
+    }
 }
 
 fn refused_with(id: &str) -> Model {
@@ -259,6 +266,17 @@ fn a_refusal_offers_the_renewal_or_takeover_that_resolves_it() {
     let mut model = refused_with("takeover");
     assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
     assert_eq!(model.request.consents.move_aside.len(), model.run.nodes.len());
+}
+
+#[test]
+fn a_cluster_without_tls_is_offered_the_move_instead_of_a_repair() {
+    for id in ["no-tls", "tls-switch-unfinished"] {
+        let mut model = refused_with(id);
+        let screen = ui_text(&model);
+        assert!(screen.contains("▸ Move to TLS") && !screen.contains("Repair"), "{screen}");
+        assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
+        assert_eq!(model.request.operation, Operation::EnableTls);
+    }
 }
 
 #[test]

@@ -16,6 +16,7 @@ use crate::{
         record::change::{Voter, VoterStatus},
         script::task_name,
         status::{Health, NoAnswerKind, Status},
+        steps::verify::stall::Stall,
     },
 };
 
@@ -30,7 +31,7 @@ pub(super) struct Sightings {
     membership: Membership,
     /// The verdict of the latest poll, until something newer is seen.
     polled: Option<ClusterHealth>,
-    has_alarm: bool,
+    refuses_writes: bool,
     /// The cluster is past its first start, so a member that does not run is down.
     has_existed: bool,
     broken_paths: Vec<(MemberName, MemberName)>,
@@ -62,10 +63,13 @@ impl Sightings {
         match event {
             RunEvent::Seen { what } => self.observe(ms, run, what),
             RunEvent::TaskStarted { node, task } => match (task.step, task.name.as_str()) {
-                (Step::Start, task_name::STARTED) => {
+                (Step::Start, task_name::STARTED | task_name::START_NEW) => {
                     self.set(ms, node.as_str(), MemberState::Starting);
                 }
-                (Step::Configure, task_name::REPLACE_DATA) => {
+                (
+                    Step::Configure,
+                    task_name::REPLACE_DATA | task_name::STOP_OLD | task_name::HALT_NEW,
+                ) => {
                     self.set(ms, node.as_str(), MemberState::Down);
                 }
                 _ => {}
@@ -95,7 +99,9 @@ impl Sightings {
             }
             Observation::Member(seen) => {
                 self.report(ms, seen.node.as_str(), seen);
-                self.has_alarm = seen.has_alarm("NOSPACE") || seen.has_alarm("CORRUPT");
+                self.refuses_writes = seen.has_alarm("NOSPACE")
+                    || seen.has_alarm("CORRUPT")
+                    || Stall::of(seen).is_some();
                 let is_first = !matches!(self.membership, Membership::Listed(_));
                 if !seen.knows.is_empty() && (seen.reads || is_first) {
                     self.membership = Membership::Listed(seen.knows.clone());
@@ -236,11 +242,13 @@ impl Sightings {
         if health == Health::Healthy && !was_healthy {
             self.broken_paths.clear();
         }
-        (self.has_existed, self.has_alarm) = (true, status.has_alarm());
+        (self.has_existed, self.refuses_writes) = (true, status.has_alarm());
         self.polled = Some(match health {
             Health::Healthy => ClusterHealth::Healthy,
             Health::Degraded => ClusterHealth::Degraded,
-            Health::NoWrites if self.has_alarm || status.has_expired() => ClusterHealth::NoWrites,
+            Health::NoWrites if self.refuses_writes || status.has_expired() => {
+                ClusterHealth::NoWrites
+            }
             Health::NoWrites => ClusterHealth::NoQuorum,
             Health::Unknown => ClusterHealth::Unknown,
         });
@@ -401,7 +409,7 @@ impl Sightings {
             ClusterHealth::Unknown
         } else if self.all_are(MemberState::NotStarted) && unknown == 0 && !self.has_existed {
             ClusterHealth::NotStarted
-        } else if self.has_alarm {
+        } else if self.refuses_writes {
             ClusterHealth::NoWrites
         } else if all(&[MemberState::Up]) {
             ClusterHealth::Healthy

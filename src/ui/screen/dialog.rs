@@ -63,6 +63,8 @@ pub enum DialogKind {
     Restore,
     /// Confirms a new CA, which locks out the clients that do not have it.
     ChangeCa,
+    /// Confirms the move to TLS, which locks out the clients without it.
+    EnableTls,
     /// Confirms resetting the practice machines.
     StartOver,
     /// Asks for the name that new practice machines are built for.
@@ -207,6 +209,12 @@ impl Dialog {
         Self::Input { kind: DialogKind::ChangeCa, name, input: TextInput::default() }
     }
 
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn enable_tls(name: String) -> Self {
+        Self::Input { kind: DialogKind::EnableTls, name, input: TextInput::default() }
+    }
+
     #[must_use]
     pub fn bookmark() -> Self {
         Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
@@ -260,6 +268,7 @@ impl Dialog {
                     | DialogKind::UndoAll
                     | DialogKind::Restore
                     | DialogKind::ChangeCa
+                    | DialogKind::EnableTls
                     | DialogKind::StartOver
                     | DialogKind::Student
                     | DialogKind::Bookmark,
@@ -310,6 +319,7 @@ impl Dialog {
                 Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
                 Self::Input { kind: DialogKind::Restore, .. } => "restore",
                 Self::Input { kind: DialogKind::ChangeCa, .. } => "change the CA",
+                Self::Input { kind: DialogKind::EnableTls, .. } => "move to TLS",
                 Self::Input { kind: DialogKind::StartOver, .. } => "start over",
                 Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
                 Self::Input { kind: DialogKind::Bookmark, .. } => "save",
@@ -452,7 +462,9 @@ fn confirm_name(
             vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
         }
         DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
-        DialogKind::Restore | DialogKind::ChangeCa => forward_answer(model, kind, Choice::StartRun),
+        DialogKind::Restore | DialogKind::ChangeCa | DialogKind::EnableTls => {
+            forward_answer(model, kind, Choice::StartRun)
+        }
         DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
         _ => Vec::new(),
     }

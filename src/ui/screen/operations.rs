@@ -36,9 +36,7 @@ pub fn label(operation: &Operation) -> (String, &'static str) {
         Operation::Defragment(Defragment::Compact) => {
             ("Compact and defragment", "discards old revisions to free space")
         }
-        Operation::EnableTls => {
-            ("Move to TLS", "keeps all data; the members stop for some seconds")
-        }
+        Operation::EnableTls => ("Move to TLS", "keeps all data; shows the plan first"),
         Operation::Reset { .. } => ("Reset the cluster", "confirm by typing the cluster's name"),
     };
     (title.to_owned(), description)

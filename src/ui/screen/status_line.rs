@@ -55,10 +55,10 @@ fn dialog_status(dialog: &Dialog) -> &'static str {
         Dialog::Input { kind: DialogKind::Bookmark, .. } => {
             "Type a name and press Enter, or Esc to cancel."
         }
-        Dialog::Input { kind: DialogKind::UndoAll, .. } => {
-            "Type the name and press Enter. Esc changes nothing."
+        Dialog::Input { kind: DialogKind::LoseQuorum { .. }, .. } => {
+            "Type the name and press Enter. Esc leaves it running."
         }
-        Dialog::Input { .. } => "Type the name and press Enter. Esc leaves it running.",
+        Dialog::Input { .. } => "Type the name and press Enter. Esc changes nothing.",
         Dialog::Choose { kind: DialogKind::HostKey(presented), .. }
             if presented.status != HostKeyStatus::New =>
         {

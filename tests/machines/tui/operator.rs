@@ -12,6 +12,7 @@ use rustix::process::Signal;
 use super::review::{home, wizard};
 use crate::{
     machines::support::{
+        foreign::Foreign,
         import::assert_status_and_backup,
         lab::{Lab, program},
         releases::{PREVIOUS, VERSION, releases},
@@ -298,4 +299,29 @@ pub(crate) fn a_declined_host_key_ends_the_change_and_an_open_page_locks_nothing
     // Without a terminal, nobody accepts the key either.
     cluster.nodes.push(new);
     cluster.run(&["up"]).assert_exit(3).assert_prints("was not accepted");
+}
+
+pub(crate) fn a_cluster_without_tls_is_moved_to_it_in_the_wizard(lab: &Lab) {
+    let (cluster, _) = Foreign::without_tls(lab);
+    cluster.import().assert_exit(0);
+    let before = cluster.pids();
+    let mut session =
+        Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
+    session.wait_for("Enter open");
+    session.press("\r");
+    session.wait_longer("▸ Move to TLS", 3);
+    assert!(!session.text().contains("Repair"), "{}", session.text());
+    session.press("\r");
+    session.wait_longer("▸ Run all steps", 3);
+    session.wait_for("Outage");
+    session.press("\r");
+    session.wait_for("To confirm, type prod");
+    assert!(!cluster.dir().join("ca.pem").exists() && cluster.pids() == before);
+    session.press("prod\r");
+    session.wait_for("A member with TLS cannot");
+    session.wait_longer("Your cluster is up.", 12);
+    assert!(!session.text().contains("All members stop"), "{}", session.text());
+    session.press("q");
+    session.wait_for_exit();
+    cluster.assert_is_managed("");
 }

@@ -22,7 +22,7 @@ pub(in crate::logic::reconcile) fn of_plan(
     let urls: Vec<_> = cluster.members.iter().map(|member| member.address.client_url()).collect();
     let evidence = vec![
         format!("Outage: about ten seconds, plus copying {size} here and to each node"),
-        format!("Afterwards, clients connect to {}", urls.join(",")),
+        format!("Afterwards, clients connect to {}", urls.join(", ")),
         format!("They trust {}, and present a certificate from it", cluster.tls.ca.display()),
     ];
     let outage = Diagnosis { evidence, ..found("tls-outage", None, &[("name", &cluster.name)]) };

@@ -1,5 +1,8 @@
 use super::*;
-use crate::logic::{record::Record, run_view::RunView};
+use crate::{
+    event::TaskId,
+    logic::{record::Record, run_view::RunView},
+};
 
 const SETUP: &str = include_str!("../../../../tests/screens/healthy.ndjson");
 const DRILL: &str = include_str!("../../../../tests/screens/drill.ndjson");
@@ -48,6 +51,17 @@ fn the_members_of_a_new_cluster_come_up() {
             (9_000, "HEALTHY Lffff"),
         ],
     );
+}
+
+#[test]
+fn members_that_stop_for_the_move_to_tls_are_not_shown_as_up() {
+    let mut view = play(SETUP, 9_000);
+    let names: Vec<_> = view.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    for node in names {
+        let task = TaskId::new(Step::Configure, task_name::STOP_OLD);
+        view.apply(&Record::new(9_001, RunEvent::TaskStarted { node, task }));
+    }
+    assert_eq!(describe(&view.cluster(Some(9_001))), "NO QUORUM xxxxx");
 }
 
 #[test]

@@ -15,7 +15,7 @@ use ratatui::buffer::Buffer;
 use self::failure::FailurePanel;
 use crate::{
     event::{Step, words::number},
-    logic::run_view::RunView,
+    logic::{run_view::RunView, steps::Operation},
     ui::screen::{
         Artifact, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, OpenedFrom,
         Overlay, Page, PageId, ReplaySource,
@@ -188,6 +188,7 @@ impl Page for Cluster {
                     return vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))];
                 }
                 Some(ClusterAction::Repair) => return failure::repair(cx),
+                Some(ClusterAction::EnableTls) => return cx.start(Operation::EnableTls),
                 Some(ClusterAction::Compact) => {
                     return cx.start(COMPACT);
                 }

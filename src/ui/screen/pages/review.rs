@@ -189,15 +189,8 @@ impl Page for Review {
                     let operation = replaceable_node(cx).map(Operation::Replace);
                     return operation.map_or_else(Vec::new, |operation| cx.start(operation));
                 }
-                ReviewAction::RunAll | ReviewAction::Guided
-                    if cx.request.operation.snapshot().is_some() =>
-                {
-                    let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
-                    cx.dialogs.extend(name.map(Dialog::restore));
-                }
-                ReviewAction::RunAll | ReviewAction::Guided if changes_ca(cx) => {
-                    let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
-                    cx.dialogs.extend(name.map(Dialog::change_ca));
+                ReviewAction::RunAll | ReviewAction::Guided if name_confirmation(cx).is_some() => {
+                    cx.dialogs.extend(name_confirmation(cx));
                 }
                 // Only live runs need confirmation: guided mode waits anyway, and practice machines
                 // are disposable.
@@ -285,8 +278,17 @@ impl Page for Review {
     }
 }
 
-fn changes_ca(cx: &Context) -> bool {
-    cx.run.findings.iter().any(|finding| finding.id == "clients-need-new-ca")
+/// The dialog that asks for the cluster's name, if the plan discards data or locks clients out.
+fn name_confirmation(cx: &Context) -> Option<Dialog> {
+    let name = cx.run.started.as_ref()?.cluster.to_string();
+    if cx.request.operation.snapshot().is_some() {
+        return Some(Dialog::restore(name));
+    }
+    if cx.run.tls_cost().is_some() {
+        return Some(Dialog::enable_tls(name));
+    }
+    let changes_ca = cx.run.findings.iter().any(|finding| finding.id == "clients-need-new-ca");
+    changes_ca.then(|| Dialog::change_ca(name))
 }
 
 /// Returns to the wizard with its answers intact, or quits if there is no wizard.

@@ -154,6 +154,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             ],
         ),
         Dialog::Input { kind: DialogKind::ChangeCa, name, .. } => change_ca_text(name),
+        Dialog::Input { kind: DialogKind::EnableTls, name, .. } => enable_tls_text(name),
         Dialog::Input { kind: DialogKind::Restore, name, .. } => (
             "Replace all data?",
             ["Any current data is renamed, with the date added.".to_owned()]
@@ -171,7 +172,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 format!("To confirm, type {name}:"),
             ],
         ),
-        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore | DialogKind::ChangeCa | DialogKind::StartOver, .. }
+        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore | DialogKind::ChangeCa | DialogKind::EnableTls | DialogKind::StartOver, .. }
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }
@@ -192,6 +193,12 @@ fn change_ca_text(name: &str) -> (&'static str, Vec<String>) {
     let warning =
         "Clients will be locked out, unless they trust the new CA and have certificates from it.";
     ("Change the cluster's CA?", vec![warning.to_owned(), format!("To confirm, type {name}:")])
+}
+
+fn enable_tls_text(name: &str) -> (&'static str, Vec<String>) {
+    let warning =
+        "All members stop. Afterwards, clients need the new URLs, the CA and a certificate.";
+    ("Move the cluster to TLS?", vec![warning.to_owned(), format!("To confirm, type {name}:")])
 }
 
 /// The title and text that preview a file to copy from another node.

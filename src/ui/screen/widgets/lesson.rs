@@ -8,7 +8,7 @@ use crate::{
     logic::{
         steps::OperationKind,
         training::{
-            change_lesson::change_lesson,
+            change_lesson::{change_lesson, tls_move_lesson},
             exercise::Repair,
             lesson::{Block, Lesson, backups, behind_change, lesson_for},
         },
@@ -30,7 +30,11 @@ pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
     // A change as a whole counts as the step Members, whose own lesson is about the member list.
     let general = || kind.filter(|_| step == Step::Members).map(change_lesson);
     let change = kind.and_then(behind_change).or_else(general);
-    let of_run = if is_rebuild(cx) { Some(backups()) } else { change };
+    let of_run = match cx.run.operation_kind() {
+        _ if is_rebuild(cx) => Some(backups()),
+        OperationKind::EnableTls => change.or_else(|| Some(tls_move_lesson())),
+        _ => change,
+    };
     let lesson = match repair_shell::guided_repair(cx) {
         Some(Repair::Up) => Some(of(cx, Step::Members)),
         Some(Repair::Restore) => Some(backups()),

@@ -16,6 +16,7 @@ use crate::{
     event::Step,
     logic::{
         run_view::cluster::{ClusterHealth, ClusterState},
+        steps::OperationKind,
         training::lesson::Block,
     },
     ui::screen::Context,
@@ -189,5 +190,6 @@ fn draw_short_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &
 fn is_rolling(cx: &Context, step: Step) -> bool {
     !cx.run.changes.is_empty()
         && !lesson::is_rebuild(cx)
+        && cx.run.operation_kind() != OperationKind::EnableTls
         && !matches!(step, Step::Members | Step::Verify)
 }

@@ -4,7 +4,11 @@ use super::failure::members_to_take_over;
 use crate::{
     cluster::kubeadm,
     event::{Hint, Intent, words::number},
-    logic::run_view::{Repair, cluster::ClusterHealth},
+    logic::{
+        findings::{Diagnosis, Fix},
+        run_view::{Repair, cluster::ClusterHealth},
+        steps::Operation,
+    },
     pki::inspect::SOON,
     ui::screen::{
         Context,
@@ -24,6 +28,8 @@ pub enum ClusterAction {
     Renew,
     /// Make the cluster match its file.
     Repair,
+    /// Move a cluster to TLS, or finish an interrupted move.
+    EnableTls,
     /// Free space in a database that is full.
     Compact,
     /// Save, rehearse or restore a backup.
@@ -64,6 +70,7 @@ impl ClusterAction {
             Self::Renew => "Renew certificates".to_owned(),
             Self::Repair if !members_to_take_over(cx).is_empty() => "Take over".to_owned(),
             Self::Repair => "Repair".to_owned(),
+            Self::EnableTls => operations::label(&Operation::EnableTls).0,
             Self::Compact => operations::label(&COMPACT).0,
             Self::Backups => "Backups".to_owned(),
             Self::Shell => "Shell".to_owned(),
@@ -100,6 +107,7 @@ impl ClusterAction {
                 "Issue new certificates. Nothing changes on the members until you say go."
             }
             Self::Repair => return describe_repair(cx),
+            Self::EnableTls => "Keep all data, and give the members TLS. The plan comes first.",
             Self::Compact => "Discard old revisions to free space. The plan comes first.",
             Self::Backups => "Save a verified snapshot, rehearse one, or restore one.",
             Self::Shell => return format!("Open a shell on {node}, with a checklist above it."),
@@ -128,7 +136,7 @@ impl ClusterAction {
     pub(super) fn enter_label(self) -> &'static str {
         match self {
             Self::Renew => "renew",
-            Self::Repair | Self::Compact => "see the plan",
+            Self::Repair | Self::EnableTls | Self::Compact => "see the plan",
             Self::Backups => "backups",
             Self::Shell => "shell",
             Self::Help => "show it",
@@ -184,10 +192,12 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     }
     let (can, is_practice) = (cx.capabilities, cx.practice());
     let can_connect = can.save && cx.succeeded();
+    let needs_repair = cx.run.repair() != Repair::Nothing && !can_enable_tls(cx);
     let can_break =
         is_practice && (cx.succeeded() || live::recovered(cx)) && (can.exercises || can_drill(cx));
     let choices = [
-        (can.rerun && cx.run.repair() != Repair::Nothing && cx.succeeded(), Action::Repair),
+        (can_enable_tls(cx), Action::EnableTls),
+        (can.rerun && needs_repair && cx.succeeded(), Action::Repair),
         (can.edit && !unlisted_members(cx).is_empty(), Action::Remove),
         (should_offer_renewal(cx), Action::Renew),
         (can_connect && connects_first(cx), Action::Connect),
@@ -213,12 +223,13 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     let Outlook { can_repair, needs_restore: needs_backup } =
         outlook::current(cx).unwrap_or_default();
     let can_repair = can_repair || outlook::offered_repair_unchecked(cx);
-    let can_repair = cx.capabilities.rerun && !can_renew && can_repair;
+    let can_repair = cx.capabilities.rerun && !can_renew && !can_enable_tls(cx) && can_repair;
     // While the user searches for a cause, Enter must not do the exercise for them.
     let is_searching = cx.live.hides_cause();
     let choices = [
         (cx.live.tutorial().is_some(), ClusterAction::Exercises),
-        (cx.capabilities.backups && needs_backup, ClusterAction::Backups),
+        (can_enable_tls(cx), ClusterAction::EnableTls),
+        (cx.capabilities.backups && needs_backup && !can_enable_tls(cx), ClusterAction::Backups),
         (can_renew, ClusterAction::Renew),
         (can_compact(cx), ClusterAction::Compact),
         (can_repair && !is_searching, ClusterAction::Repair),
@@ -232,6 +243,12 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
         (true, ClusterAction::Leave),
     ];
     choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
+}
+
+/// Whether the cluster needs the move to TLS. Until that is done, `up` is refused.
+pub(super) fn can_enable_tls(cx: &Context) -> bool {
+    let advises = |diagnosis: &Diagnosis| diagnosis.fixes().contains(&Fix::EnableTls);
+    cx.capabilities.rerun && cx.run.diagnoses().iter().any(advises)
 }
 
 /// Whether the database is full, which compaction may fix.

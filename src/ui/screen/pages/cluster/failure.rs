@@ -22,7 +22,7 @@ use crate::{
         },
         live,
         operations::COMPACT,
-        pages::cluster::choices::can_compact,
+        pages::cluster::choices::{can_compact, can_enable_tls},
         problems::{Problem, problems, replaceable_node},
     },
 };
@@ -43,6 +43,8 @@ pub enum FailureAction {
     Renew,
     /// See the plan that makes the cluster match its file.
     Repair,
+    /// Review the move to TLS, or the plan that ends an interrupted one.
+    EnableTls,
     /// Review a plan that recovers from the newest surviving data.
     Recover,
     /// Review a plan that frees space in a full database.
@@ -98,14 +100,17 @@ impl FailurePanel {
         let can_repair =
             matches!(cx.run.repair(), Repair::Partial | Repair::Complete) || live::can_repair(cx);
         let can_move_aside = rerun && fixes.iter().any(|fix| matches!(fix, Fix::MoveAside { .. }));
+        // After a failed move, trying again is the same.
+        let enables_tls = can_enable_tls(cx) && cx.request.operation != Operation::EnableTls;
         let offers = [
+            (enables_tls, FailureAction::EnableTls),
             (can_compact(cx) || rerun && fixes.contains(&Fix::Compact), FailureAction::Compact),
             (
                 rerun && fixes.iter().any(|fix| matches!(fix, Fix::TakeOver { .. })),
                 FailureAction::TakeOver,
             ),
             (can_renew, FailureAction::Renew),
-            (rerun && !can_renew && can_repair, FailureAction::Repair),
+            (rerun && !can_renew && !can_enable_tls(cx) && can_repair, FailureAction::Repair),
             (rerun && refused && fixes.contains(&Fix::Recover), FailureAction::Recover),
             (cx.capabilities.backups && fixes.contains(&Fix::Restore), FailureAction::Restore),
         ];
@@ -150,6 +155,7 @@ impl FailurePanel {
                 vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))]
             }
             Some(FailureAction::Repair) => repair(cx),
+            Some(FailureAction::EnableTls) => cx.start(Operation::EnableTls),
             Some(FailureAction::Recover) => cx.start(Operation::Recover),
             Some(FailureAction::Compact) => cx.start(COMPACT),
             Some(FailureAction::TakeOver) => consent(cx, takeover_nodes),
@@ -237,6 +243,7 @@ impl FailurePanel {
             Some(FailureAction::Renew) => "renew",
             Some(
                 FailureAction::Repair
+                | FailureAction::EnableTls
                 | FailureAction::Recover
                 | FailureAction::Compact
                 | FailureAction::TakeOver

@@ -79,6 +79,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             "Not every machine could be checked".to_owned()
         }
         _ if cx.run.has_nothing_to_do() => "Nothing to do".to_owned(),
+        _ if settles_tls_move(cx) => "The interrupted move to TLS ends".to_owned(),
         _ if !cx.run.changes.is_empty() => cx.run.operation_kind().plan_heading().to_owned(),
         1 => "On the one machine".to_owned(),
         _ => format!("On each of the {} machines", number(total)),
@@ -91,7 +92,8 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let lines = plan_lines(cx, theme, width, max_rows);
     let members = member_lines(cx, theme, width);
     // If space is short, keep the plan and its warnings, and drop the member table.
-    let spare = max_rows.checked_sub(lines.len() + members.len() + 1);
+    let spare =
+        max_rows.checked_sub(lines.len() + members.len() + 1).filter(|_| !settles_tls_move(cx));
     let mut inner = match spare {
         Some(_) => panel.around(theme, writer, lines.len()),
         None => panel.fill(theme, writer, theme.has_keys.into()),
@@ -138,6 +140,9 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
         let mut note: Vec<_> = wrap(&text).filter(|_| is_rolling).collect();
         for line in cx.run.restore_cost().iter().flat_map(|cost| &cost.evidence) {
             note.extend(hanging("    ".into(), line, width));
+        }
+        for line in cx.run.tls_cost().iter().flat_map(|cost| &cost.evidence) {
+            note.extend(hanging(theme.muted("· "), line, width));
         }
         let warning_rows = warnings::lines(&warnings, "", theme, (width, max_rows / 2)).len();
         let rows = max_rows.saturating_sub(lines.len() + note.len() + warning_rows + 1);
@@ -291,17 +296,25 @@ fn describe_settings(cx: &Context) -> String {
     }
 }
 
+/// Whether the plan ends an interrupted move. The old members may come back instead of the file's.
+fn settles_tls_move(cx: &Context) -> bool {
+    cx.run.operation_kind() == OperationKind::EnableTls && cx.run.tls_cost().is_none()
+}
+
 /// Whether the plan builds a new cluster from old data, whose IDs cannot be told beforehand.
 fn replaces_ids(cx: &Context) -> bool {
-    let is_rebuild =
-        matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover);
+    let is_rebuild = matches!(
+        cx.run.operation_kind(),
+        OperationKind::Restore | OperationKind::Recover | OperationKind::EnableTls
+    );
     is_rebuild && !cx.run.changes.is_empty()
 }
 
 /// What to show for an ID that cannot be told beforehand. A recovery keeps the survivor's only if
 /// its etcd cannot raise the revision.
 fn unknown_id(cx: &Context) -> Option<&'static str> {
-    replaces_ids(cx).then(|| if cx.run.is_restore() { "new" } else { "not known yet" })
+    let is_new = cx.run.is_restore() || cx.run.tls_cost().is_some();
+    replaces_ids(cx).then_some(if is_new { "new" } else { "not known yet" })
 }
 
 /// The cluster after the run, with its IDs and peer URLs.

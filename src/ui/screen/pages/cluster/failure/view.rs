@@ -111,6 +111,8 @@ fn describe_problem(
     let changed = labeled("Changed", &describe_changes(cx));
     let safe_to_leave = if cx.run.is_restore() && cx.run.went {
         "Safe to leave? The cluster may be down until you run the restore again.".to_owned()
+    } else if cx.run.diagnoses().iter().any(|diagnosis| diagnosis.id() == "tls-switch-unfinished") {
+        "Safe to leave? The cluster may be down until you run `enable-tls` again.".to_owned()
     } else {
         format!("Safe to leave? Yes. `{}` continues from here.", operations::command(cx))
     };
@@ -159,6 +161,7 @@ fn evidence_lines(problem: &Problem, cells: usize, max_rows: usize) -> Vec<Row> 
 fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {
     let (title, text) = match action {
         FailureAction::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
+        FailureAction::EnableTls => operations::label(&Operation::EnableTls),
         FailureAction::Recover => operations::label(&Operation::Recover),
         FailureAction::Compact => operations::label(&COMPACT),
         FailureAction::MoveAside => {
