@@ -138,6 +138,21 @@ fn a_task_that_always_loses_its_connection_is_given_up_and_named() {
 }
 
 #[test]
+fn the_test_write_is_repeated_after_a_lost_connection() {
+    use super::{
+        job::{Job, JobResult, VerifyCheck},
+        scheduler::progress::{RunProgress, WriteCheck},
+    };
+    let dir = tempfile::tempdir().unwrap();
+    let config = config(dir.path());
+    let (mut run, node) = (RunProgress::new(&config), config.cluster.members[0].name.clone());
+    run.mark_busy(&[(node.clone(), Job::Verify(VerifyCheck::Write(config.nonce.clone())))]);
+    let lost = JobResult::Disconnected { reason: "reset".to_owned(), will_retry: true };
+    run.apply_report(&config, &node, lost, 0);
+    assert_eq!(run.write_check, WriteCheck::Pending);
+}
+
+#[test]
 fn a_node_stopped_in_mid_job_ends_as_stopped() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());

@@ -171,7 +171,8 @@ impl Verifier {
                 let value = verify::pad_beyond_mtu(value);
                 let answer = self
                     .client(version, node.host.as_mut())
-                    .call::<IgnoredAny>(&Query::Write(&value));
+                    .call::<IgnoredAny>(&Query::Write(&value))
+                    .map_err(|error| blame(node.host.as_mut(), error));
                 self.report_outcome(answer.map(|_| JobResult::Written), measurement, emit, |by| {
                     Observation::Written { by, took_us: elapsed_micros(started_at) }
                 })
@@ -179,8 +180,10 @@ impl Verifier {
             VerifyCheck::Read(value) => {
                 let started_at = Instant::now();
                 let value = verify::pad_beyond_mtu(value);
-                let answer =
-                    self.client(version, node.host.as_mut()).call::<RangeResponse>(&Query::Read);
+                let answer = self
+                    .client(version, node.host.as_mut())
+                    .call::<RangeResponse>(&Query::Read)
+                    .map_err(|error| blame(node.host.as_mut(), error));
                 let same = answer.as_ref().is_ok_and(|range| range.first_value_is(&value));
                 let done = if same { JobResult::ReadBack } else { JobResult::Failed };
                 self.report_outcome(answer.map(|_| done), measurement, emit, |by| {
@@ -202,7 +205,9 @@ impl Verifier {
     ) -> Result<QueryOutcome, HostError> {
         let started_at = Instant::now();
         for attempt in 1.. {
-            match self.client(version, host).query(Extras { metrics: true, write_path: true }) {
+            let answer =
+                self.client(version, host).query(Extras { metrics: true, write_path: true });
+            match answer.map_err(|error| blame(host, error)) {
                 Ok(details) => {
                     measurement.position = details.position();
                     let MemberDetails { observation: seen, metrics, .. } = details;
@@ -281,6 +286,15 @@ impl Verifier {
     }
 }
 
+/// A tunnel whose SSH connection is lost ends like one that the member has closed, so the member is
+/// blamed only if that connection still works.
+fn blame(host: &mut dyn Host, error: RequestError) -> RequestError {
+    if !matches!(error, RequestError::Unusable(_)) {
+        return error;
+    }
+    run_all(host, &[":"]).err().filter(is_fatal).map_or(error, RequestError::Node)
+}
+
 /// Whether the SSH connection can no longer be used.
 fn is_fatal(error: &HostError) -> bool {
     matches!(error, HostError::Lost { .. } | HostError::Cancelled)
@@ -304,7 +318,39 @@ fn ran_for(unit: &str, time: Duration) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::net::SocketAddr;
+
     use super::*;
+    use crate::runtime::ssh::{ByteStream, Call, ScriptOutput, Stream, https::HttpsError};
+
+    /// A connection on which every script has this result.
+    struct Connection(Result<(), HostError>);
+
+    impl Host for Connection {
+        fn run(
+            &mut self,
+            _: &[Call<'_>],
+            _: &mut dyn FnMut(usize, Stream, &str),
+        ) -> Result<Vec<ScriptOutput>, HostError> {
+            self.0.clone().map(|()| Vec::new())
+        }
+
+        fn dial(
+            &mut self,
+            _: SocketAddr,
+            _: Duration,
+        ) -> Result<Box<dyn ByteStream + '_>, HostError> {
+            Err(HostError::Cancelled)
+        }
+    }
+
+    #[test]
+    fn a_lost_ssh_connection_is_not_blamed_on_the_member() {
+        let closed = RequestError::from(HttpsError::Closed);
+        let lost = HostError::Lost { reason: "reset".to_owned() };
+        assert_eq!(blame(&mut Connection(Ok(())), closed.clone()), closed);
+        assert_eq!(blame(&mut Connection(Err(lost.clone())), closed), RequestError::Node(lost));
+    }
 
     #[test]
     fn a_single_restart_is_no_loop() {

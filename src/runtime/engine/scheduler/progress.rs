@@ -376,6 +376,9 @@ impl RunProgress {
             }
             JobResult::Disconnected { reason, will_retry: again } => {
                 (progress.surveyed, progress.given_up) = (None, !again);
+                if self.write_check == WriteCheck::Write {
+                    self.write_check = WriteCheck::Pending;
+                }
                 let mut events = vec![RunEvent::Lost { node: node.clone(), reason, again }.into()];
                 if !again {
                     events.extend(progress.end_step(node, StepOutcome::Failed));
