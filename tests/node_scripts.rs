@@ -386,11 +386,12 @@ fn every_rendered_script_passes_shellcheck() {
         if is_legacy { &mut legacy } else { &mut current }.push(file);
     }
     // Sourced files are on the node (SC1091), a script need not use every variable and function that
-    // it includes (SC2034, SC2317), and dash has `test -ef` (SC3013). Legacy scripts are checked only
-    // for unassigned variables (SC2154).
+    // it includes (SC2034, SC2317), and dash has `test -ef` (SC3013). Each part of a script includes the
+    // functions that it calls, so a later part can define one again (SC2218). Legacy scripts are
+    // checked only for unassigned variables (SC2154).
     let reports =
-        [("--exclude=SC1091,SC2034,SC2317,SC3013", current), ("--include=SC2154", legacy)].map(
-            |(rules, files)| {
+        [("--exclude=SC1091,SC2034,SC2218,SC2317,SC3013", current), ("--include=SC2154", legacy)]
+            .map(|(rules, files)| {
                 let mut shellcheck = Command::new("shellcheck");
                 shellcheck.args([
                     "--norc",
@@ -399,8 +400,7 @@ fn every_rendered_script_passes_shellcheck() {
                     rules,
                 ]);
                 shellcheck.args(files).current_dir(&folder).output().unwrap()
-            },
-        );
+            });
     let text = reports.iter().flat_map(|report| [&report.stdout, &report.stderr]);
     let text: String = text.map(|bytes| String::from_utf8_lossy(bytes)).collect();
     assert!(reports.iter().all(|report| report.status.success()), "{text}");

@@ -75,6 +75,7 @@ fn import() -> Vec<Test> {
         opening::another_teams_etcd_gets_one_finding => bare(3),
         tls::after_a_failure_the_old_cluster_serves_and_then_it_gets_tls => bare(3).gate(),
         tls::a_killed_run_is_rolled_back_and_passwords_survive => bare(3),
+        tls::an_upgrade_after_the_move_does_what_it_planned_and_names_the_old_programs => bare(3),
         tls::a_wal_dir_named_folders_and_host_names_move_to_tls => bare(3),
         tls::certificates_that_the_peers_made_themselves_are_replaced => bare(3),
         tls::a_takeover_moves_a_wal_dir_and_a_named_folder_and_back_if_it_fails => bare(3),
@@ -242,6 +243,7 @@ fn tui() -> Vec<Test> {
         operator::promise_3_the_files_are_written_at_go_and_not_by_a_killed_wizard => installed(3),
         operator::a_changed_host_key_is_shown_as_a_failed_login_with_its_replacement => cluster(3),
         operator::a_declined_host_key_ends_the_change_and_an_open_page_locks_nothing => installed(3),
+        operator::a_cluster_without_tls_is_moved_to_it_in_the_wizard => bare(3),
         operator::the_lab_built_by_hand_is_opened_from_welcome => installed(3),
         replay::the_replay_matches_the_live_screen_in_every_cell => cluster(3).gate(),
         replay::a_recorded_shell_is_replayed_without_the_key_that_it_showed => bare(3),
@@ -295,6 +297,7 @@ fn setup() -> Vec<Test> {
 
 fn safety() -> Vec<Test> {
     tests! { safety:
+        power_cut::promise_5_every_file_survives_a_power_cut_after_each_kind_of_run => bare(3),
         crash::promise_5_files_appear_whole_killed_after_the_first_certificate => cluster(3).gate(),
         crash::killed_during_packages => cluster(3),
         crash::killed_after_packages => cluster(3),
@@ -351,6 +354,8 @@ fn health() -> Vec<Test> {
         check::a_broken_network_is_found_and_reported_once => cluster(5),
         check::a_members_name_cannot_reach_the_terminal => cluster(3),
         data::promise_9_a_member_with_other_data_is_named_and_joins_again => cluster(3).gate(),
+        data::a_member_with_writes_that_the_others_lost_can_be_the_one_to_keep => cluster(3),
+        data::a_backup_over_the_quota_is_refused_before_any_member_stops => cluster(3),
         data::a_long_history_that_was_never_compacted_is_noted => cluster(3),
         data::a_nearly_full_database_is_a_warning_and_a_metric => cluster(3),
         diagnosis::promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works => cluster(3).gate(),
@@ -363,6 +368,12 @@ fn health() -> Vec<Test> {
         status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => bare(3),
         status::the_json_has_every_field_that_older_releases_printed => cluster(3).gate(),
         status::a_learner_and_a_restart_of_all_members_are_named => cluster(3),
+        strain::a_bad_network_and_a_starved_cpu_are_told_apart => bare(3).alone(),
+        strain::a_slow_disk_is_named => cluster(3),
+        writes::a_log_behind_the_database_is_named_and_a_restore_repairs_it => cluster(3),
+        writes::a_log_behind_the_database_is_named_and_the_old_wal_dir_repairs_it => bare(3),
+        writes::an_idle_cluster_whose_disks_hang_is_not_healthy => cluster(3),
+        writes::one_member_without_its_log_is_not_said_to_have_lost_its_data => cluster(3),
     }
 }
 

@@ -3,7 +3,7 @@
 //! The operator does what quorate prints, and nothing else.
 
 use quorate::logic::{
-    plan::Reason,
+    plan::{ChangeKind, Reason},
     record::change::{Difference, Subject},
     steps::{Operation, request::Defragment},
 };
@@ -210,10 +210,13 @@ fn run_checked(world: &mut World, operator: &mut Operator) -> RunOutcome {
         let name = &host(old.address).member.name;
         let applies = |d: &&Difference| d.only_on.is_empty() || d.only_on.contains(name);
         let announced = own.flat_map(|(_, change)| &change.differences).filter(applies);
-        let announced: Vec<_> = announced.collect();
+        let mut announced: Vec<_> = announced.map(|difference| &difference.subject).collect();
+        // The title of this change says that the old data comes back, which is in its old directory.
+        let is_rolled_back = operator.report.finished.contains(&ChangeKind::RollBackTlsMove);
+        announced.extend(is_rolled_back.then_some(&Subject::DataDir));
         let changed = |(value, _): Value| value(old) != value(new);
         for value in VALUES {
-            let is_announced = announced.iter().any(|difference| value.1(&difference.subject));
+            let is_announced = announced.iter().copied().any(value.1);
             if changed(value) && !is_announced {
                 failures.push("rule 1: a node has changed in a way that was not in the plan");
             }

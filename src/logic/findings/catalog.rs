@@ -251,8 +251,18 @@ pub(crate) mod tests {
     }
 
     /// Strings that look like finding IDs, in files that build findings.
-    const NOT_FINDINGS: [&str; 4] =
-        ["auto-compaction-retention", "before-tls", "quota-backend-bytes", "roll-back"];
+    const NOT_FINDINGS: &[&str] = &[
+        "auto-compaction-retention",
+        "before-tls",
+        "client-cert-allowed-hostname",
+        "enable-log-rotation",
+        "log-outputs",
+        "member/wal",
+        "peer-cert-allowed-cn",
+        "peer-cert-allowed-hostname",
+        "quota-backend-bytes",
+        "roll-back",
+    ];
 
     /// Returns the path and non-test code of each Rust file under `path`.
     fn sources(path: &Path) -> Vec<(PathBuf, String)> {

@@ -13,6 +13,7 @@ use crate::{
     event::Severity,
     logic::{
         plan::{Access, CertificateState, ChangeKind, Reason, Trust},
+        script::layout,
         steps::{Consents, members::placeholder_url},
         survey::{
             Facts,
@@ -252,7 +253,15 @@ fn etcd_process() -> Process {
         pid: 1,
         executable: "/usr/bin/etcd".to_owned(),
         unit: Some(process::UNIT.to_owned()),
-        settings: BTreeMap::new(),
+        settings: [
+            ("ETCD_LISTEN_PEER_URLS", "https://0.0.0.0:2380"),
+            ("ETCD_LISTEN_CLIENT_URLS", "https://0.0.0.0:2379"),
+            ("ETCD_CERT_FILE", layout::CERT),
+            ("ETCD_PEER_CERT_FILE", layout::CERT),
+            ("ETCD_CLIENT_CERT_AUTH", "true"),
+        ]
+        .map(|(name, value)| (name.to_owned(), value.to_owned()))
+        .into(),
         ignores_env_file: false,
         ..Process::default()
     }
@@ -451,8 +460,8 @@ fn a_member_that_is_called_at_its_new_address_restarts_there_before_others_move(
     let mut world = world(|w| {
         for number in 1..=5 {
             let facts = w.node(number);
-            let settings = [(PEER_URLS.to_owned(), format!("https://10.0.0.{number}:2380"))].into();
-            facts.process = Some(Process { settings, ..etcd_process() });
+            let settings = &mut facts.process.insert(etcd_process()).settings;
+            settings.insert(PEER_URLS.to_owned(), format!("https://10.0.0.{number}:2380"));
             facts.addresses = vec![format!("10.0.0.{number}").parse().unwrap()];
             if number != 3 {
                 w.list()[number - 1].peer_urls = vec![format!("https://10.0.0.{number}:2380")];

@@ -65,15 +65,26 @@ pub(crate) fn promise_9_a_member_with_other_data_is_named_and_joins_again(lab: &
 /// Two members return to a copy of their data, as after a VM snapshot.
 pub(crate) fn a_member_with_writes_that_the_others_lost_can_be_the_one_to_keep(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
-    let (start, stop) = ("systemctl start etcd\n", "systemctl stop etcd\n");
-    cluster.on(&cluster.nodes, &format!("{stop}cp -a /var/lib/etcd/member /srv\n"));
-    cluster.on(&cluster.nodes, start);
-    lab.run_on(N3, "for n in $(seq 10); do etcdctl put only/$n v; done\n");
-    cluster.on(&cluster.nodes, stop);
-    cluster.on(
-        &[N1, N2],
-        &format!("rm -r /var/lib/etcd/member; mv /srv/member /var/lib/etcd\n{start}"),
-    );
+    // A leader that stops in order hands over, which begins a new term.
+    let (start, crash) =
+        ("systemctl start etcd\n", "systemctl kill -s KILL etcd; systemctl stop etcd\n");
+    let term = || cluster.status(N1)["raftTerm"].as_str().and_then(|term| term.parse::<u64>().ok());
+    let next_term = term().expect("a term") + 1;
+    cluster.on(&cluster.nodes, &format!("{crash}cp -a /var/lib/etcd/member /srv\n"));
+    // Raft takes the two histories for one only if both are in the same term. A split vote skips one.
+    let go_back = |nodes: &[&'static str]| {
+        wait_until("the first election succeeds", || {
+            cluster.on(
+                nodes,
+                &format!("{crash}rm -r /var/lib/etcd/member; cp -a /srv/member /var/lib/etcd\n"),
+            );
+            cluster.on(nodes, start);
+            term() == Some(next_term)
+        });
+    };
+    go_back(&cluster.nodes);
+    lab.run_on(N3, &format!("for n in $(seq 10); do etcdctl put only/$n v; done\n{crash}"));
+    go_back(&[N1, N2]);
     // The log outgrows that of the third member, but the revision does not.
     lab.run_on(N1, "etcdctl put other v; for n in $(seq 30); do etcdctl lease grant 600; done\n");
     lab.run_on(N3, start);

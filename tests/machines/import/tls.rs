@@ -1,13 +1,16 @@
 //! A cluster without TLS ends with TLS and all its keys, or serves as before.
 
-use std::process::{Command, Stdio};
+use std::{
+    fs,
+    process::{Command, Stdio},
+};
 
 use quorate::event::Step;
 
 use crate::machines::support::{
     foreign::{AS_CLIENT, AS_MEMBER, Foreign, PASSWORD},
     lab::Lab,
-    releases::PREVIOUS,
+    releases::{PREVIOUS, VERSION, releases},
     run::{UpProcess, is_task_end},
     scenario::{N1, N3},
 };
@@ -69,6 +72,9 @@ pub(crate) fn after_a_failure_the_old_cluster_serves_and_then_it_gets_tls(lab: &
     for command in [&["enable-tls", &folder, "--confirm", "prod"][..], &["up", &folder, "--yes"]] {
         cluster.quorate(command).assert_exit(3).assert_prints("this folder is older");
     }
+    let status = cluster.quorate(&["status", &folder]);
+    status.assert_prints("this folder is older");
+    assert!(status.code != 0 && !status.output().contains("enable-tls"), "{}", status.output());
     assert!(!colleague.join("ca.pem").exists() && cluster.pids() == pids);
 }
 
@@ -95,7 +101,11 @@ pub(crate) fn a_killed_run_is_rolled_back_and_passwords_survive(lab: &Lab) {
     let message =
         [&second.stdout, &second.stderr].map(|text| String::from_utf8_lossy(text)).concat();
     assert!(second.status.code() == Some(3) && message.contains("node-in-use"), "{message}");
-    for command in [&["up", "prod", "--plain", "--yes"][..], &["check", "prod", "--plain"]] {
+    for command in [
+        &["up", "prod", "--plain", "--yes"][..],
+        &["check", "prod", "--plain"],
+        &["status", "prod"],
+    ] {
         let run = cluster.quorate(command);
         run.assert_prints("The move to TLS is unfinished").assert_prints("quorate enable-tls prod");
         assert!(run.code != 0 && !run.output().contains("quorate up"), "{}", run.output());
@@ -110,6 +120,24 @@ pub(crate) fn a_killed_run_is_rolled_back_and_passwords_survive(lab: &Lab) {
             .status
             .success()
     );
+}
+
+pub(crate) fn an_upgrade_after_the_move_does_what_it_planned_and_names_the_old_programs(lab: &Lab) {
+    let (cluster, _) = Foreign::without_tls(lab);
+    cluster.import().assert_exit(0);
+    cluster.quorate(&ENABLE).assert_exit(0);
+    let file = cluster.dir().join("cluster.toml");
+    let source = releases().join(format!("v{VERSION}"));
+    let upgraded = format!("version = \"{VERSION}\"\nsource = \"{}\"", source.display());
+    let text = fs::read_to_string(&file).expect("the file");
+    fs::write(&file, text.replace(&format!("version = \"{PREVIOUS}\""), &upgraded))
+        .expect("a file");
+
+    let up = cluster.quorate(&["up", "prod", "--plain", "--yes"]);
+    up.assert_exit(0).assert_prints("Change 1 of 4");
+    assert!(!up.output().contains("Change 5"), "{}", up.output());
+    up.assert_prints("/usr/local/bin/etcd");
+    cluster.assert_is_managed("");
 }
 
 pub(crate) fn a_wal_dir_named_folders_and_host_names_move_to_tls(lab: &Lab) {

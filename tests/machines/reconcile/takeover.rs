@@ -164,7 +164,7 @@ pub(crate) fn the_data_of_a_single_etcd_is_never_left_behind_silently(lab: &Lab)
     );
     cluster.refuses(&["up"]).assert_prints("/var/lib/etcd/default");
     let dir = tempfile::tempdir().expect("a directory");
-    import(lab, dir.path(), &[]).assert_exit(0).assert_prints("It has no TLS");
+    import(lab, dir.path(), &[]).assert_exit(0).assert_prints("Changes need the move to TLS");
     lab.quorate(&["backup", &dir.path().to_string_lossy()]).assert_prints("SHA-256 verified");
     lab.run_on(N1, "systemctl stop etcd\n");
     let runs = cluster.run_as_advised(&["up"]);

@@ -161,7 +161,7 @@ fn cases() -> Vec<Case> {
         case("Node.needs_repair", |w| drifts(w, "enabled"), true),
         case("Node.needs_housekeeping", |w| drifts(w, "backup-schedule"), true),
         case("Node.awaits_mount", |w| w.node(1).unmounted = Some("/var".to_owned()), true),
-        case("Node.needs_tls", |w| w.node(1).process.as_mut().unwrap().unit = None, true),
+        case("Node.needs_tls", |w| w.node(1).process.as_mut().unwrap().settings.clear(), true),
         case("Node.tls_move", |w| w.node(1).tls_move = Some(TlsProgress::Halted { has_written: Some(false) }), Some(TlsProgress::Exchanged { revision: None })),
         case("Node.moves_data", |w| w.keep_data_in("/old"), true),
         case("Observed.kept_trust", |w| { w.change_ca(); w.request.operation = crate::logic::steps::Operation::Recover; }, Some(Trust::Old)),

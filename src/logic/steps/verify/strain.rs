@@ -22,7 +22,8 @@ const STARVED_PERCENT: u32 = 20;
 const SEVERELY_STARVED_PERCENT: u32 = 50;
 /// This percentage of five minutes is enough waiting to time out a peer's connection.
 const SUSPECT_PERCENT: u32 = 5;
-/// One second in five minutes, the shortest sync that etcd logs, in hundredths of a percent.
+/// One second in five minutes, the shortest sync that etcd logs, in hundredths of a percent. The kernel
+/// averages it over 10, 60 and 300 seconds.
 const ONE_SLOW_SYNC: u32 = 33;
 /// etcd's read timeout on a peer connection. A peer that started later than this was just down.
 const PEER_TIMEOUT_SECS: u64 = 5;
@@ -89,9 +90,9 @@ impl StrainMetrics {
 /// The share of time in which etcd has waited for a resource, in hundredths of a percent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Pressure {
-    last_10_secs: u32,
-    last_minute: u32,
-    last_5_minutes: u32,
+    avg10: u32,
+    avg60: u32,
+    avg300: u32,
 }
 
 impl Pressure {
@@ -99,15 +100,11 @@ impl Pressure {
     fn parse(line: &str) -> Option<Self> {
         let mut averages =
             line.split(' ').map(|word| word.split_once('=')?.1.replace('.', "").parse().ok());
-        Some(Self {
-            last_10_secs: averages.next()??,
-            last_minute: averages.next()??,
-            last_5_minutes: averages.next()??,
-        })
+        Some(Self { avg10: averages.next()??, avg60: averages.next()??, avg300: averages.next()?? })
     }
 
     fn highest_percent(self) -> u32 {
-        self.last_10_secs.max(self.last_minute).max(self.last_5_minutes) / 100
+        self.avg10.max(self.avg60).max(self.avg300) / 100
     }
 }
 
@@ -154,16 +151,14 @@ impl NodeStrain {
     /// Whether the kernel rules out that the slow syncs were only waits for a CPU.
     fn has_waited_for_disk(&self) -> bool {
         self.cpu.is_some_and(|cpu| {
-            cpu.last_5_minutes < ONE_SLOW_SYNC
-                || self.io.is_some_and(|io| io.last_5_minutes > cpu.last_5_minutes)
+            cpu.avg300 < ONE_SLOW_SYNC || self.io.is_some_and(|io| io.avg300 > cpu.avg300)
         })
     }
 
     fn is_calm(&self) -> bool {
         self.last_stall().is_none()
             && self.cpu.is_none_or(|cpu| {
-                cpu.highest_percent() < STARVED_PERCENT
-                    && cpu.last_5_minutes / 100 < SUSPECT_PERCENT
+                cpu.highest_percent() < STARVED_PERCENT && cpu.avg300 / 100 < SUSPECT_PERCENT
             })
     }
 }
@@ -204,7 +199,7 @@ impl InspectedMember<'_> {
         let complaint = || all.iter().find_map(|peer| peer.complaint_about(self));
         let sign = stall.clone().or_else(complaint);
         let starved = node.cpu.filter(|cpu| {
-            cpu.last_10_secs / 100 >= SEVERELY_STARVED_PERCENT
+            cpu.avg10 / 100 >= SEVERELY_STARVED_PERCENT
                 || sign.is_some() && cpu.highest_percent() >= STARVED_PERCENT
         });
         let finding = if let Some(cpu) = starved {
