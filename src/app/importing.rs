@@ -57,6 +57,11 @@ impl PendingImport {
         Ok(Self { found, file: dir.join(CLUSTER_FILE), ssh })
     }
 
+    /// The connector that has the login for this cluster's etcd.
+    pub(crate) fn into_connector(self) -> SshConnector {
+        self.ssh
+    }
+
     pub(crate) fn summary(&self) -> FoundCluster {
         let Discovery { cluster, running, keys, notes, .. } = &self.found;
         let version = running.version.map(|version| format!(" {version}")).unwrap_or_default();

@@ -57,8 +57,11 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
             files: LocalFiles::new(Box::new(prompter), Arc::clone(&own_file)),
             importer: Importer::default(),
         });
-        let backend =
-            terminal::WizardBackend { questions, prompts_enabled: accepts_prompts, services };
+        let backend = terminal::WizardBackend {
+            questions,
+            prompts_enabled: accepts_prompts,
+            services: Arc::clone(&services) as Arc<_>,
+        };
         let (exit, updated) =
             terminal::wizard(&mut terminal, model, backend).failed_to("use the terminal")?;
         model = updated;
@@ -72,7 +75,13 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
                 run_known_cluster(&mut terminal, &name, intent, &mut model)?
             }
             Some(MenuItem::NewCluster(path)) => run_new_cluster(&mut terminal, &path, &login)?,
-            Some(MenuItem::Imported(path)) => open_imported(&mut terminal, &path, &login)?,
+            Some(MenuItem::Imported(path)) => {
+                let own = services.importer.take_connector().map(|connector| SharedLogin {
+                    connector: Arc::new(connector),
+                    relay: Arc::clone(&login.relay),
+                });
+                open_imported(&mut terminal, &path, own.as_ref().unwrap_or(&login))?
+            }
             Some(MenuItem::Watch) => {
                 play_demo(&mut terminal)?;
                 NextAction::Back { is_up: false }

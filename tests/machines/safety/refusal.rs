@@ -7,6 +7,7 @@ use tempfile::TempDir;
 use crate::machines::support::{
     lab::{Lab, NODES, wait_until},
     run::RunOutput,
+    scenario::Scenario,
 };
 
 /// `up` must refuse, and leave every machine as it is.
@@ -148,4 +149,10 @@ pub(crate) fn a_machine_that_is_off_is_refused(lab: &Lab) {
     assert_eq!(on(lab), before);
     lab.up();
     lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).assert_exit(0);
+}
+
+pub(crate) fn a_common_name_that_the_members_lack_is_refused(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    cluster.settings = "peer-cert-allowed-cn = \"etcd-member\"";
+    cluster.refuses(&["up"]).assert_prints("etcd would refuse the members' own certificates");
 }

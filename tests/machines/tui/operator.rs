@@ -12,7 +12,7 @@ use rustix::process::Signal;
 use super::review::{home, wizard};
 use crate::{
     machines::support::{
-        foreign::Foreign,
+        foreign::{Foreign, PASSWORD},
         import::assert_status_and_backup,
         lab::{Lab, program},
         releases::{PREVIOUS, VERSION, releases},
@@ -324,4 +324,26 @@ pub(crate) fn a_cluster_without_tls_is_moved_to_it_in_the_wizard(lab: &Lab) {
     session.press("q");
     session.wait_for_exit();
     cluster.assert_is_managed("");
+}
+
+pub(crate) fn etcds_password_is_not_asked_for_again_after_the_import(lab: &Lab) {
+    let (cluster, plain) = Foreign::without_tls(lab);
+    cluster.etcdctl(&format!("{plain} user add root --new-user-password '{PASSWORD}'"));
+    cluster.etcdctl(&format!("{plain} auth enable"));
+    let home = home(lab);
+    let mut session = wizard(home.path());
+    session.wait_for("Enter practice");
+    session.choose(DOWN, "▸ Open an existing cluster");
+    session.press("\r");
+    session.wait_for("SSH login");
+    session.press(&format!("{N1}\rprod\r"));
+    session.wait_longer("Log in to etcd", 3);
+    session.press(&format!("root:{PASSWORD}\r"));
+    session.wait_longer("Enter save", 3);
+    session.press("\r");
+    session.wait_longer("Enter open", 3);
+    session.press("\r");
+    session.wait_longer("▸ Move to TLS", 3);
+    session.press("\r");
+    session.wait_longer("▸ Run all steps", 3);
 }

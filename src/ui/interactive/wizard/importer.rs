@@ -21,6 +21,12 @@ impl Importer {
             ImportReport::Failed(format!("{}.", capitalize(&sanitize::text(&error.to_string()))))
         })
     }
+
+    /// Ends the import, and returns its connector, so that etcd's password is not asked for again.
+    pub(super) fn take_connector(&self) -> Option<SshConnector> {
+        let pending = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        pending.map(PendingImport::into_connector)
+    }
 }
 
 fn try_run(
