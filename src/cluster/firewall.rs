@@ -8,6 +8,8 @@ use ipnet::IpNet;
 pub struct FirewallPolicy {
     /// These may connect to the client port.
     pub clients: BTreeSet<Network>,
+    /// These may connect to the metrics port only.
+    pub metrics: BTreeSet<Network>,
 }
 
 /// One address or a subnet, spelled as firewalld and ufw list it.
@@ -21,6 +23,25 @@ pub enum NetworkError {
     Invalid,
     #[error("is ambiguous; use \"{}\" for the machine, or \"{}\" for its subnet", .0.addr(), .0.trunc())]
     HostBits(IpNet),
+}
+
+impl Network {
+    #[must_use]
+    pub fn contains(self, address: IpAddr) -> bool {
+        self.0.contains(&address)
+    }
+
+    /// Whether any address is in both.
+    #[must_use]
+    pub fn overlaps(self, other: Network) -> bool {
+        self.covers(other) || other.covers(self)
+    }
+
+    /// Whether every address of `other` is in this network.
+    #[must_use]
+    pub fn covers(self, other: Network) -> bool {
+        self.0.contains(&other.0)
+    }
 }
 
 impl From<IpAddr> for Network {

@@ -115,14 +115,21 @@ fn backup(policy: &BackupPolicy) -> Vec<String> {
     lines
 }
 
-fn firewall_table(policy: &FirewallPolicy) -> [String; 4] {
-    let clients: Vec<_> = policy.clients.iter().map(ToString::to_string).collect();
-    [
+fn firewall_table(policy: &FirewallPolicy) -> Vec<String> {
+    let FirewallPolicy { clients, metrics } = policy;
+    let [clients, metrics] = [clients, metrics]
+        .map(|networks| networks.iter().map(ToString::to_string).collect::<Vec<_>>());
+    let mut lines = vec![
         String::new(),
         "# firewalld or ufw lets the members in, and these addresses on port 2379.".to_owned(),
         "[firewall]".to_owned(),
         format!("clients = {}", Value::from(clients)),
-    ]
+    ];
+    if !metrics.is_empty() {
+        lines.push("# These addresses reach only the metrics port.".to_owned());
+        lines.push(format!("metrics = {}", Value::from(metrics)));
+    }
+    lines
 }
 
 fn member(member: &Member) -> Vec<String> {

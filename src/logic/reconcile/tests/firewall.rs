@@ -22,7 +22,7 @@ pub(super) fn turn_on(world: &mut World, members: &[usize], clients: &[&str]) {
 
 fn name_clients(world: &mut World, clients: &[&str]) {
     let clients = clients.iter().map(|client| client.parse().unwrap()).collect();
-    world.firewall = Some(FirewallPolicy { clients });
+    world.firewall = Some(FirewallPolicy { clients, ..FirewallPolicy::default() });
 }
 
 fn lines(world: &mut World) -> Vec<String> {
