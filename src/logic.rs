@@ -10,6 +10,7 @@ pub mod record;
 pub mod render;
 pub mod run_view;
 pub mod script;
+pub mod side_ports;
 pub mod spec;
 pub mod status;
 pub mod steps;

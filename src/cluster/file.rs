@@ -4,6 +4,7 @@
 //! error is one sentence with the line, the problem and the fix. The caller adds the file name.
 
 mod backup;
+mod client_address;
 mod clients;
 pub(crate) mod edit;
 mod error;
@@ -105,6 +106,7 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
     etcd.backup = backup::policy(&root, &cluster.data_dir)?;
     Ok(Spec {
         firewall: firewall::policy(&root)?,
+        client_addresses: client_address::of_members(&root, &cluster.members)?,
         cluster: Arc::new(cluster),
         etcd: Arc::new(etcd),
         used_for: clients::used_for(&root)?,
@@ -162,6 +164,7 @@ fn members(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Vec<Member>, FileE
         table.reject_unknown_keys(&[
             "name",
             "address",
+            "client_address",
             "ssh_host",
             "ssh_user",
             "ssh_port",

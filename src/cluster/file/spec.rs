@@ -1,10 +1,11 @@
 //! The whole cluster file as one value. Other modules import it from [`crate::logic::spec`].
 
-use std::{path::Path, sync::Arc};
+use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use super::{FileError, parse_spec, port_warning, size_warnings, write::write_spec};
 use crate::cluster::{
-    Cluster, Etcd, application::Application, extra_name::ExtraName, firewall::FirewallPolicy,
+    Address, Cluster, Etcd, Member, MemberName, application::Application, extra_name::ExtraName,
+    firewall::FirewallPolicy,
 };
 
 /// Everything in `cluster.toml`. [`Cluster`] and [`Etcd`] are public and cannot gain fields, so a
@@ -22,6 +23,8 @@ pub struct Spec {
     pub extra_names: Vec<ExtraName>,
     /// The SSH destination through which members without an `ssh_host` are reached.
     pub jump: Option<String>,
+    /// The members that have a `client_address`.
+    pub client_addresses: BTreeMap<MemberName, Address>,
 }
 
 impl Spec {
@@ -35,7 +38,14 @@ impl Spec {
             used_for: None,
             extra_names: Vec::new(),
             jump: None,
+            client_addresses: BTreeMap::new(),
         }
+    }
+
+    /// The address that applications connect to. Peers and quorate use the member's `address`.
+    #[must_use]
+    pub fn client_address(&self, member: &Member) -> Address {
+        self.client_addresses.get(&member.name).copied().unwrap_or(member.address)
     }
 
     /// Parses a cluster file. Relative paths are resolved against `dir`, and `~/` against `home`.
@@ -72,11 +82,13 @@ mod tests {
                     extra_names = ['etcd.test', '::2'] }\nused_for = 'patroni'\n\
                     etcd = { version = '3.6.17', settings = { max-wals = 7 } }\n\
                     backup = { keep = 2 }\n\
-                    members = [{ name = 'n1', address = '192.0.2.1', ssh_port = 2222 }]\n";
+                    members = [{ name = 'n1', address = '192.0.2.1', ssh_port = 2222, \
+                    client_address = '2001:db8::1' }]\n";
         let spec = Spec::parse(text, Path::new("/lab"), None).unwrap();
         assert_eq!(spec.etcd.client_ca.as_deref(), Some(Path::new("/lab/clients")));
         assert_eq!((spec.used_for, spec.extra_names.len()), (Some(Application::Patroni), 2));
         assert_eq!(spec.jump.as_deref(), Some("gate"));
+        assert_eq!(spec.client_address(&spec.cluster.members[0]).to_string(), "2001:db8::1");
         let hostile = text.replace("'gate'", "'-oProxyCommand=x'");
         assert!(Spec::parse(&hostile, Path::new("/lab"), None).is_err());
         assert_eq!(Spec::parse(&spec.to_toml(), Path::new("/other"), None), Ok(spec));

@@ -6,7 +6,8 @@ use toml::Value;
 
 use super::{Spec, VERSION};
 use crate::cluster::{
-    Cluster, Etcd, Login, Member, backup::BackupPolicy, etcd::Source, firewall::FirewallPolicy,
+    Address, Cluster, Etcd, Login, Member, backup::BackupPolicy, etcd::Source,
+    firewall::FirewallPolicy,
 };
 
 /// Renders a commented `cluster.toml`. Paths are written unchanged, so absolute ones round-trip
@@ -24,7 +25,7 @@ pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
 
 pub(super) fn write_spec(spec: &Spec) -> String {
     // Without `..`, a new field does not compile until it is written too.
-    let Spec { cluster, etcd, firewall, used_for, extra_names, jump } = spec;
+    let Spec { cluster, etcd, firewall, used_for, extra_names, jump, client_addresses } = spec;
     let mut lines = vec![
         "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
             .to_owned(),
@@ -71,7 +72,9 @@ pub(super) fn write_spec(spec: &Spec) -> String {
     lines.extend(release(etcd));
     lines.extend(etcd.backup.iter().flat_map(backup));
     lines.extend(firewall.iter().flat_map(firewall_table));
-    lines.extend(cluster.members.iter().flat_map(member));
+    for own in &cluster.members {
+        lines.extend(member(own, client_addresses.get(&own.name).copied()));
+    }
     lines.push(String::new());
     lines.join("\n")
 }
@@ -132,13 +135,14 @@ fn firewall_table(policy: &FirewallPolicy) -> Vec<String> {
     lines
 }
 
-fn member(member: &Member) -> Vec<String> {
+fn member(member: &Member, client_address: Option<Address>) -> Vec<String> {
     let mut lines = vec![
         String::new(),
         "[[members]]".to_owned(),
         line("name", member.name.as_str()),
         line("address", &member.address.to_string()),
     ];
+    lines.extend(client_address.map(|address| line("client_address", &address.to_string())));
     lines.extend(member.ssh_host.iter().map(|host| line("ssh_host", host)));
     lines.extend(login(&member.login, "ssh_"));
     lines
