@@ -324,10 +324,13 @@ fn prove(
     let tls =
         TlsClient::new(ca, &pair.cert_pem, &pair.key_pem).failed_to("load the certificate")?;
     let reader = status_reader(loaded, open_vault(loaded)?, Some(Arc::new(ssh)));
-    reader.test_client(&ClientTest { tls, api: client.api(), server_name }).map_err(|failures| {
-        let (cluster, members) = (loaded.argument(), loaded.cluster.members.len());
-        ApplicationError::NotServed { client: client.clone(), cluster, members, failures }.into()
-    })
+    reader
+        .test_client(&ClientTest { tls, api: client.api(), server_name, metrics_port: None })
+        .map_err(|failures| {
+            let (cluster, members) = (loaded.argument(), loaded.cluster.members.len());
+            ApplicationError::NotServed { client: client.clone(), cluster, members, failures }
+                .into()
+        })
 }
 
 /// The version in the cluster file, or else the oldest one that the last run has seen.

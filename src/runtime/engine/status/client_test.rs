@@ -24,7 +24,11 @@ use crate::{
             RequestError,
             connection::{EtcdConnection, get, post},
         },
-        ssh::{Host, https::TlsClient, network::Network},
+        ssh::{
+            Host,
+            https::{PendingHandshake, TlsClient},
+            network::Network,
+        },
     },
 };
 
@@ -37,6 +41,8 @@ pub struct ClientTest<'a> {
     pub api: Api,
     /// The name that it expects in every member's certificate, instead of the URL's host.
     pub server_name: Option<&'a str>,
+    /// The port on which it reads `/metrics` without TLS, instead of using the client port.
+    pub metrics_port: Option<u16>,
 }
 
 impl StatusReader {
@@ -99,6 +105,13 @@ impl StatusReader {
         let Endpoint { address, name, .. } =
             Endpoint::listed(member, Port::Client, self.vault.listed_members());
         let ip = member.address.ip();
+        if let Some(port) = test.metrics_port {
+            let wire = host.dial(SocketAddr::new(ip, port), TUNNEL_TIMEOUT)?;
+            let mut connection = EtcdConnection::from_handshake(PendingHandshake::plain(wire, ip))?;
+            let version = version_in_metrics(&read_metrics(&mut connection)?)
+                .ok_or_else(|| RequestError::Unusable("its metrics have no version".to_owned()))?;
+            return Ok(Answer { member: member.name.clone(), version, needs_user: false });
+        }
         let wire = host.dial(SocketAddr::new(ip, address.port()), TUNNEL_TIMEOUT)?;
         let handshake = test.tls.start_handshake(wire, ip, test.server_name.or(name.as_deref()))?;
         let mut connection = EtcdConnection::from_handshake(handshake)?;
@@ -107,19 +120,24 @@ impl StatusReader {
             .parse()
             .map_err(|_| RequestError::Unusable(format!("unknown version {server:?}")))?;
         let needs_user = match test.api {
-            Api::Metrics => read_metrics(&mut connection).map(|()| false)?,
+            Api::Metrics => read_metrics(&mut connection).map(|_| false)?,
             api => read_key(&mut connection, version, api)?,
         };
         Ok(Answer { member: member.name.clone(), version, needs_user })
     }
 }
 
-fn read_metrics(connection: &mut EtcdConnection<'_>) -> Result<(), RequestError> {
+fn read_metrics(connection: &mut EtcdConnection<'_>) -> Result<String, RequestError> {
     connection.pipeline([&get("/metrics")])?;
-    let has_metrics = connection.receive_text()?.contains("\netcd_server_has_leader ");
-    has_metrics
-        .then_some(())
+    Some(connection.receive_text()?)
+        .filter(|text| text.contains("\netcd_server_has_leader "))
         .ok_or_else(|| RequestError::Unusable("it serves no metrics".to_owned()))
+}
+
+/// The metrics port has no `/version`.
+fn version_in_metrics(metrics: &str) -> Option<EtcdVersion> {
+    let (_, rest) = metrics.split_once("\netcd_server_version{server_version=\"")?;
+    rest.split_once('"')?.0.parse().ok()
 }
 
 /// Makes a linearizable read, and returns whether etcd's authentication has denied it.
