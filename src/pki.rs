@@ -24,6 +24,7 @@ pub mod request;
 #[expect(clippy::disallowed_methods, reason = "writes certificates and keys")]
 pub mod set;
 pub mod sort;
+pub(crate) mod trust;
 
 /// The former name of [`parse`].
 #[deprecated(note = "use `parse`")]

@@ -31,6 +31,7 @@ mod machines {
         pub(crate) mod clients;
         pub(crate) mod patroni;
         pub(crate) mod prometheus;
+        pub(crate) mod ways_in;
     }
 
     pub(crate) mod health {

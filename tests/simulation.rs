@@ -105,6 +105,11 @@ fn the_advice_for_expired_certificates_or_an_expired_ca_brings_the_cluster_back(
 }
 
 #[test]
+fn an_application_can_connect_after_every_run_unless_its_plan_has_named_it() {
+    assert_histories_pass(&[], Ending::Applications, sample(0..400));
+}
+
+#[test]
 fn recover_continues_after_most_disks_are_lost() {
     assert_histories_pass(&["is emptied"; 3], Ending::Up, sample(0..300));
 }

@@ -1,46 +1,44 @@
 //! Connects an application: gets its certificate, tests it on every member, and only then writes
 //! its folder.
 
+mod certificate;
+mod hosts;
+mod proof;
+pub(crate) mod standing;
+
 use std::{
+    collections::BTreeSet,
     fs, io,
-    net::SocketAddr,
     path::{self, Component, Path, PathBuf},
-    sync::Arc,
 };
 
+pub(crate) use self::standing::standing;
+use self::{certificate::Certified, proof::Tester};
 use super::{
     Exit, FailedTo, Result,
     certificates::renewal::{Renewal, RenewalError, RenewedFiles},
     cluster_file::LoadedCluster,
-    connector::status_reader,
-    launch::open_vault,
-    lock_file,
-    machines::{ensure_readable, restart_command, switched_off},
+    machines::ensure_readable,
 };
 use crate::{
-    cluster::{EtcdVersion, Member, MemberName},
+    cluster::{EtcdVersion, MemberName},
     logic::{
         connect::{
-            Client, Connection,
-            outcome::{CertificateChange, Outcome, Proof},
+            Client, Connection, WayIn,
+            outcome::{Outcome, Proof, Route},
+            profile::Api,
+            remark::Remark,
             settings::Settings,
         },
         script::quote,
+        side_ports::{metrics_port, metrics_urls},
         spec::Application,
         steps::verify::history::AUTO_COMPACTION,
-        survey::endpoint::{Endpoint, Port},
     },
-    pki::{
-        self, BadAuthority, Set,
-        credentials::{self, Credentials, Origin},
-        describe, files, pem,
-    },
+    pki::{BadAuthority, Set, describe, files, pem},
     runtime::{
-        engine::{
-            connector::ssh::SshConnector, etcd::RequestError, status::client_test::ClientTest,
-        },
+        engine::{connector::ssh::SshConnector, etcd::RequestError},
         history::{connections, last::last_run},
-        ssh::https::TlsClient,
     },
 };
 
@@ -54,9 +52,11 @@ pub(crate) enum ApplicationError {
     NotConnected { client: Client, others: Vec<String> },
     #[error(
         "{member} serves clients without TLS, so a certificate is of no use; to change that: \
-         quorate enable-tls {cluster}"
+         quorate enable-tls {cluster}\n\
+         To have the files ready before that, run `quorate certs issue {cluster} --into {folder}`, \
+         and then this command with --offline."
     )]
-    NoTls { member: MemberName, cluster: String },
+    NoTls { member: MemberName, cluster: String, folder: String },
     #[error("the folder's path has a control character, or is not UTF-8; choose another one")]
     UnusablePath,
     #[error("{} is a file; name a folder with --into", .0.display())]
@@ -76,7 +76,7 @@ pub(crate) enum ApplicationError {
     #[error("nothing was written: the practice machines are switched off; start them with {start}")]
     SwitchedOff { start: String },
     #[error("nothing was written: {} of {members} members did not serve {client}\n{}\
-             To find the cause:\n  quorate check {}\n\
+             To find the cause, such as a change that `up` has not applied yet:\n  quorate check {}\n\
              To write the files without this test, run the command with --offline.",
         failures.len(),
         failures.iter().map(|(member, error)| format!("  {member}: {error}\n")).collect::<String>(),
@@ -135,62 +135,104 @@ pub(crate) struct Request<'a> {
 pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Result<Outcome> {
     ensure_readable(loaded)?;
     let (client, now_unix) = (request.client.clone(), jiff::Timestamp::now().as_second());
-    let members = client_hosts(loaded)?;
-    let earlier = connections::read(&loaded.file).map_err(ApplicationError::UnreadableList)?;
+    let metrics_hosts = hosts::for_metrics(loaded).filter(|_| client.api() == Api::Metrics);
+    let has_certificate = metrics_hosts.is_none();
+    if has_certificate {
+        require_tls(loaded, request.ssh.is_none())?;
+    }
+    let members = metrics_hosts.unwrap_or_else(|| hosts::for_clients(loaded));
+    let earlier = standing::known(loaded).map_err(ApplicationError::UnreadableList)?;
     let before = earlier.iter().find(|earlier| earlier.client == client);
     let folder = choose_folder(&request, &earlier)?;
-    let is_own_folder = before.is_some_and(|before| before.folder == folder);
-    let credentials = obtain(loaded, &request, &folder, is_own_folder, now_unix)?;
     let server_name =
         (client.kind == Application::Apisix).then(|| shared_name(loaded)).transpose()?;
-    let proof = request
-        .ssh
-        .take()
-        .map(|ssh| prove(loaded, &client, &credentials, server_name.as_deref(), ssh));
-    let proof = proof.transpose()?;
+    let tester = Tester::new(loaded, &client, server_name.as_deref(), request.ssh.take());
+    let (certified, proof) = if has_certificate {
+        let (certified, proof) = certificate::get(&tester, &request, &folder, before, now_unix)?;
+        (Some(certified), proof)
+    } else {
+        (None, tester.test_metrics_port()?)
+    };
     let answers = proof.iter().flat_map(|proof| &proof.answers);
     let version = answers.map(|answer| answer.version).min().or_else(|| last_known_version(loaded));
 
+    let hosts = standing::addresses(&members);
     let install_dir = request.install_dir.or_else(|| before?.install_dir.clone());
     let settings = Settings {
         client: &client,
         cluster: &loaded.cluster.name,
         members,
-        server_name,
+        has_certificate,
+        server_name: server_name.clone(),
         version,
         folder: &folder,
         install_dir: install_dir.as_deref(),
     };
     let instructions = settings.instructions(&loaded.argument());
-    let (user, expires_unix, is_due) =
-        (credentials.common_name(), credentials.end_unix, credentials.is_due);
-    let certificate = match credentials.origin {
-        Origin::New if !is_own_folder => CertificateChange::Issued,
-        Origin::New | Origin::Renewed => CertificateChange::Renewed,
-        Origin::Kept => CertificateChange::Kept,
-    };
-    let set = credentials.into_set(&client.file_stem());
+    let Certified { set, certificate, way_in, mut remarks } = certified.unwrap_or_default();
     let set = settings.files().into_iter().fold(set, |set, (name, text)| set.with(name, text));
     let files = write(&folder, set)?;
 
-    let connection = Connection { client, folder, install_dir, expires_unix };
+    let connection = Connection {
+        client: client.clone(),
+        folder,
+        install_dir,
+        expires_unix: certificate.as_ref().map(|certificate| certificate.end_unix),
+        way_in: WayIn { hosts, ..way_in },
+    };
+    remarks.extend(port_remarks(loaded, &connection, before, proof.as_ref()));
     let unrecorded = connections::remember(&loaded.file, &connection).err();
     let retention = loaded.etcd.settings.get(AUTO_COMPACTION.0);
     Ok(Outcome {
         connection,
         certificate,
-        is_due,
-        user,
         moved_aside: files.moved_aside(),
         written: files.written,
         proof,
         version,
         compacts: retention.is_some_and(|retention| retention != "0"),
         earlier,
+        remarks,
         unrecorded: unrecorded.map(|error| error.to_string()),
         instructions,
+        cluster: loaded.argument(),
         now_unix,
     })
+}
+
+/// Once the CA exists, an application can get its files ahead of the move to TLS, untested.
+fn require_tls(loaded: &LoadedCluster, is_offline: bool) -> Result<()> {
+    let ca = &loaded.cluster.tls.ca;
+    let Some(member) = hosts::plain_member(loaded).filter(|_| !is_offline || !ca.exists()) else {
+        return Ok(());
+    };
+    let folder = ca.parent().unwrap_or(loaded.dir()).display().to_string();
+    let [cluster, folder] = [loaded.argument(), folder].map(|word| quote(&word).into_owned());
+    Err(ApplicationError::NoTls { member: member.clone(), cluster, folder }.into())
+}
+
+/// What to consider about the port that the application uses.
+fn port_remarks(
+    loaded: &LoadedCluster,
+    connection: &Connection,
+    before: Option<&Connection>,
+    proof: Option<&Proof>,
+) -> Vec<Remark> {
+    let (client, is_keyless) = (&connection.client, connection.expires_unix.is_none());
+    let mut remarks = Vec::new();
+    if client.api() == Api::Metrics && metrics_port(&loaded.etcd).is_none() {
+        remarks.push(Remark::NoMetricsPort { urls: metrics_urls(&loaded.cluster) });
+    }
+    if is_keyless && before.is_some_and(|before| before.expires_unix.is_some()) {
+        remarks.push(Remark::UnusedKey);
+    }
+    let admitted = loaded.firewall.as_ref();
+    let admitted = admitted.map(|rules| if is_keyless { &rules.metrics } else { &rules.clients });
+    let is_blocked = proof.is_some_and(|proof| proof.route == Route::Ssh);
+    if admitted.map_or(is_blocked, BTreeSet::is_empty) {
+        remarks.push(Remark::NotAdmitted { is_certain: is_blocked && admitted.is_some() });
+    }
+    remarks
 }
 
 /// Stops watching a client's certificate. No file is deleted.
@@ -201,25 +243,6 @@ pub(crate) fn forget(loaded: &LoadedCluster, client: &Client) -> Result<()> {
         return Err(ApplicationError::NotConnected { client: client.clone(), others }.into());
     }
     Ok(connections::forget(&loaded.file, client).map_err(ApplicationError::UnwritableList)?)
-}
-
-/// Each member with the host and port that its clients use.
-fn client_hosts(loaded: &LoadedCluster) -> Result<Vec<(MemberName, String)>> {
-    let listed = lock_file::listing(loaded).members;
-    let host = |member: &Member| {
-        let Endpoint { has_tls, address, name } = Endpoint::listed(member, Port::Client, &listed);
-        if !has_tls {
-            let (member, cluster) = (member.name.clone(), loaded.argument());
-            return Err(ApplicationError::NoTls { member, cluster }.into());
-        }
-        // A loopback URL leads to the member only on its own node.
-        let host = match name.filter(|_| !address.ip().is_loopback()) {
-            Some(name) => format!("{name}:{}", address.port()),
-            None => SocketAddr::new(member.address.ip(), address.port()).to_string(),
-        };
-        Ok((member.name.clone(), host))
-    };
-    loaded.cluster.members.iter().map(host).collect()
 }
 
 /// Returns an absolute path, which no other client of the same kind uses.
@@ -261,37 +284,6 @@ fn resolve(path: &Path) -> PathBuf {
     })
 }
 
-fn obtain(
-    loaded: &LoadedCluster,
-    request: &Request<'_>,
-    folder: &Path,
-    is_own_folder: bool,
-    now_unix: i64,
-) -> Result<Credentials> {
-    let (client, stem) = (&request.client, request.client.file_stem());
-    let is_api_server = *client == Application::Kubernetes.into();
-    let renewal = match (request.renews, is_own_folder) {
-        (true, _) => credentials::Renewal::Always,
-        (_, true) => credentials::Renewal::WhenDueOrUnusable,
-        _ => credentials::Renewal::WhenDue,
-    };
-    let wanted = credentials::Request {
-        ca: &loaded.cluster.tls.ca,
-        client_ca: loaded.etcd.client_ca.as_deref(),
-        folder,
-        stem: &stem,
-        common_name: client.common_name(),
-        spare: is_api_server.then(|| pki::client::Client::ApiServer.pair(&loaded.cluster)),
-        renewal,
-        now_unix,
-        days: request.days,
-    };
-    wanted.obtain().map_err(|error| {
-        let (client, folder) = (client.clone(), folder.to_owned());
-        ApplicationError::NoCertificate { client, folder, error: Box::new(error) }.into()
-    })
-}
-
 /// A DNS name that every member's certificate has. A member's own name comes last, because
 /// it does not outlive that member.
 fn shared_name(loaded: &LoadedCluster) -> Result<String> {
@@ -308,29 +300,6 @@ fn shared_name(loaded: &LoadedCluster) -> Result<String> {
         .filter(|name| !name.contains('*'))
         .min_by_key(|name| (!is_extra(name), *name != "localhost"));
     Ok(best.cloned().ok_or(ApplicationError::NoSharedName)?)
-}
-
-fn prove(
-    loaded: &LoadedCluster,
-    client: &Client,
-    Credentials { ca, pair, .. }: &Credentials,
-    server_name: Option<&str>,
-    ssh: SshConnector,
-) -> Result<Proof> {
-    // While the practice network is gone, its addresses may route to other hosts.
-    if switched_off(loaded).len() == loaded.cluster.members.len() {
-        return Err(ApplicationError::SwitchedOff { start: restart_command(loaded) }.into());
-    }
-    let tls =
-        TlsClient::new(ca, &pair.cert_pem, &pair.key_pem).failed_to("load the certificate")?;
-    let reader = status_reader(loaded, open_vault(loaded)?, Some(Arc::new(ssh)));
-    reader
-        .test_client(&ClientTest { tls, api: client.api(), server_name, metrics_port: None })
-        .map_err(|failures| {
-            let (cluster, members) = (loaded.argument(), loaded.cluster.members.len());
-            ApplicationError::NotServed { client: client.clone(), cluster, members, failures }
-                .into()
-        })
 }
 
 /// The version in the cluster file, or else the oldest one that the last run has seen.

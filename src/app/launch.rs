@@ -1,9 +1,9 @@
 //! Prepares a run: its certificates, its configuration, its lock on this computer, and its log.
 
-use std::sync::Arc;
+use std::{path::Path, sync::Arc};
 
 use super::{
-    Exit, FailedTo, Result, artifacts,
+    Exit, FailedTo, Result, applications, artifacts,
     certificates::renewal::{self, Renewal, RenewalError},
     cluster_file::LoadedCluster,
     enable_tls, lock_file,
@@ -60,10 +60,14 @@ pub(crate) fn open_renewed_vault(
     let mut listing = lock_file::listing(loaded);
     let ca = &loaded.cluster.tls.ca;
     listing.lacks_certificates &= renewals.iter().all(|renewal| renewal.content(ca).is_none());
-    let vault = Vault::open_with(&loaded.spec, listing, &|path| {
+    let read = |path: &Path| {
         let renewed = renewals.iter().rev().find_map(|renewal| renewal.content(path));
         renewed.map_or_else(|| files::read_pem(path), |content| Ok(content.to_vec()))
-    });
+    };
+    // `status` reports a list that cannot be read. It must not keep anyone from repairing the cluster.
+    let applications = applications::standing::with_files(loaded, &read).unwrap_or_default();
+    let vault = Vault::open_with(&loaded.spec, listing, &read);
+    let vault = vault.map(|vault| vault.with_applications(applications));
     let explain = |error| match error {
         VaultError::Archive(_) => LaunchError::Release(error),
         _ => LaunchError::Certificates(error),

@@ -160,6 +160,7 @@ pub(crate) fn survey_nodes(
     let inputs = Inputs {
         cluster: &loaded.cluster,
         firewall: loaded.firewall.as_ref(),
+        applications: vault.map_or(&[], Vault::applications),
         request: &Request::default(),
         known: known.as_ref(),
         keeps_lock: lock.is_some(),

@@ -3,7 +3,7 @@
 use std::{sync::Arc, thread, time::Duration};
 
 use super::{
-    Error, Exit, Result, backups,
+    Error, Exit, Result, applications, backups,
     certificates::{client_expiry, expiry_warning},
     cluster_file::LoadedCluster,
     connector::status_reader,
@@ -14,6 +14,7 @@ use super::{
 use crate::{
     cluster::{Identity, Member},
     logic::{
+        connect::Client,
         findings::{Diagnosis, Tag},
         reconcile::{tls_move_finding, unfinished_restore, unfinished_upgrade},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
@@ -41,6 +42,8 @@ pub(crate) enum Depth {
 pub(crate) struct StatusReport {
     pub status: Status,
     pub backups: BackupStatus,
+    /// Each connected application, and its state in a few words.
+    pub applications: Vec<(Client, &'static str)>,
     /// The practice machines are switched off, so no member was asked.
     pub is_switched_off: bool,
     /// Caveats about how the members were asked, as sentences.
@@ -89,10 +92,18 @@ pub(crate) fn query(
     let now_unix = now.as_second();
     let certificate_warning = expiry_warning(loaded, now).map(|(_, message)| message);
     warnings.splice(..0, status.findings(&loaded.cluster.name));
+    // `client_expiry` reports a list that cannot be read.
+    let applications = applications::standing(loaded).unwrap_or_default();
+    let has_file_cas = status.members.iter().any(|member| member.response.is_ok());
+    warnings.extend(applications.iter().filter_map(|known| known.finding(has_file_cas)));
     warnings.extend(client_expiry::warnings(loaded, now_unix, certificate_warning.is_some()));
     Ok(StatusReport {
         status,
         backups,
+        applications: applications
+            .iter()
+            .map(|a| (a.client.clone(), a.label(has_file_cas)))
+            .collect(),
         is_switched_off,
         notes,
         warnings,

@@ -4,9 +4,12 @@
 
 pub mod outcome;
 pub mod profile;
+pub mod remark;
 pub mod settings;
+pub mod standing;
 
 use std::{
+    collections::BTreeSet,
     fmt,
     path::{Path, PathBuf},
 };
@@ -40,8 +43,30 @@ pub struct Connection {
     /// Where the application has its certificate, if the user has chosen that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub install_dir: Option<String>,
-    /// When the certificate expires. The folder may be gone by then.
-    pub expires_unix: i64,
+    /// When the certificate expires. The folder may be gone by then. `None`: the client reads the
+    /// metrics port, and has no certificate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expires_unix: Option<i64>,
+    #[serde(flatten)]
+    pub way_in: WayIn,
+}
+
+/// How a client's files let it connect. What is empty is unknown: older records lack all of it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WayIn {
+    /// The `host:port` of each member in its settings.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub hosts: BTreeSet<String>,
+    /// The CAs in its `ca.crt`, as PEM.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub trusted_cas: BTreeSet<String>,
+    /// The CA that has signed its certificate, as PEM.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub issuer: Option<String>,
+    /// The members accepted that CA when the cluster file already had another one. They keep
+    /// accepting it until the client has a new certificate.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_issuer: bool,
 }
 
 impl Client {
@@ -53,6 +78,17 @@ impl Client {
 
     fn suffix(&self) -> String {
         self.name.as_ref().map(|name| format!("-{name}")).unwrap_or_default()
+    }
+
+    /// How the application takes new files, as a clause.
+    #[must_use]
+    pub fn reload_step(&self) -> String {
+        match self.kind {
+            // A restart of Patroni is a failover.
+            Application::Patroni | Application::Prometheus => format!("reload {}", self.kind),
+            Application::Etcdctl => "source its settings again".to_owned(),
+            kind => format!("restart {kind} on one machine at a time"),
+        }
     }
 
     /// The command that writes or renews this client's files. `cluster` is its argument.

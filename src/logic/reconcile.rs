@@ -2,6 +2,7 @@
 
 pub mod address;
 mod advice;
+mod applications;
 mod approval;
 mod describe;
 mod differences;
@@ -42,6 +43,7 @@ use crate::{
     cluster::{Cluster, ClusterId, Digest, MemberName, firewall::FirewallPolicy},
     event::observation::KnownMember,
     logic::{
+        connect::standing::Standing,
         plan::{self, Observed, Plan, Rules, Situation},
         record::change::Difference,
         steps::{
@@ -78,6 +80,7 @@ impl KnownCluster {
 pub struct Inputs<'a> {
     pub cluster: &'a Cluster,
     pub firewall: Option<&'a FirewallPolicy>,
+    pub applications: &'a [Standing],
     pub request: &'a Request,
     pub known: Option<&'a KnownCluster>,
     /// Whether the cluster has a `cluster.lock` at all. A practice cluster has none. It also has only
@@ -110,6 +113,7 @@ pub struct Assessment {
     /// `None`: no node belongs to the file's cluster.
     pub existing: Option<Arc<ExistingCluster>>,
     pub firewalls: Arc<FirewallPlan>,
+    pub applications: Vec<Standing>,
     pub observed: Observed,
     pub request: plan::ResolvedRequest,
     pub rules: Rules,
@@ -172,6 +176,7 @@ impl Assessment {
         });
         let (file, replaced) = file_version::next_record(inputs.digest, all, &differences);
         Self {
+            applications: inputs.applications.to_vec(),
             observed: observation,
             request: observer.request(),
             lineage: observer.lineage(),

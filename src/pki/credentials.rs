@@ -163,7 +163,7 @@ impl Credentials {
     }
 }
 
-fn common_name(pair: &Pair) -> Option<String> {
+pub(crate) fn common_name(pair: &Pair) -> Option<String> {
     describe::common_name(pem::certificates(&pair.cert_pem).ok()?.first()?)
 }
 

@@ -325,5 +325,5 @@ fn the_connected_applications_are_still_known() {
         ("patroni-billing", &folder.join("pg"))
     );
     assert_eq!(patroni.install_dir.as_deref(), Some("/srv/tls"));
-    assert!(patroni.expires_unix > 1_800_000_000);
+    assert!(patroni.expires_unix > Some(1_800_000_000));
 }

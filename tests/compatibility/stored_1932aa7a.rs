@@ -211,7 +211,7 @@ fn each_connected_application_keeps_its_folders_and_its_expiry() {
         ("prometheus", "/var/lib/quorate-samples/monitoring", None, 1_806_103_705),
     ];
     let expected = expected.map(|(label, into, install_dir, expires_unix)| {
-        (label.to_owned(), (folder.join(into), install_dir, expires_unix))
+        (label.to_owned(), (folder.join(into), install_dir, Some(expires_unix)))
     });
     assert_eq!(known, BTreeMap::from(expected));
 }

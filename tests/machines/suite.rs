@@ -342,6 +342,10 @@ fn connect() -> Vec<Test> {
         clients::without_the_gateway_only_its_clients_are_refused => cluster(3),
         clients::etcdctl_works_from_its_file_and_a_down_member_leaves_no_folder => cluster(3).on(Bullseye),
         clients::behind_a_firewall_the_test_goes_over_ssh => cluster(3),
+        ways_in::a_new_ca_locks_no_application_out_if_the_advice_is_followed => cluster(3).gate(),
+        ways_in::the_plan_and_status_name_an_application_that_is_left_behind => cluster(3),
+        ways_in::an_application_moves_to_a_separate_client_ca_with_no_outage => cluster(3).on(Trixie),
+        ways_in::a_certificate_that_etcd_takes_no_user_from_is_a_problem => cluster(3),
     }
 }
 

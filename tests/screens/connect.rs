@@ -7,8 +7,10 @@ use quorate::{
     cluster::{EtcdVersion, MemberName},
     logic::{
         connect::{
-            Client, Connection,
-            outcome::{Answer, CertificateChange, Outcome, Proof, Route},
+            Client, Connection, WayIn,
+            outcome::{
+                Answer, Authentication, Certificate, CertificateChange, Outcome, Proof, Route,
+            },
             settings::Settings,
         },
         spec::Application,
@@ -35,7 +37,8 @@ fn connection(model: &Model, client: Client, days: i64) -> Connection {
         client,
         folder,
         install_dir: None,
-        expires_unix: started(model) + days * DAY + 3600,
+        expires_unix: Some(started(model) + days * DAY + 3600),
+        way_in: WayIn::default(),
     }
 }
 
@@ -82,17 +85,27 @@ fn succeed(model: &mut Model, client: &Client) {
         cluster: &"icc-etcd".parse().expect("a name"),
         members: Vec::new(),
         server_name: None,
+        has_certificate: true,
         version: Some(version),
         folder: &connection.folder,
         install_dir: None,
     };
-    let answers = members.into_iter().map(|member| Answer { member, version, needs_user: false });
+    let answers = members.into_iter().map(|member| Answer {
+        member,
+        version,
+        authentication: Authentication::Off,
+    });
     let outcome = Outcome {
         instructions: settings.instructions("icc-etcd"),
+        certificate: connection.expires_unix.map(|end_unix| Certificate {
+            change: CertificateChange::Issued,
+            end_unix,
+            is_due: false,
+            user: None,
+        }),
         connection,
-        certificate: CertificateChange::Issued,
-        is_due: false,
-        user: None,
+        remarks: Vec::new(),
+        cluster: "icc-etcd".to_owned(),
         written: Vec::new(),
         moved_aside: Vec::new(),
         proof: Some(Proof { answers: answers.collect(), route: Route::Direct }),

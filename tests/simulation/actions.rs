@@ -260,7 +260,7 @@ impl RoundRunner<'_> {
 
     /// As bits. The survey gives each CA as its number.
     fn authorities(&self, assignment: &Assignment) -> u8 {
-        assignment.old_cas.bytes().fold(1 << self.operator.ca, |all, ca| all | 1 << (ca - b'0'))
+        assignment.old_cas.bytes().fold(self.operator.cas(), |all, ca| all | 1 << (ca - b'0'))
     }
 
     fn write_settings(&self, world: &mut World, node: MachineIndex) {

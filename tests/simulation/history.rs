@@ -6,7 +6,7 @@ use quorate::logic::{
 };
 
 use super::{
-    day_two, defragment,
+    applications, day_two, defragment,
     events::{apply_event, boot, mount},
     expected::{can_serve, needs_manual_repair},
     expiry, foreign,
@@ -37,6 +37,8 @@ pub(crate) enum Ending {
     /// The same, and it has no TLS.
     MoveToTls,
     Expiry,
+    /// Applications are connected, and the cluster gets a new CA or other members.
+    Applications,
 }
 
 /// `script` names the events; without any, they are random too.
@@ -57,7 +59,10 @@ pub(crate) fn run(
     let mut operator = Operator::new((0..members).collect(), rules);
     operator.release = world.random.below(3);
     up(&mut world, &mut operator, 4);
-    let needs_no_event = matches!(ending, Ending::Takeover | Ending::MoveToTls | Ending::Expiry);
+    let needs_no_event = matches!(
+        ending,
+        Ending::Takeover | Ending::MoveToTls | Ending::Expiry | Ending::Applications
+    );
     if world.random.one_in(8) {
         leave_as_release_0_1(&mut world, &mut operator);
     }
@@ -93,6 +98,7 @@ pub(crate) fn run(
             Ending::Takeover => foreign::history(&mut world, &mut operator),
             Ending::MoveToTls => tls_move::history(&mut world, &mut operator),
             Ending::Expiry => expiry::history(&mut world, &mut operator),
+            Ending::Applications => applications::history(&mut world, &mut operator),
             Ending::Up | Ending::Restore => {}
         }
     }

@@ -1,6 +1,7 @@
 //! The model: machines with etcd, an operator who runs `quorate up`, and events between two runs.
 
 pub(crate) mod actions;
+pub(crate) mod applications;
 pub(crate) mod checks;
 pub(crate) mod day_two;
 pub(crate) mod defragment;

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use quorate::{
     cluster::{Cluster, Digest, MemberName},
     logic::{
+        connect::standing::Standing,
+        findings::Diagnosis,
         plan::{Action, Change, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
         reconcile::{
             self, Advice, Approval, Assessment, Inputs, KnownCluster, LocalNames, assignments,
@@ -39,6 +41,8 @@ pub(crate) struct Operator {
     pub(crate) certificate: u8,
     /// The CA that signed them.
     pub(crate) ca: u8,
+    /// The connected applications, as the folder's files show them.
+    pub(crate) applications: Vec<Standing>,
     /// The place of the wanted release in [`names::RELEASES`].
     pub(crate) release: usize,
     /// `keep` under `[backup]`.
@@ -66,6 +70,7 @@ pub(crate) struct Report {
     /// The remedy of the finding with which it ended, or else the command that continues it.
     pub(crate) advice: String,
     pub(crate) finished: Vec<ChangeKind>,
+    pub(crate) costs: Vec<Diagnosis>,
 }
 
 #[derive(Clone, Copy)]
@@ -109,6 +114,7 @@ impl Operator {
             settings_version: 0,
             certificate: 0,
             ca: 0,
+            applications: Vec::new(),
             release: 2,
             keep: None,
             data_dir: 0,
@@ -133,9 +139,16 @@ impl Operator {
         self.file.iter().fold(0, |urls, address| urls | 1 << address)
     }
 
+    /// The CAs of the members' CA file, one bit each.
+    pub(crate) fn cas(&self) -> u8 {
+        let kept = self.applications.iter().flat_map(|known| &known.kept_ca);
+        kept.fold(1 << self.ca, |all, ca| all | 1 << ca.parse::<u8>().unwrap())
+    }
+
     pub(crate) fn digest(&self) -> Digest {
         let content =
             (self.urls(), self.settings_version, self.certificate, self.release, self.keep);
+        let content = (content, self.cas());
         Digest::of(format!("{content:?}").as_bytes())
     }
 
@@ -204,6 +217,7 @@ impl Operator {
             let nodes =
                 |change: &Change| change.nodes.iter().map(|node| self.file[*node]).collect();
             let described = reconcile::describe(cluster, &view.surveys, &plan);
+            self.report.costs = reconcile::costs(cluster, &view.assessment, &plan);
             self.report.plan = plan.changes.iter().map(nodes).zip(described).collect();
         }
         let approval = Approval::new(cluster, &view.surveys, &plan);
@@ -295,6 +309,7 @@ impl Operator {
         Inputs {
             cluster,
             firewall: None,
+            applications: &self.applications,
             request,
             known,
             keeps_lock: true,

@@ -136,7 +136,7 @@ impl Operator {
     }
 
     fn tls(&self, world: &World, node: MachineIndex) -> Tls {
-        let (machine, ours) = (&world.machines[node], 1 << self.ca);
+        let (machine, ours) = (&world.machines[node], self.cas());
         let others = (0..8).filter(|ca| machine.trusted_cas & !ours & 1 << ca != 0);
         let replacement = |old: u8, new: u8| {
             (old != new).then(|| Replacement { old: Some(old.to_string()), new: new.to_string() })
@@ -145,9 +145,9 @@ impl Operator {
             ca_change: replacement(machine.trusted_cas, ours),
             certificate_change: replacement(machine.certificate, self.certificate),
             trust: match machine.trusted_cas {
+                accepts if accepts != 0 && accepts & 1 << self.ca == 0 => Trust::Old,
                 accepts if accepts & !ours == 0 => Trust::New,
-                accepts if accepts & ours != 0 => Trust::Both,
-                _ => Trust::Old,
+                _ => Trust::Both,
             },
             certificate: if world.is_expired(node) || machine.trusted_cas == 0 {
                 CertificateState::Unusable
@@ -159,6 +159,7 @@ impl Operator {
                 CertificateState::Differs
             },
             has_same_cas: machine.trusted_cas == ours,
+            keeps_old_ca: machine.signed_by != self.ca && ours & 1 << machine.signed_by != 0,
             other_cas: others.map(|ca: u8| ca.to_string()).collect(),
             local_names: BTreeSet::new(),
             other_names: BTreeSet::new(),
@@ -170,7 +171,7 @@ impl Operator {
         let written = (machine.settings_version, machine.listen_address)
             == (self.settings_version, machine.address);
         let probes = [
-            (Step::Certificates, "ca", machine.trusted_cas == 1 << self.ca),
+            (Step::Certificates, "ca", machine.trusted_cas == self.cas()),
             (Step::Certificates, "certificate", machine.certificate == self.certificate),
             (Step::Configure, "settings", written),
             (Step::Configure, "backup-schedule", machine.keep == self.keep),

@@ -23,10 +23,9 @@ pub(crate) struct ClientCertificate {
 
 /// Lists the certificates of `quorate connect`, and those that `certs issue` has put beside the CA.
 pub(crate) fn list(loaded: &LoadedCluster) -> io::Result<Vec<ClientCertificate>> {
-    let connected = connections::read(&loaded.file)?.into_iter().map(|known| ClientCertificate {
-        label: known.client.label(),
-        end_unix: known.expires_unix,
-        command: Some(known.client.command(&loaded.argument())),
+    let connected = connections::read(&loaded.file)?.into_iter().filter_map(|known| {
+        let (label, command) = (known.client.label(), known.client.command(&loaded.argument()));
+        Some(ClientCertificate { label, end_unix: known.expires_unix?, command: Some(command) })
     });
     let beside_ca = Client::ALL.into_iter().filter_map(|client| {
         let pair = read_pair(&client.pair(&loaded.cluster))?;

@@ -14,8 +14,9 @@ use color_eyre::eyre::Result;
 use self::table::print_checks;
 use crate::{
     app::{
-        Exit,
+        Exit, applications,
         certificates::{self, IssuedFiles, renewal},
+        cluster_file::LoadedCluster,
     },
     cli::args::{GlobalArgs, Target},
     pki::{Verdict, gitignore},
@@ -90,6 +91,7 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
             let days = days.unwrap_or_else(|| renewal::default_days(&loaded));
             print_paths(&certificates::renew(&loaded, days, *new_ca)?)?;
             if !global.quiet {
+                print_applications_first(&loaded)?;
                 let message =
                     format!("to copy them to the nodes: quorate up {}", target.argument(&loaded));
                 writeln!(io::stderr(), "quorate: {message}")?;
@@ -132,7 +134,19 @@ fn issue(
     let loaded = target.find()?;
     let issued = certificates::issue(&loaded, into, days, new_ca)?;
     print_issued(global, &issued)?;
+    if !global.quiet {
+        print_applications_first(&loaded)?;
+    }
     Ok(Exit::Success)
+}
+
+/// Names the applications that a new CA would lock out. `status` reports an unreadable list.
+fn print_applications_first(loaded: &LoadedCluster) -> io::Result<()> {
+    let applications = applications::standing(loaded).unwrap_or_default();
+    applications.iter().filter(|known| known.needs_new_ca()).try_for_each(|known| {
+        let (client, command) = (&known.client, known.command());
+        writeln!(io::stderr(), "quorate: before `up`, let {client} trust the new CA: {command}")
+    })
 }
 
 fn print_issued(

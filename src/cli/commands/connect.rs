@@ -63,7 +63,7 @@ pub(crate) struct ConnectArgs {
     /// Write the files without testing them on the members
     #[arg(long)]
     pub offline: bool,
-    /// Stop warning about this application's certificate; it stays valid, and no file is deleted
+    /// Stop watching this application; its certificate stays valid, and no file is deleted
     #[arg(long, conflicts_with_all = ["into", "install_dir", "days", "renew"])]
     pub forget: bool,
 }
@@ -201,7 +201,7 @@ fn as_json(loaded: &LoadedCluster, outcome: &Outcome) -> serde_json::Value {
         "name": connection.client.name,
         "folder": connection.folder,
         "written": outcome.written,
-        "certificate": outcome.certificate,
+        "certificate": outcome.certificate.as_ref().map(|certificate| certificate.change),
         "expires_unix": connection.expires_unix,
         "tested_members": tested.collect::<Vec<_>>(),
         "notes": notes.map(|(_, note)| note).collect::<Vec<_>>(),

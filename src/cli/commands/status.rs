@@ -20,6 +20,7 @@ use crate::{
     },
     event::observation::MemberSeen,
     logic::{
+        connect::Client,
         findings::Diagnosis,
         status::{Health, MemberStatus, Status},
         steps::backup::status::BackupStatus,
@@ -77,7 +78,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         let backups = backups_as_json(backups, *now_unix);
         let notes: Vec<_> =
             notes.iter().copied().chain(warnings.iter().map(String::as_str)).collect();
-        format!("{:#}\n", as_json(&loaded, status, &message, &notes, &backups))
+        format!("{:#}\n", as_json(&loaded, &report, &message, &notes, &backups))
     } else {
         let paint = Paint(global.output_options().color);
         let mark = match status.health() {
@@ -97,6 +98,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
             let warnings =
                 warnings.iter().map(|warning| format!("\n{} {warning}\n", paint.yellow("!")));
             table(status)
+                + &application_line(&report.applications)
                 + &warnings.collect::<String>()
                 + &backups
                 + &notes
@@ -139,6 +141,12 @@ fn table(status: &Status) -> String {
     format!("\n{}", rows.iter().map(line).collect::<String>())
 }
 
+fn application_line(applications: &[(Client, &str)]) -> String {
+    let all = applications.iter().map(|(client, state)| format!("{client}: {state}"));
+    let all = all.collect::<Vec<_>>().join("; ");
+    if all.is_empty() { all } else { format!("\nApplications: {all}.\n") }
+}
+
 fn backup_lines(backups: &BackupStatus, now_unix: i64, paint: Paint) -> String {
     let warnings =
         backups.warnings.iter().map(|w| format!("{} {}\n", paint.yellow("!"), w.finding().says));
@@ -173,7 +181,7 @@ fn cells(report: &MemberSeen, member: &MemberStatus) -> [String; 4] {
 
 fn as_json(
     loaded: &LoadedCluster,
-    status: &Status,
+    StatusReport { status, applications, .. }: &StatusReport,
     message: &str,
     notes: &[&str],
     backups: &serde_json::Value,
@@ -205,12 +213,14 @@ fn as_json(
         }
         value
     };
+    let application = |(client, state): &(Client, &str)| json!({ "kind": client.kind, "name": client.name, "state": state });
     json!({
         "cluster": loaded.cluster.name,
         "health": status.health().id(),
         "says": message,
         "notes": notes,
         "backups": backups,
+        "applications": applications.iter().map(application).collect::<Vec<_>>(),
         "can_lose": status.spare_voters(),
         "members": status.members.iter().map(member).collect::<Vec<_>>(),
     })

@@ -4,12 +4,13 @@ use std::path::PathBuf;
 
 use super::{
     Client, Connection, Expiry,
-    profile::{Api, OLDEST_FOR_APISIX},
+    profile::{Api, OLDEST_FOR_APISIX, OLDEST_PATRONI_WITH_USERS, needs_new_patroni},
+    remark::Remark,
 };
 use crate::{
     cluster::{EtcdVersion, MemberName, kubeadm},
     event::words::all,
-    logic::spec::Application,
+    logic::{script::quote, spec::Application},
 };
 
 /// What has happened to the client's certificate.
@@ -21,13 +22,33 @@ pub enum CertificateChange {
     Kept,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Certificate {
+    pub change: CertificateChange,
+    pub end_unix: i64,
+    /// It expires soon, and this run could not change that.
+    pub is_due: bool,
+    /// Its common name.
+    pub user: Option<String>,
+}
+
+/// What etcd's authentication asks of a client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Authentication {
+    /// Nothing that the test has shown.
+    Off,
+    /// The certificate alone opens no key.
+    NeedsUser,
+    /// It is on, but without `client-cert-auth`, etcd takes no user from a certificate.
+    IgnoresCertificate,
+}
+
 /// A member's answer to a request with the client's certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
     pub member: MemberName,
     pub version: EtcdVersion,
-    /// etcd's authentication is on, so the certificate alone opens no key.
-    pub needs_user: bool,
+    pub authentication: Authentication,
 }
 
 /// The answers of all members.
@@ -50,11 +71,8 @@ pub enum Route {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     pub connection: Connection,
-    pub certificate: CertificateChange,
-    /// The certificate expires soon, and this run could not change that.
-    pub is_due: bool,
-    /// The certificate's common name.
-    pub user: Option<String>,
+    /// `None`: the client reads the metrics port.
+    pub certificate: Option<Certificate>,
     pub written: Vec<PathBuf>,
     /// The new names of the files that were in the way.
     pub moved_aside: Vec<PathBuf>,
@@ -66,9 +84,12 @@ pub struct Outcome {
     pub compacts: bool,
     /// The clients that were connected before, this one included.
     pub earlier: Vec<Connection>,
+    pub remarks: Vec<Remark>,
     /// Why the connection could not be recorded, as a clause.
     pub unrecorded: Option<String>,
     pub instructions: String,
+    /// The cluster's argument in a command.
+    pub cluster: String,
     pub now_unix: i64,
 }
 
@@ -92,9 +113,11 @@ impl Outcome {
     pub fn notes(&self) -> Vec<(Level, String)> {
         let done = self.proof_note().into_iter().map(|note| (Level::Done, note));
         let problems = self.version_problem().into_iter().chain(self.shared_keys_problem());
-        let problems = problems.map(|note| (Level::Problem, note));
+        let problems = problems.chain(self.login_problem()).map(|note| (Level::Problem, note));
+        let remarks = self.remarks.iter().map(|r| r.note(&self.connection, &self.cluster));
         let advice = self.advice().into_iter().map(|note| (Level::Advice, note));
-        [self.certificate_note()].into_iter().chain(done).chain(problems).chain(advice).collect()
+        let notes = [self.certificate_note()].into_iter().chain(done).chain(problems);
+        notes.chain(remarks).chain(advice).collect()
     }
 
     fn client(&self) -> &Client {
@@ -103,9 +126,12 @@ impl Outcome {
 
     fn certificate_note(&self) -> (Level, String) {
         let client = self.client();
-        let expiry = Expiry { end_unix: self.connection.expires_unix, now_unix: self.now_unix };
-        if self.is_due {
-            let remedy = match self.certificate {
+        let Some(Certificate { change, end_unix, is_due, .. }) = self.certificate else {
+            return (Level::Done, format!("{client} needs no certificate, and can read no key."));
+        };
+        let expiry = Expiry { end_unix, now_unix: self.now_unix };
+        if is_due {
+            let remedy = match change {
                 CertificateChange::Kept => {
                     "Renewing it needs the CA's key, and a CA that lasts longer."
                 }
@@ -113,33 +139,58 @@ impl Outcome {
             };
             return (Level::Problem, format!("The certificate of {client} {expiry}. {remedy}"));
         }
-        let note = match self.certificate {
+        let note = match change {
             CertificateChange::Issued => format!("{client} has its own certificate. It {expiry}."),
             CertificateChange::Kept => format!("{client} keeps its certificate. It {expiry}."),
             CertificateChange::Renewed if client.kind == Application::Etcdctl => {
                 format!("Renewed the certificate of {client}. It {expiry}.")
             }
             CertificateChange::Renewed => format!(
-                "Renewed the certificate of {client}. It {expiry}. Replace the old one and its key \
-                 on each machine, then restart {}.",
-                client.kind
+                "Renewed the certificate of {client}. It {expiry}. Replace the old files on each \
+                 machine, then {}.",
+                client.reload_step()
             ),
         };
         (Level::Done, note)
     }
 
+    fn has(&self, authentication: Authentication) -> bool {
+        let mut answers = self.proof.iter().flat_map(|proof| &proof.answers);
+        answers.any(|answer| answer.authentication == authentication)
+    }
+
     fn needs_user(&self) -> bool {
-        self.proof.iter().flat_map(|proof| &proof.answers).any(|answer| answer.needs_user)
+        self.has(Authentication::NeedsUser)
+    }
+
+    fn login_problem(&self) -> Option<String> {
+        self.has(Authentication::IgnoresCertificate).then(|| {
+            let (client, on) = (self.client(), "ETCD_CLIENT_CERT_AUTH");
+            let remedy = if client.kind == Application::Etcdctl {
+                "Set ETCDCTL_USER to a user and its password.".to_owned()
+            } else {
+                format!(
+                    "Once all other clients have certificates, set {on}=true in /etc/default/etcd \
+                     on each node, and run `quorate restart {}`.",
+                    quote(&self.cluster)
+                )
+            };
+            format!(
+                "{client} cannot log in with its certificate: authentication is on, but \
+                 client-cert-auth is off. {remedy}"
+            )
+        })
     }
 
     fn proof_note(&self) -> Option<String> {
         let members = all(self.proof.as_ref()?.answers.len(), "member");
         let served = match self.client().api() {
             Api::Metrics => "served metrics",
-            _ if self.needs_user() => "answered",
+            _ if self.needs_user() || self.has(Authentication::IgnoresCertificate) => "answered",
             Api::Grpc | Api::Gateway => "served a read",
         };
-        Some(format!("With this certificate, {members} {served}."))
+        let how = if self.certificate.is_some() { "With this" } else { "Without a" };
+        Some(format!("{how} certificate, {members} {served}."))
     }
 
     fn version_problem(&self) -> Option<String> {
@@ -178,10 +229,10 @@ impl Outcome {
             ));
         }
         advice.extend(match self.proof.as_ref().map(|proof| proof.route) {
-            None => Some("The certificate was not tested on the members.".to_owned()),
+            None => Some("These files were not tested on the members.".to_owned()),
             Some(Route::Direct) => None,
             Some(Route::Ssh) => Some(format!(
-                "This computer cannot reach etcd's client port, so quorate asked over SSH. {} needs that port open.",
+                "This computer cannot reach the port on every member, so quorate asked over SSH. {} needs that port open.",
                 client.kind
             )),
             Some(Route::Namespace) => Some(format!(
@@ -190,10 +241,17 @@ impl Outcome {
             )),
         });
         if self.needs_user() {
-            advice.push(match self.user.as_ref().filter(|_| client.api() == Api::Grpc) {
+            let user = self.certificate.as_ref().and_then(|certificate| certificate.user.as_ref());
+            advice.push(match user.filter(|_| client.api() == Api::Grpc) {
                 Some(user) => format!("Authentication is on. The etcd user {user} must exist, with a role for its keys."),
                 None => "Authentication is on. Add an etcd user and its password to the settings.".to_owned(),
             });
+            if client.kind == Application::Patroni && self.version.is_none_or(needs_new_patroni) {
+                advice.push(format!(
+                    "With authentication, this etcd needs Patroni {OLDEST_PATRONI_WITH_USERS} or \
+                     newer. An older one can lose its leader lock when its token expires."
+                ));
+            }
         }
         let has_kubernetes = self.earlier.iter().any(|other| other.client.kind.is_kubernetes());
         if client.api() == Api::Gateway && !self.compacts && !has_kubernetes {
@@ -216,9 +274,11 @@ impl Outcome {
             advice
                 .push(format!("The old files are kept: {}", names.collect::<Vec<_>>().join(", ")));
         }
-        advice.extend(self.unrecorded.iter().map(|reason| {
-            format!("`quorate status` will not warn before the certificate expires: {reason}.")
-        }));
+        advice.extend(
+            self.unrecorded.iter().map(|reason| {
+                format!("`quorate status` will not watch this application: {reason}.")
+            }),
+        );
         advice
     }
 }

@@ -9,6 +9,20 @@ use crate::{
 /// APISIX refuses to start with an older etcd (APISIX 3.18, `apisix/cli/env.lua`).
 pub const OLDEST_FOR_APISIX: EtcdVersion = EtcdVersion::new(3, 4, 0);
 
+/// The first Patroni that renews its token with such an etcd (Patroni, `docs/releases.rst`).
+pub const OLDEST_PATRONI_WITH_USERS: &str = "4.1.1";
+
+/// Whether etcd checks permissions on the requests with which Patroni keeps its lock.
+#[must_use]
+pub fn needs_new_patroni(etcd: EtcdVersion) -> bool {
+    match etcd.minor {
+        ..4 => false,
+        4 => etcd >= EtcdVersion::new(3, 4, 42),
+        5 => etcd >= EtcdVersion::new(3, 5, 28),
+        _ => etcd >= EtcdVersion::new(3, 6, 9),
+    }
+}
+
 /// The part of etcd's client port that an application uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Api {

@@ -23,6 +23,8 @@ pub struct Settings<'a> {
     pub cluster: &'a ClusterName,
     /// Each member with the `host:port` of its client URL.
     pub members: Vec<(MemberName, String)>,
+    /// Without one, the hosts are those of the metrics port.
+    pub has_certificate: bool,
     /// A DNS name that every member's certificate has.
     pub server_name: Option<String>,
     /// The oldest member's, if it is known.
@@ -45,7 +47,8 @@ impl Settings<'_> {
     #[must_use]
     pub fn instructions(&self, cluster_arg: &str) -> String {
         let (templates, text) = self.client.templates();
-        let mut names = self.tls_files().to_vec();
+        let mut names = Vec::from(self.tls_files());
+        names.retain(|_| self.has_certificate);
         names.extend((self.client.kind == Application::Prometheus).then(|| ALERTS.to_owned()));
         let width = names.iter().map(String::len).max().unwrap_or_default();
         let [.., key] = self.tls_files();
@@ -101,7 +104,15 @@ impl Settings<'_> {
         };
         // etcdctl speaks the old API by default before 3.4, and warns about the variable from 3.6 on.
         let is_old = self.version.is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
-        let values: [(_, &dyn Display); 12] = [
+        let scheme = if self.has_certificate {
+            format!(
+                "https\n    tls_config:\n      ca_file: {ca}\n      cert_file: {cert}\n      key_file: {key}"
+            )
+        } else {
+            "http".to_owned()
+        };
+        let values: [(_, &dyn Display); 13] = [
+            ("SCHEME", &scheme),
             ("CLUSTER", self.cluster),
             ("CA", &ca),
             ("CERT", &cert),
@@ -156,6 +167,7 @@ mod tests {
                 .zip(HOSTS)
                 .map(|(name, host)| (name.parse().unwrap(), host.to_owned()))
                 .collect(),
+            has_certificate: true,
             server_name: Some("null".to_owned()),
             version: None,
             folder: Path::new(FOLDER),

@@ -234,6 +234,10 @@ impl Forecast<'_> {
                 for index in change.nodes.iter().filter(|index| change.applies(action, **index)) {
                     if let Some(Some(node)) = self.observed.nodes.get_mut(*index) {
                         change_node(node, action, change);
+                        // Both CAs are then exactly those of the local file.
+                        if self.observed.keeps_old_ca && node.trust == Trust::Both {
+                            node.trust = Trust::New;
+                        }
                     }
                     self.change_membership(action, *index);
                 }

@@ -24,6 +24,8 @@ pub struct Observed {
     /// The members' trust, if the file has another CA that this operation must not change to. The nodes
     /// are then described as if their certificates matched the file.
     pub kept_trust: Option<Trust>,
+    /// The local CA file has the members' old CA beside the new one, so no stage drops it.
+    pub keeps_old_ca: bool,
     /// The release in the file. `None`: members keep their etcd, and new ones get the package.
     pub target_version: Option<EtcdVersion>,
     /// The version to which etcd has been told to downgrade. Its patch number is 0.

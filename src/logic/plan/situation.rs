@@ -154,7 +154,8 @@ impl<'a> Situation<'a> {
 
     /// Whether the node's etcd waits for serving members whose CA it does not trust.
     fn refuses_serving_peers(self, node: &Node) -> bool {
-        (node.unit, node.trust) == (Unit::Starting, Trust::New)
+        node.unit == Unit::Starting
+            && self.trusts_only_new_ca(node)
             && self.serving_nodes().any(|peer| peer.certificate == CertificateState::OldCa)
     }
 
@@ -162,12 +163,16 @@ impl<'a> Situation<'a> {
     /// A restore changes the CA on all nodes at once, so an interrupted one can leave them mixed.
     pub(super) fn is_locked_out(self, node: &Node) -> bool {
         let has_dropped_old_ca = |peer: &Node| {
-            peer.trust == Trust::New
+            self.trusts_only_new_ca(peer)
                 && matches!(peer.certificate, CertificateState::Current | CertificateState::Differs)
         };
         node.unit != Unit::Running
             && node.certificate == CertificateState::OldCa
             && self.serving_nodes().any(has_dropped_old_ca)
+    }
+
+    fn trusts_only_new_ca(self, node: &Node) -> bool {
+        node.trust == Trust::New && !self.observed.keeps_old_ca
     }
 
     fn serving_nodes(self) -> impl Iterator<Item = &'a Node> {

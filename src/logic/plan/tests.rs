@@ -68,6 +68,7 @@ fn healthy() -> Observed {
         has_member_list: true,
         older_file: false,
         kept_trust: None,
+        keeps_old_ca: false,
         target_version: None,
         downgrade: None,
         corrupt: false,

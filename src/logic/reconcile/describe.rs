@@ -204,12 +204,7 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
     if plan.changes.iter().any(|change| change.pauses_writes) {
         costs.push(found("writes-pause", None, &[]));
     }
-    let mut nodes = assessment.observed.nodes.iter().flatten();
-    let is_member = |trust, has_data| has_data && trust != Trust::New;
-    let replaces_ca = plan.has(ChangeKind::Restart) || plan.has(ChangeKind::Restore);
-    if replaces_ca && nodes.any(|node| is_member(node.trust, node.data.is_some())) {
-        costs.push(found("clients-need-new-ca", None, &[]));
-    }
+    costs.extend(super::applications::costs(assessment, plan));
     let last = plan.changes.iter().rfind(|change| change.kind == ChangeKind::Upgrade);
     if let Some((last, old)) = last.zip(assessment.situation().version())
         && last.version.is_some_and(|new| new.minor > old.minor)

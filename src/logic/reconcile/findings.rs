@@ -23,7 +23,7 @@ use crate::{
         },
         script::quote,
         steps::{ExistingCluster, Role, SurveyedNode, verify::measurement::unstarted_learner},
-        survey::Facts,
+        survey::{Facts, facts::Tls},
     },
 };
 
@@ -365,11 +365,11 @@ fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Dia
 
 /// Reports a member that rejects the local certificate, unless a CA rotation would fix that.
 fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> Option<Diagnosis> {
-    if surveys
-        .values()
-        .filter_map(|node| node.facts.tls.as_ref())
-        .any(|tls| !tls.other_cas.is_empty())
-    {
+    let gets_other_cas = |facts: &Facts| {
+        let differs = |tls: &Tls| !tls.has_same_cas && !facts.is_foreign();
+        facts.tls.as_ref().is_some_and(|tls| !tls.other_cas.is_empty() || differs(tls))
+    };
+    if surveys.values().any(|node| gets_other_cas(&node.facts)) {
         return None;
     }
     let running = surveys.values().filter_map(|node| node.facts.running.as_ref());

@@ -60,6 +60,7 @@ impl<'a> Observer<'a> {
                 || file_version::is_older(self.inputs, self.surveys)
                 || self.has_missed_takeover(),
             kept_trust,
+            keeps_old_ca: self.keeps_old_ca(),
             target_version: self.surveys.values().find_map(|node| node.inputs.etcd.version),
             downgrade: self.running().find_map(|etcd| etcd.downgrade),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),
@@ -143,6 +144,11 @@ impl<'a> Observer<'a> {
         let mut states = with_data.map(|(_, facts)| waits(facts));
         let first = states.next()?;
         first.filter(|_| states.all(|state| state == first))
+    }
+
+    fn keeps_old_ca(self) -> bool {
+        let all = || self.nodes().filter_map(|(_, facts)| facts.tls.as_ref());
+        all().any(|tls| tls.keeps_old_ca) && all().all(|tls| tls.other_cas.is_empty())
     }
 
     fn restored(self) -> Option<&'a RestoreRecord> {
@@ -362,7 +368,8 @@ impl<'a> Observer<'a> {
         let mut answers: Vec<_> =
             with_data.filter_map(|(_, facts)| self.local_report(facts)).collect();
         // Remote members were queried with the nodes' certificates.
-        let has_new_ca = self.nodes().all(|(_, facts)| trust(facts) == Trust::New);
+        let has_new_ca =
+            self.nodes().all(|(_, facts)| trust(facts) == Trust::New) && !self.keeps_old_ca();
         let mut others: Vec<_> =
             self.nodes().flat_map(|(_, facts)| &facts.remote_members).collect();
         others.sort_by_key(|etcd| !etcd.quorum);

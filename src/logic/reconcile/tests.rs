@@ -51,6 +51,7 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
             trust: Trust::New,
             certificate: CertificateState::Current,
             has_same_cas: true,
+            keeps_old_ca: false,
             other_cas: BTreeSet::new(),
             local_names: BTreeSet::new(),
             other_names: BTreeSet::new(),
@@ -198,6 +199,7 @@ impl World {
         Inputs {
             cluster,
             firewall: self.firewall.as_ref(),
+            applications: &[],
             request,
             known: known.as_ref(),
             keeps_lock: true,

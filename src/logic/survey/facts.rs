@@ -162,6 +162,8 @@ pub struct Tls {
     pub certificate: CertificateState,
     /// Whether the node's CA files are identical to the local ones.
     pub has_same_cas: bool,
+    /// The node's certificate is from an old CA, which the local CA file has beside the new one.
+    pub keeps_old_ca: bool,
     /// The CA certificates that only the node has, as PEM.
     pub other_cas: BTreeSet<String>,
     /// The names and addresses in the local certificate.

@@ -16,7 +16,7 @@ use crate::{
     },
     logic::{
         findings::{self, Diagnosis, Fix, Tag},
-        plan::{ChangeKind, Plan, Reason, Rules, Scope},
+        plan::{ChangeKind, Plan, Reason, Rules, Scope, Trust},
         reconcile::{self, Assessment, Inputs, KnownCluster},
         render::plan_text::{Basis, PlanText, review::differences},
         run_view::RunView,
@@ -119,6 +119,7 @@ fn inputs<'a>(
     Inputs {
         cluster: &config.cluster,
         firewall: config.vault.spec().firewall.as_ref(),
+        applications: config.vault.applications(),
         request: &config.request,
         known,
         keeps_lock: config.lock.is_some(),
@@ -339,6 +340,9 @@ pub fn after_run(
         let facts = run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
         found.extend(verify::history::never_compacted(run.measurements.values(), facts));
     }
+    if verified && config.intent != Intent::Members {
+        found.extend(application_findings(config, run));
+    }
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();
     let adds_members =
@@ -387,6 +391,14 @@ pub fn after_run(
         Intent::Check | Intent::Members => Ended::Well,
     };
     (found, ended)
+}
+
+/// The connected applications that are locked out, or need new files.
+fn application_findings(config: &RunConfig, run: &RunProgress) -> Vec<Diagnosis> {
+    let nodes = run.nodes.values().filter_map(|node| node.surveyed.as_ref()?.facts.tls.as_ref());
+    let has_file_cas = nodes.into_iter().all(|tls| tls.has_same_cas || tls.trust == Trust::Both);
+    let applications = config.vault.applications().iter();
+    applications.filter_map(|application| application.finding(has_file_cas)).collect()
 }
 
 /// Whether the last step's outcome counts as success for `intent`.

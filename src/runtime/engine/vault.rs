@@ -4,7 +4,7 @@ pub(super) mod archives;
 pub(super) mod old_ca;
 
 use std::{
-    collections::{BTreeMap, btree_map::Entry},
+    collections::{BTreeMap, BTreeSet, btree_map::Entry},
     io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, OnceLock, PoisonError},
@@ -17,6 +17,7 @@ use crate::{
     cluster::{Cluster, Digest, Etcd, Member, MemberName, Secret, etcd::Source},
     event::observation::KnownMember,
     logic::{
+        connect::standing::Standing,
         script::{LocalFile, Script},
         spec::Spec,
         steps::{ClientFiles, NodeFiles},
@@ -35,6 +36,7 @@ pub struct Vault {
     /// Keyed by the SHA-256 of the CA bundle, the certificate and the key.
     tls_clients: Mutex<BTreeMap<[String; 3], TlsClient>>,
     pub(super) old_ca: OldCa,
+    applications: Vec<Standing>,
     listing: Listing,
     /// Replaces the listed members once a run has seen them with TLS.
     members_with_tls: OnceLock<Vec<KnownMember>>,
@@ -94,6 +96,7 @@ impl Vault {
             peer_files: Mutex::default(),
             tls_clients: Mutex::default(),
             old_ca: OldCa::default(),
+            applications: Vec::new(),
             listing,
             members_with_tls: OnceLock::new(),
         };
@@ -128,6 +131,22 @@ impl Vault {
             vault.node_files.insert(member.name.clone(), node_files);
         }
         Ok(vault)
+    }
+
+    /// Adds the connected applications. The members keep the old CAs that those still need.
+    #[must_use]
+    pub(crate) fn with_applications(mut self, applications: Vec<Standing>) -> Self {
+        let kept = applications.iter().filter_map(|application| application.kept_ca.as_deref());
+        let kept: String = kept.collect::<BTreeSet<_>>().into_iter().collect();
+        for files in self.node_files.values_mut() {
+            files.client.as_mut().map_or(&mut files.ca, |client| &mut client.ca).push_str(&kept);
+        }
+        Self { applications, ..self }
+    }
+
+    #[must_use]
+    pub fn applications(&self) -> &[Standing] {
+        &self.applications
     }
 
     /// Whether the nodes' files are only placeholders, which must never be installed.

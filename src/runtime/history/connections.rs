@@ -2,7 +2,7 @@
 
 use std::{
     fs, io,
-    path::{Path, PathBuf},
+    path::{Component, Path, PathBuf},
 };
 
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,8 @@ use crate::{
     logic::connect::{Client, Connection},
 };
 
-const HEADER: &str = "# Written by `quorate connect`, so that `quorate status` can warn before a certificate expires.\n\n";
+const HEADER: &str =
+    "# Written by `quorate connect`, so that plans and `quorate status` know the applications.\n\n";
 
 /// Entries stay TOML values, so that those of a newer quorate survive.
 #[derive(Default, Serialize, Deserialize)]
@@ -33,7 +34,7 @@ pub fn path(cluster_file: &Path) -> PathBuf {
 pub fn read(cluster_file: &Path) -> io::Result<Vec<Connection>> {
     let known = load(cluster_file)?.clients.into_iter().filter_map(|entry| parse(&entry));
     Ok(known
-        .map(|known| Connection { folder: cluster_dir(cluster_file).join(&known.folder), ..known })
+        .map(|known| Connection { folder: absolute(&known.folder, cluster_file), ..known })
         .collect())
 }
 
@@ -43,10 +44,8 @@ pub fn read(cluster_file: &Path) -> io::Result<Vec<Connection>> {
 /// If the file cannot be read or written. The message names it.
 pub fn remember(cluster_file: &Path, connection: &Connection) -> io::Result<()> {
     // A relative folder is still right in another copy of the cluster's folder.
-    let folder =
-        connection.folder.strip_prefix(cluster_dir(cluster_file)).unwrap_or(&connection.folder);
-    let entry =
-        toml::Value::try_from(Connection { folder: folder.to_owned(), ..connection.clone() });
+    let folder = relative(&connection.folder, cluster_file);
+    let entry = toml::Value::try_from(Connection { folder, ..connection.clone() });
     let entry = entry.map_err(|error| describe(cluster_file, &error))?;
     let mut file = load(cluster_file)?;
     match file.clients.iter_mut().find(|known| is_of(known, &connection.client)) {
@@ -80,6 +79,32 @@ fn cluster_dir(cluster_file: &Path) -> &Path {
     cluster_file.parent().unwrap_or(Path::new("/"))
 }
 
+/// `..` leaves the folder that a link leads to.
+fn real_cluster_dir(cluster_file: &Path) -> PathBuf {
+    let dir = cluster_dir(cluster_file);
+    fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned())
+}
+
+fn relative(folder: &Path, cluster_file: &Path) -> PathBuf {
+    let dir = real_cluster_dir(cluster_file);
+    let from = |(steps, ancestor): (usize, &Path)| {
+        let rest = folder.strip_prefix(ancestor).ok()?.components();
+        Some(std::iter::repeat_n(Component::ParentDir, steps).chain(rest).collect())
+    };
+    let below = folder.strip_prefix(cluster_dir(cluster_file)).ok().map(Path::to_owned);
+    below.or_else(|| dir.ancestors().enumerate().find_map(from)).unwrap_or_else(|| folder.into())
+}
+
+fn absolute(folder: &Path, cluster_file: &Path) -> PathBuf {
+    let steps = folder.components().take_while(|part| *part == Component::ParentDir).count();
+    if steps == 0 {
+        return cluster_dir(cluster_file).join(folder);
+    }
+    let dir = real_cluster_dir(cluster_file);
+    let start = dir.ancestors().nth(steps).unwrap_or(Path::new("/"));
+    start.components().chain(folder.components().skip(steps)).collect()
+}
+
 fn load(cluster_file: &Path) -> io::Result<ClientsFile> {
     match fs::read(path(cluster_file)) {
         Ok(bytes) => toml::from_str(&sanitize::decode(&bytes))
@@ -103,7 +128,25 @@ fn describe(cluster_file: &Path, error: &dyn std::fmt::Display) -> io::Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::logic::spec::Application;
+    use crate::logic::{connect::WayIn, spec::Application};
+
+    #[test]
+    fn a_folder_beside_the_clusters_is_recorded_without_a_path_of_this_computer() {
+        let dir = tempfile::tempdir().unwrap();
+        let (root, name) = (dir.path().canonicalize().unwrap(), "pg/cluster.toml");
+        fs::create_dir(root.join("pg")).unwrap();
+        let patroni = Connection {
+            client: Application::Patroni.into(),
+            folder: root.join("apps/patroni"),
+            install_dir: None,
+            expires_unix: None,
+            way_in: WayIn { hosts: ["a:2379".to_owned()].into(), ..WayIn::default() },
+        };
+        remember(&root.join(name), &patroni).unwrap();
+        let text = fs::read_to_string(path(&root.join(name))).unwrap();
+        assert!(text.contains("folder = \"../apps/patroni\""), "{text}");
+        assert_eq!(read(&root.join(name)).unwrap(), [patroni]);
+    }
 
     #[test]
     fn entries_move_with_their_folder_and_unknown_ones_survive() {

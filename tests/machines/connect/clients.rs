@@ -16,7 +16,7 @@ use crate::machines::support::{
 };
 
 /// Runs a script on this computer, with etcdctl from a release, after sourcing the written file.
-fn with_etcdctl(files: &Files<'_>, script: &str) -> Output {
+pub(super) fn with_etcdctl(files: &Files<'_>, script: &str) -> Output {
     let dir = TempDir::new().expect("a directory");
     let script = format!(
         "set -e; tar -xzf \"$1\"/etcd-*-linux-\"$(dpkg --print-architecture)\".tar.gz --strip-components 1\n\

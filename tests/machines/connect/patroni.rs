@@ -7,6 +7,7 @@ use crate::machines::support::{
     backup::Backup,
     lab::Lab,
     releases::{PREVIOUS, VERSION},
+    run::RunOutput,
     scenario::{N1, Scenario},
 };
 
@@ -50,29 +51,34 @@ fn await_leader_with(cluster: &Scenario<'_>, megabytes: usize) {
     await_script(cluster, UNIT, &script);
 }
 
+/// Connects and starts Patroni, and returns its lock.
+fn start(cluster: &Scenario<'_>, files: &Files<'_>) -> Value {
+    let (lab, run) = (cluster.lab(), files.connect(cluster, &[]));
+    run.assert_exit(0).assert_prints("all three members served a read");
+    install_packages(lab, &["patroni", "python3-etcd", "postgresql"]);
+    lab.run_on(SPARE, &format!("{}{START}", install_script(files, &run)));
+    let has_lock = format!("journalctl -u {UNIT} | grep -q 'the leader with the lock'\n");
+    await_script(cluster, UNIT, &has_lock);
+    lab.run_on(SPARE, &format!("{PSQL} -c 'create table writes (n int)'\n"));
+    let held = lock(lab);
+    assert_eq!(held["value"], "ZGIx", "db1 in Base64: {held}");
+    held
+}
+
+fn install_script(files: &Files<'_>, run: &RunOutput) -> String {
+    let settings = files.copy_script("patroni-etcd.yml", "/etc/patroni/conf", "postgres");
+    format!("set -e\n{}{settings}", files.install_script(&run.stdout, "postgres"))
+}
+
+fn postgres_start_time(lab: &Lab) -> String {
+    lab.run_on(SPARE, &format!("{PSQL} -c 'select pg_postmaster_start_time()'\n"))
+}
+
 pub(crate) fn it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_a_restore(
     lab: &Lab,
 ) {
     let (mut cluster, files) = (Scenario::prepared(lab), Files::new("patroni"));
-    let run = files.connect(&cluster, &[]);
-    run.assert_exit(0).assert_prints("all three members served a read");
-    install_packages(lab, &["patroni", "python3-etcd", "postgresql"]);
-    let settings = files.copy_script("patroni-etcd.yml", "/etc/patroni/conf", "postgres");
-    lab.run_on(
-        SPARE,
-        &format!("set -e\n{}{settings}{START}", files.install_script(&run.stdout, "postgres")),
-    );
-    await_script(
-        &cluster,
-        UNIT,
-        &format!("journalctl -u {UNIT} | grep -q 'the leader with the lock'\n"),
-    );
-    lab.run_on(SPARE, &format!("{PSQL} -c 'create table writes (n int)'\n"));
-    let held = lock(lab);
-    assert_eq!(held["value"], "ZGIx", "db1 in Base64: {held}");
-    let start_time =
-        || lab.run_on(SPARE, &format!("{PSQL} -c 'select pg_postmaster_start_time()'\n"));
-    let started = start_time();
+    let (held, started) = (start(&cluster, &files), postgres_start_time(lab));
 
     for (index, (command, version)) in
         [("restart", None), ("up", Some(PREVIOUS)), ("up", Some(VERSION))].into_iter().enumerate()
@@ -81,7 +87,7 @@ pub(crate) fn it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_
         cluster.run(&[command]).assert_exit(0);
         await_leader_with(&cluster, 10 + index);
         assert_eq!(lock(lab), held, "after {command} to {version:?}");
-        assert_eq!(start_time(), started, "PostgreSQL was demoted");
+        assert_eq!(postgres_start_time(lab), started, "PostgreSQL was demoted");
     }
     cluster.assert_version(VERSION);
 

@@ -12,6 +12,7 @@ use crate::machines::support::{
 };
 
 const UNIT: &str = "test-prometheus";
+const METRICS_PORT: &str = "listen-metrics-urls = \"http://0.0.0.0:2381\"";
 const RULE_TESTS: &str = include_str!("alerts.yml");
 
 /// Waits until the query has a result.
@@ -33,6 +34,7 @@ pub(crate) fn it_scrapes_all_members_and_alerts_when_one_stops(lab: &Lab) {
     cluster.run(&["up"]).assert_exit(0);
     let run = files.connect(&cluster, &[]);
     run.assert_exit(0).assert_prints("all three members served metrics");
+    run.assert_prints("can also read and delete every key").assert_prints(METRICS_PORT);
     install_packages(lab, &["prometheus"]);
     let start = format!(
         "set -e\n{}{}promtool check config /etc/prometheus/prometheus-etcd.yml\n\
@@ -46,12 +48,30 @@ pub(crate) fn it_scrapes_all_members_and_alerts_when_one_stops(lab: &Lab) {
         r#"sum(up{cluster="practice"}) == 3 and count(count by (member) (up)) == 3"#,
     );
 
+    // The offered change leaves the certificate working, and makes it unnecessary.
+    cluster.settings = METRICS_PORT;
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.run(&["status"]).assert_prints("Prometheus: up to date");
+    await_query(&cluster, "sum(up) == 3 and on() max(time() - timestamp(up)) < 15");
+    let run = files.connect(&cluster, &[]);
+    run.assert_exit(0).assert_prints("Without a certificate, all three members served metrics");
+    let switch = format!(
+        "set -e; rm -r /etc/prometheus/etcd-practice\n{}{}systemctl kill -s HUP {UNIT}\n",
+        files.install_script(&run.stdout, "prometheus"),
+        files.copy_script("prometheus-etcd.yml", "/etc/prometheus", "prometheus"),
+    );
+    assert!(!switch.contains("PRIVATE KEY"));
+    lab.run_on(SPARE, &switch);
+    await_query(&cluster, r#"count(up) == 3 and sum(up{instance=~".*:2381"}) == 3"#);
+
     // A rule with a misspelled metric would never fire.
     let rules = fs::read_to_string(files.folder().join("etcd-alerts.yml")).expect("the rules");
     for metric in metrics(&rules, "etcd_") {
         await_query(&cluster, metric);
     }
     lab.try_run_on(N2, "touch /run/refuse; systemctl start quorate-backup.service\n");
+    // Only a client with a certificate has an expiry.
+    Files::new("etcdctl").connect(&cluster, &[]).assert_exit(0);
     let own = cluster.run(&["status", "--prometheus"]);
     for metric in metrics(&rules, "quorate_") {
         own.assert_prints(&format!("\n{metric}{{cluster=\"practice\""));

@@ -101,4 +101,4 @@ groups:
         labels: {severity: warning, cluster: "@CLUSTER@"}
         annotations:
           summary: "quorate has not reported on @CLUSTER@ lately."
-          description: "Alerts on backups and certificates need this every five minutes: quorate status @CLUSTER@ --prometheus"
+          description: "Alerts on backups and certificates need this every five minutes: quorate status @CLUSTER@ --prometheus. If that runs, and its metrics have the label exported_cluster, set honor_labels: true in node_exporter's job."

@@ -4,10 +4,6 @@ rule_files:
 scrape_configs:
   - job_name: etcd-@CLUSTER@
     scrape_interval: 15s
-    scheme: https
-    tls_config:
-      ca_file: @CA@
-      cert_file: @CERT@
-      key_file: @KEY@
+    scheme: @SCHEME@
     static_configs:
 @TARGETS@

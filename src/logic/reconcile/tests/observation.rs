@@ -25,7 +25,7 @@ fn fields(world: &mut World) -> Fields {
     use plan::Data;
     let mut fields = Fields::new();
     let first = world.list()[0].id;
-    add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust
+    add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust keeps_old_ca
         has_member_list target_version downgrade corrupt access space unmounted restore
         unrecorded_restore serving_old_data; nodes reports firewalls);
     add!(fields, firewalls, Firewalls: managed with_missing_rules with_stale_rules);
@@ -163,6 +163,7 @@ fn cases() -> Vec<Case> {
         case("Node.awaits_mount", |w| w.node(1).unmounted = Some("/var".to_owned()), true),
         case("Node.needs_tls", |w| w.node(1).process.as_mut().unwrap().settings.clear(), true),
         case("Node.tls_move", |w| w.node(1).tls_move = Some(TlsProgress::Halted { has_written: Some(false) }), Some(TlsProgress::Exchanged { revision: None })),
+        case("Observed.keeps_old_ca", |w| w.tls(1).keeps_old_ca = true, true),
         case("Node.moves_data", |w| w.keep_data_in("/old"), true),
         case("Observed.kept_trust", |w| { w.change_ca(); w.request.operation = crate::logic::steps::Operation::Recover; }, Some(Trust::Old)),
         case("Settings.initial", |w| w.node(1).settings_lines.clear(), InitialState::Unwritten),

@@ -53,6 +53,11 @@ impl RequestError {
         matches!(self, Self::Unusable(error) if response::is_denial(error))
     }
 
+    /// Whether authentication is on, and etcd has found no user in the request.
+    pub(crate) fn lacks_user(&self) -> bool {
+        matches!(self, Self::Unusable(error) if error.contains("user name is empty"))
+    }
+
     /// How etcd's authentication has answered a request that quorate cannot do without.
     pub(super) fn denial(&self) -> Option<Denial> {
         if let Self::Unusable(error) = self { denial(error) } else { None }

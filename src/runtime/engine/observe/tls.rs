@@ -2,10 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use openssl::{
-    asn1::Asn1Time,
-    x509::{X509, X509VerifyResult},
-};
+use openssl::{asn1::Asn1Time, x509::X509};
 
 use crate::{
     base::{
@@ -23,7 +20,10 @@ use crate::{
             inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
         },
     },
-    pki::{describe, extra_names},
+    pki::{
+        describe, extra_names,
+        trust::{is_signed, signs},
+    },
 };
 
 /// Whether the node has exactly these files. Then nothing needs to be read or parsed.
@@ -54,6 +54,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             trust: Trust::New,
             certificate: CertificateState::Current,
             has_same_cas: true,
+            keeps_old_ca: false,
             other_cas: BTreeSet::new(),
             local_names: BTreeSet::new(),
             other_names: BTreeSet::new(),
@@ -89,6 +90,10 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
     } else {
         Trust::Both
     };
+    // The local file can have a second CA, for clients that have not moved to the new one yet.
+    let mut own_cas = local_cas.clone();
+    own_cas.retain(|ca| is_signed(&local_chain, std::slice::from_ref(ca)));
+    let keeps_old_ca = is_signed(&chain, &local_cas) && !is_signed(&chain, &own_cas);
     let certificate =
         match (has_text(facts, CERT, &files.cert), has_digest(facts, KEY, &files.key.digest)) {
             _ if facts.is_foreign() && is_signed(&chain, &local_cas) => CertificateState::Differs,
@@ -97,7 +102,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
             _ if !chain.first().is_some_and(is_valid) || has_lapsed(&chain, &cas) => {
                 CertificateState::Unusable
             }
-            _ if is_signed(&chain, &local_cas) => CertificateState::Differs,
+            _ if is_signed(&chain, &own_cas) => CertificateState::Differs,
             _ => CertificateState::OldCa,
         };
     let node_names = &names(&chain) | &names(&on_node(SERVER_CERT));
@@ -105,6 +110,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
         trust,
         certificate,
         has_same_cas: has_same_cas(files, facts),
+        keeps_old_ca,
         other_cas,
         local_names: names(&local_chain),
         other_names: [PEER_CERT, SERVER_CERT]
@@ -162,16 +168,6 @@ pub(crate) fn client_name(files: &NodeFiles) -> Option<String> {
 /// A file that cannot be parsed has no certificate that etcd could use.
 fn parse(pem: &[u8]) -> Vec<X509> {
     X509::stack_from_pem(pem).into_iter().flatten().collect()
-}
-
-fn signs(ca: &X509, certificate: &X509) -> bool {
-    ca.issued(certificate) == X509VerifyResult::OK
-        && ca.public_key().and_then(|key| certificate.verify(&key)).is_ok_and(|valid| valid)
-}
-
-/// Whether one of the CAs has signed a certificate of the chain.
-fn is_signed(chain: &[X509], cas: &[X509]) -> bool {
-    chain.iter().any(|certificate| cas.iter().any(|ca| ca == certificate || signs(ca, certificate)))
 }
 
 /// Whether valid certificates alone lead from the leaf to one of the CAs.

@@ -10,7 +10,7 @@ use crate::{
     cluster::{EtcdVersion, Member, MemberName},
     logic::{
         connect::{
-            outcome::{Answer, Proof, Route},
+            outcome::{Answer, Authentication, Proof, Route},
             profile::Api,
         },
         steps::verify::Query,
@@ -37,12 +37,16 @@ const TUNNEL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How an application connects.
 pub struct ClientTest<'a> {
-    pub tls: TlsClient,
+    pub entry: Entry,
     pub api: Api,
     /// The name that it expects in every member's certificate, instead of the URL's host.
     pub server_name: Option<&'a str>,
-    /// The port on which it reads `/metrics` without TLS, instead of using the client port.
-    pub metrics_port: Option<u16>,
+}
+
+pub enum Entry {
+    ClientPort(TlsClient),
+    /// It serves only `/metrics`, without TLS.
+    MetricsPort(u16),
 }
 
 impl StatusReader {
@@ -104,26 +108,35 @@ impl StatusReader {
     ) -> Result<Answer, RequestError> {
         let Endpoint { address, name, .. } =
             Endpoint::listed(member, Port::Client, self.vault.listed_members());
-        let ip = member.address.ip();
-        if let Some(port) = test.metrics_port {
-            let wire = host.dial(SocketAddr::new(ip, port), TUNNEL_TIMEOUT)?;
-            let mut connection = EtcdConnection::from_handshake(PendingHandshake::plain(wire, ip))?;
-            let version = version_in_metrics(&read_metrics(&mut connection)?)
-                .ok_or_else(|| RequestError::Unusable("its metrics have no version".to_owned()))?;
-            return Ok(Answer { member: member.name.clone(), version, needs_user: false });
-        }
+        let ip = self.vault.spec().client_address(member).ip();
+        let answer = |version, authentication| Answer {
+            member: member.name.clone(),
+            version,
+            authentication,
+        };
+        let tls = match &test.entry {
+            Entry::ClientPort(tls) => tls,
+            Entry::MetricsPort(port) => {
+                let wire = host.dial(SocketAddr::new(ip, *port), TUNNEL_TIMEOUT)?;
+                let handshake = PendingHandshake::plain(wire, ip);
+                let metrics = read_metrics(&mut EtcdConnection::from_handshake(handshake)?)?;
+                let version = version_in_metrics(&metrics)
+                    .ok_or_else(|| RequestError::Unusable("its metrics have no version".into()))?;
+                return Ok(answer(version, Authentication::Off));
+            }
+        };
         let wire = host.dial(SocketAddr::new(ip, address.port()), TUNNEL_TIMEOUT)?;
-        let handshake = test.tls.start_handshake(wire, ip, test.server_name.or(name.as_deref()))?;
+        let handshake = tls.start_handshake(wire, ip, test.server_name.or(name.as_deref()))?;
         let mut connection = EtcdConnection::from_handshake(handshake)?;
         let VersionResponse { server, .. } = connection.call(&get("/version"))?;
         let version: EtcdVersion = server
             .parse()
             .map_err(|_| RequestError::Unusable(format!("unknown version {server:?}")))?;
-        let needs_user = match test.api {
-            Api::Metrics => read_metrics(&mut connection).map(|_| false)?,
+        let authentication = match test.api {
+            Api::Metrics => read_metrics(&mut connection).map(|_| Authentication::Off)?,
             api => read_key(&mut connection, version, api)?,
         };
-        Ok(Answer { member: member.name.clone(), version, needs_user })
+        Ok(answer(version, authentication))
     }
 }
 
@@ -140,19 +153,27 @@ fn version_in_metrics(metrics: &str) -> Option<EtcdVersion> {
     rest.split_once('"')?.0.parse().ok()
 }
 
-/// Makes a linearizable read, and returns whether etcd's authentication has denied it.
+/// Makes a linearizable read, and returns how etcd's authentication has taken it.
 fn read_key(
     connection: &mut EtcdConnection<'_>,
     version: EtcdVersion,
     api: Api,
-) -> Result<bool, RequestError> {
+) -> Result<Authentication, RequestError> {
     match connection.call::<IgnoredAny>(&post(Query::Read.request(version))) {
-        Ok(_) => Ok(false),
-        Err(error) if error.is_permission_denied() => Ok(true),
+        Ok(_) => Ok(Authentication::Off),
+        // With `client-cert-auth`, the gateway would have refused this certificate's common name.
+        Err(error) if error.lacks_user() && api == Api::Grpc => {
+            Ok(Authentication::IgnoresCertificate)
+        }
+        Err(error) if error.is_permission_denied() => Ok(Authentication::NeedsUser),
         // A gRPC client needs no gateway. The health check makes the same read.
         Err(error) if error.is_gateway_unavailable() && api == Api::Grpc => {
             connection.call::<IgnoredAny>(&get("/health"))?;
-            Ok(error.refuses_common_name())
+            Ok(if error.refuses_common_name() {
+                Authentication::NeedsUser
+            } else {
+                Authentication::Off
+            })
         }
         Err(error) if error.refuses_common_name() => Err(RequestError::Unusable(
             "its JSON gateway refuses a certificate with a common name while authentication is on"

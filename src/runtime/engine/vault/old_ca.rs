@@ -2,20 +2,19 @@
 
 use std::{borrow::Cow, sync::OnceLock};
 
-use openssl::x509::X509;
+use crate::pki::trust;
 
 /// The old CA as PEM, set once it is found on a member.
 #[derive(Debug, Default)]
 pub(crate) struct OldCa(OnceLock<String>);
 
 impl OldCa {
-    /// Stores the certificates that are in a member's `trusted` bundle, but not in `new`.
+    /// Stores the certificates that are in a member's `trusted` bundle, but not in `new`. That is
+    /// none if `new` keeps the old CA.
     pub(crate) fn record(&self, trusted: &[u8], new: &str) {
-        let parse = |pem: &[u8]| X509::stack_from_pem(pem).unwrap_or_default();
-        let new = parse(new.as_bytes());
-        let old = parse(trusted).into_iter().filter(|ca| !new.contains(ca));
-        let old: Vec<u8> = old.filter_map(|ca| ca.to_pem().ok()).flatten().collect();
-        if let Some(old) = String::from_utf8(old).ok().filter(|old| !old.is_empty()) {
+        let (trusted, new) = (trust::cas(trusted), trust::cas(new.as_bytes()));
+        if !trusted.is_empty() && trusted != new {
+            let old = trusted.difference(&new).map(String::as_str).collect();
             // The first value is enough, because all members of a cluster trust the same CA.
             let _ = self.0.set(old);
         }

@@ -61,7 +61,10 @@ fn state(page: &Connect, client: &Client, cx: &Context, theme: &Theme) -> Vec<Sp
     let Some(connection) = page.connection(client) else {
         return vec![theme.muted(profile::summary(client.kind))];
     };
-    let expiry = Expiry { end_unix: connection.expires_unix, now_unix: cx.timestamp().as_second() };
+    let Some(end_unix) = connection.expires_unix else {
+        return vec![theme.ok(), " it needs no certificate".into()];
+    };
+    let expiry = Expiry { end_unix, now_unix: cx.timestamp().as_second() };
     let symbol = if expiry.is_within(SOON) { theme.warning() } else { theme.ok() };
     vec![symbol, format!(" its certificate {expiry}").into()]
 }

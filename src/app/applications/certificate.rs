@@ -1,0 +1,173 @@
+//! Chooses an application's certificate and CAs by what the members accept now.
+//!
+//! During a change of CA, that takes two runs. The first adds the new CA to those that the
+//! application trusts. The second, after `up`, replaces its certificate.
+
+use std::path::Path;
+
+use super::{ApplicationError, Request, proof::Tester, standing};
+use crate::{
+    app::{Error, FailedTo, Result, cluster_file::LoadedCluster},
+    logic::{
+        connect::{
+            Connection, WayIn,
+            outcome::{Certificate, CertificateChange, Proof},
+            remark::Remark,
+            settings::CA_FILE,
+            standing::{Problem, Standing},
+        },
+        spec::Application,
+    },
+    pki::{
+        self, Set,
+        credentials::{self, Credentials, Origin, read_pair},
+        files, trust,
+    },
+    runtime::engine::etcd::RequestError,
+};
+
+/// An application's TLS files, and what is recorded and said about them. The default has none.
+#[derive(Default)]
+pub(super) struct Certified {
+    pub set: Set,
+    pub certificate: Option<Certificate>,
+    pub way_in: WayIn,
+    pub remarks: Vec<Remark>,
+}
+
+/// Writes nothing. `before` is the client's last record.
+pub(super) fn get(
+    tester: &Tester<'_>,
+    request: &Request<'_>,
+    folder: &Path,
+    before: Option<&Connection>,
+    now_unix: i64,
+) -> Result<(Certified, Option<Proof>)> {
+    let loaded = tester.loaded;
+    let standings = standing(loaded).map_err(ApplicationError::UnreadableList)?;
+    let standing = standings.iter().find(|standing| standing.client == request.client);
+    let needs_new_ca = standing.is_some_and(Standing::needs_new_ca);
+    let is_moving = standing.is_some_and(|standing| standing.problem == Some(Problem::Moving));
+    let is_own_folder = before.is_some_and(|before| before.folder == folder);
+    let tested = obtain(loaded, request, folder, is_own_folder, now_unix).and_then(|new| {
+        let proof = tester.test_certificate(&new.ca, &new.pair)?;
+        Ok((new, proof))
+    });
+    let error = match tested {
+        Ok((new, proof)) => {
+            let remark = match proof {
+                None if needs_new_ca || is_moving => Some(Remark::UntestedNewCa),
+                _ => is_moving.then_some(Remark::LeftOldCa),
+            };
+            let certified = from_file_ca(loaded, request, new, is_own_folder)?;
+            return Ok((Certified { remarks: Vec::from_iter(remark), ..certified }, proof));
+        }
+        Err(error) => error,
+    };
+    let may_keep_old_ca = match &error {
+        _ if tester.is_offline() || request.renews => false,
+        Error::Application(ApplicationError::NotServed { failures, .. }) => {
+            let is_refusal = |error: &_| matches!(error, RequestError::Certificate { .. });
+            (needs_new_ca || is_moving) && failures.iter().any(|(_, error)| is_refusal(error))
+        }
+        // Trusting the new CA needs no key of it.
+        Error::Application(ApplicationError::NoCertificate { .. }) => needs_new_ca,
+        _ => false,
+    };
+    let before = before.filter(|_| may_keep_old_ca);
+    let old = before.and_then(|before| with_both_cas(tester, before, folder, now_unix));
+    old.ok_or(error)
+}
+
+fn from_file_ca(
+    loaded: &LoadedCluster,
+    request: &Request<'_>,
+    new: Credentials,
+    is_own_folder: bool,
+) -> Result<Certified> {
+    let signer = loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
+    let accepted = files::read(signer).failed_to(format!("read {}", signer.display()))?;
+    let way_in = WayIn {
+        trusted_cas: trust::cas(&new.ca),
+        issuer: trust::signers(&accepted, &new.pair.cert_pem).pop_first(),
+        ..WayIn::default()
+    };
+    let change = match new.origin {
+        Origin::New if !is_own_folder => CertificateChange::Issued,
+        Origin::New | Origin::Renewed => CertificateChange::Renewed,
+        Origin::Kept => CertificateChange::Kept,
+    };
+    let (user, end_unix, is_due) = (new.common_name(), new.end_unix, new.is_due);
+    let certificate = Some(Certificate { change, end_unix, is_due, user });
+    let set = new.into_set(&request.client.file_stem());
+    Ok(Certified { set, certificate, way_in, remarks: Vec::new() })
+}
+
+/// Keeps the old certificate, and trusts the new CA too. `None` if that is no way in either.
+fn with_both_cas(
+    tester: &Tester<'_>,
+    before: &Connection,
+    folder: &Path,
+    now_unix: i64,
+) -> Option<(Certified, Option<Proof>)> {
+    let end_unix = before.expires_unix.filter(|end| *end > now_unix)?;
+    let issuer = Some(before.way_in.issuer.clone()?);
+    let mut trusted_cas = trust::cas(&files::read(&tester.loaded.cluster.tls.ca).ok()?);
+    trusted_cas.extend(before.way_in.trusted_cas.iter().flat_map(|ca| trust::cas(ca.as_bytes())));
+    let bundle: String = trusted_cas.iter().map(String::as_str).collect();
+    let stem = before.client.file_stem();
+    // After its files are installed, the folder may have been deleted.
+    let pair = read_pair(&["crt", "key"].map(|end| before.folder.join(format!("{stem}.{end}"))));
+    let (mut set, mut proof, mut user) = (Set::default().with(CA_FILE, bundle.clone()), None, None);
+    if let Some(pair) = pair {
+        proof = tester.test_certificate(bundle.as_bytes(), &pair).ok()?;
+        user = credentials::common_name(&pair);
+        if folder != before.folder {
+            set = set.with(&format!("{stem}.crt"), pair.cert_pem);
+            set = set.with_key(&format!("{stem}.key"), pair.key_pem);
+        }
+    }
+    let certified = Certified {
+        set,
+        certificate: Some(Certificate {
+            change: CertificateChange::Kept,
+            end_unix,
+            is_due: false,
+            user,
+        }),
+        way_in: WayIn { trusted_cas, issuer, keeps_issuer: true, ..WayIn::default() },
+        remarks: vec![Remark::TrustsBothCas],
+    };
+    Some((certified, proof))
+}
+
+fn obtain(
+    loaded: &LoadedCluster,
+    request: &Request<'_>,
+    folder: &Path,
+    is_own_folder: bool,
+    now_unix: i64,
+) -> Result<Credentials> {
+    let (client, stem) = (&request.client, request.client.file_stem());
+    let is_api_server = *client == Application::Kubernetes.into();
+    let renewal = match (request.renews, is_own_folder) {
+        (true, _) => credentials::Renewal::Always,
+        (_, true) => credentials::Renewal::WhenDueOrUnusable,
+        _ => credentials::Renewal::WhenDue,
+    };
+    let wanted = credentials::Request {
+        ca: &loaded.cluster.tls.ca,
+        client_ca: loaded.etcd.client_ca.as_deref(),
+        folder,
+        stem: &stem,
+        common_name: client.common_name(),
+        spare: is_api_server.then(|| pki::client::Client::ApiServer.pair(&loaded.cluster)),
+        renewal,
+        now_unix,
+        days: request.days,
+    };
+    wanted.obtain().map_err(|error| {
+        let (client, folder) = (client.clone(), folder.to_owned());
+        ApplicationError::NoCertificate { client, folder, error: Box::new(error) }.into()
+    })
+}

@@ -1,0 +1,71 @@
+//! Compares the connected applications with the cluster file.
+
+use std::{collections::BTreeSet, io, path::Path};
+
+use super::hosts::{self, Hosts};
+use crate::{
+    app::cluster_file::LoadedCluster,
+    logic::connect::{
+        Connection,
+        settings::CA_FILE,
+        standing::{Requirements, Standing},
+    },
+    pki::{files, trust},
+    runtime::{engine::vault::ReadFile, history::connections},
+};
+
+/// Fails if `cluster.clients` cannot be read.
+pub(crate) fn standing(loaded: &LoadedCluster) -> io::Result<Vec<Standing>> {
+    with_files(loaded, &files::read_pem)
+}
+
+/// Like [`standing`], with the content of the cluster's certificates from `read`.
+pub(crate) fn with_files(loaded: &LoadedCluster, read: &ReadFile<'_>) -> io::Result<Vec<Standing>> {
+    let connections = known(loaded)?;
+    if connections.is_empty() {
+        return Ok(Vec::new());
+    }
+    let (required, cluster) = (requirements(loaded, read), loaded.argument());
+    let now_unix = jiff::Timestamp::now().as_second();
+    Ok(connections
+        .iter()
+        .map(|known| Standing::new(known, &required, &cluster, now_unix))
+        .collect())
+}
+
+/// The recorded connections. An older record has no CAs, so they come from its folder, if that is
+/// still there.
+pub(super) fn known(loaded: &LoadedCluster) -> io::Result<Vec<Connection>> {
+    let mut connections = connections::read(&loaded.file)?;
+    for known in connections.iter_mut().filter(|known| known.expires_unix.is_some()) {
+        let way_in = &mut known.way_in;
+        if way_in.trusted_cas.is_empty() {
+            let content = |path: &Path| files::read(path).unwrap_or_default();
+            let mut cas = content(&known.folder.join(CA_FILE));
+            way_in.trusted_cas = trust::cas(&cas);
+            cas.extend(loaded.etcd.client_ca.iter().flat_map(|path| content(path)));
+            let chain = content(&known.folder.join(format!("{}.crt", known.client.file_stem())));
+            way_in.issuer = trust::signers(&cas, &chain).pop_first();
+        }
+        // This text can end up in the members' CA file.
+        way_in.issuer = way_in.issuer.as_ref().and_then(|ca| trust::cas(ca.as_bytes()).pop_first());
+    }
+    Ok(connections)
+}
+
+pub(super) fn addresses(hosts: &Hosts) -> BTreeSet<String> {
+    hosts.iter().map(|(_, host)| host.clone()).collect()
+}
+
+fn requirements(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Requirements {
+    let (tls, content) = (&loaded.cluster.tls, |path: &Path| read(path).unwrap_or_default());
+    let ca = content(&tls.ca);
+    let certificates = loaded.cluster.members.iter().map(|member| tls.cert_of(&member.name));
+    let certificates: BTreeSet<_> = certificates.collect();
+    Requirements {
+        hosts: addresses(&hosts::for_clients(loaded)),
+        metrics_hosts: addresses(&hosts::for_metrics(loaded).unwrap_or_default()),
+        member_cas: certificates.iter().flat_map(|p| trust::signers(&ca, &content(p))).collect(),
+        client_cas: trust::cas(&content(loaded.etcd.client_ca.as_ref().unwrap_or(&tls.ca))),
+    }
+}

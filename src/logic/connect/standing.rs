@@ -1,0 +1,192 @@
+//! Whether a connected application's files still fit the cluster file.
+
+use std::{collections::BTreeSet, fmt::Display};
+
+use super::{Client, Connection};
+use crate::logic::{
+    findings::{Diagnosis, found},
+    script::quote,
+};
+
+/// What the cluster file requires of a client. An empty set is unknown, and requires nothing.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Requirements {
+    /// The `host:port` at which each member serves clients.
+    pub hosts: BTreeSet<String>,
+    /// The same for the metrics port. Empty if there is none.
+    pub metrics_hosts: BTreeSet<String>,
+    /// The CAs that have signed the members' certificates, as PEM.
+    pub member_cas: BTreeSet<String>,
+    /// The CAs whose certificates the members accept from clients, as PEM.
+    pub client_cas: BTreeSet<String>,
+}
+
+/// The worst thing that is wrong with a client's files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Problem {
+    /// It does not trust the members' certificates in the cluster file.
+    DistrustsMembers,
+    /// Its certificate is from a CA that the cluster file no longer has.
+    ForeignCertificate,
+    /// It trusts the new CA, and the members keep the old one for its certificate.
+    Moving,
+    /// Its settings list other members or addresses.
+    OldHosts,
+}
+
+/// A connected application, compared with the cluster file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Standing {
+    pub client: Client,
+    pub problem: Option<Problem>,
+    /// The old CA that the members have to keep accepting for this client, as PEM.
+    pub kept_ca: Option<String>,
+    /// The cluster's argument in a command.
+    cluster: String,
+}
+
+impl Standing {
+    /// `cluster` is the cluster's argument in a command.
+    #[must_use]
+    pub fn new(known: &Connection, required: &Requirements, cluster: &str, now_unix: i64) -> Self {
+        let way_in = &known.way_in;
+        let is_foreign =
+            |ca: &&String| !required.client_cas.is_empty() && !required.client_cas.contains(*ca);
+        let old_issuer = way_in.issuer.as_ref().filter(is_foreign);
+        let is_valid = known.expires_unix.is_some_and(|end| end > now_unix);
+        let kept_ca = old_issuer.filter(|_| way_in.keeps_issuer && is_valid).cloned();
+        let has_old_hosts = match known.expires_unix {
+            Some(_) => !required.hosts.is_empty() && way_in.hosts != required.hosts,
+            None => way_in.hosts != required.metrics_hosts,
+        };
+        let distrusts =
+            !way_in.trusted_cas.is_empty() && !required.member_cas.is_subset(&way_in.trusted_cas);
+        let problem = match (old_issuer, &kept_ca) {
+            _ if distrusts => Some(Problem::DistrustsMembers),
+            (Some(_), None) => Some(Problem::ForeignCertificate),
+            (_, Some(_)) => Some(Problem::Moving),
+            _ => (has_old_hosts && !way_in.hosts.is_empty()).then_some(Problem::OldHosts),
+        };
+        Self { client: known.client.clone(), problem, kept_ca, cluster: cluster.to_owned() }
+    }
+
+    /// The command that brings the client's files up to date.
+    #[must_use]
+    pub fn command(&self) -> String {
+        self.client.command(&self.cluster)
+    }
+
+    /// Whether members with the cluster file's CAs cannot talk to the client.
+    #[must_use]
+    pub fn needs_new_ca(&self) -> bool {
+        matches!(self.problem, Some(Problem::DistrustsMembers | Problem::ForeignCertificate))
+    }
+
+    /// The state in a few words. `has_file_cas`: the members use the CAs of the cluster file.
+    #[must_use]
+    pub fn label(&self, has_file_cas: bool) -> &'static str {
+        match self.problem {
+            None => "up to date",
+            Some(_) if has_file_cas && self.needs_new_ca() => "locked out",
+            Some(Problem::DistrustsMembers | Problem::ForeignCertificate) => "needs the new CA",
+            Some(Problem::Moving) => "needs a new certificate",
+            Some(Problem::OldHosts) => "out of date",
+        }
+    }
+
+    /// The problem with its remedy. `has_file_cas` is as in [`Self::label`].
+    #[must_use]
+    pub fn finding(&self, has_file_cas: bool) -> Option<Diagnosis> {
+        Some(self.diagnosis(match self.problem? {
+            _ if has_file_cas && self.needs_new_ca() => "application-locked-out",
+            Problem::DistrustsMembers | Problem::ForeignCertificate => {
+                "application-locked-out/later"
+            }
+            Problem::Moving if has_file_cas => "application-out-of-date/certificate",
+            Problem::Moving => "application-out-of-date/ca-pending",
+            Problem::OldHosts => "application-out-of-date",
+        }))
+    }
+
+    /// What a plan that changes the members' CAs, or their addresses, does to the client.
+    #[must_use]
+    pub fn cost(&self, changes_cas: bool, changes_hosts: bool) -> Option<Diagnosis> {
+        match self.problem? {
+            _ if changes_cas && self.needs_new_ca() => Some(self.diagnosis("closes-way-in")),
+            Problem::OldHosts if changes_hosts => Some(self.diagnosis("closes-way-in/hosts")),
+            _ => None,
+        }
+    }
+
+    fn diagnosis(&self, key: &str) -> Diagnosis {
+        let values: [(_, &dyn Display); 4] = [
+            ("client", &self.client),
+            ("command", &self.command()),
+            ("reload", &self.client.reload_step()),
+            ("name", &quote(&self.cluster)),
+        ];
+        found(key, None, &values)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Problem::*, *};
+    use crate::logic::{connect::WayIn, spec::Application};
+
+    fn set(words: &str) -> BTreeSet<String> {
+        words.split_whitespace().map(str::to_owned).collect()
+    }
+
+    /// A cluster with the CA `new`, at time 100.
+    fn standing(way_in: WayIn, expires_unix: Option<i64>) -> Standing {
+        let client = Client { kind: Application::Patroni, name: "db".parse().ok() };
+        let known =
+            Connection { client, folder: "pg".into(), install_dir: None, expires_unix, way_in };
+        let (hosts, metrics_hosts) = (set("a:2379"), set("a:2381"));
+        let required =
+            Requirements { hosts, metrics_hosts, member_cas: set("new"), client_cas: set("new") };
+        Standing::new(&known, &required, "my dir", 100)
+    }
+
+    fn way_in(hosts: &str, trusted: &str, issuer: &str, keeps_issuer: bool) -> WayIn {
+        let issuer = set(issuer).pop_first();
+        WayIn { hosts: set(hosts), trusted_cas: set(trusted), issuer, keeps_issuer }
+    }
+
+    #[test]
+    fn the_worst_problem_is_named_and_what_is_unknown_is_none() {
+        for (way_in, end, problem, kept) in [
+            (way_in("a:2379", "new", "new", false), Some(200), None, None),
+            (way_in("", "", "", false), Some(200), None, None),
+            (way_in("b:2379", "old", "old", false), Some(200), Some(DistrustsMembers), None),
+            (way_in("a:2379", "old new", "old", false), Some(200), Some(ForeignCertificate), None),
+            (way_in("a:2379", "old new", "old", true), Some(200), Some(Moving), Some("old")),
+            (way_in("a:2379", "old new", "old", true), Some(99), Some(ForeignCertificate), None),
+            (way_in("a:2379", "old new", "new", true), Some(200), None, None),
+            (way_in("a:2379 b:2379", "new", "new", false), Some(200), Some(OldHosts), None),
+            (way_in("a:2381", "", "", false), None, None, None),
+            (way_in("a:2379", "", "", false), None, Some(OldHosts), None),
+        ] {
+            let found = standing(way_in.clone(), end);
+            assert_eq!((found.problem, found.kept_ca.as_deref()), (problem, kept), "{way_in:?}");
+        }
+    }
+
+    #[test]
+    fn every_problem_has_the_complete_command() {
+        for way_in in [
+            way_in("a:2379", "old", "old", false),
+            way_in("a:2379", "old new", "old", true),
+            way_in("b:2379", "new", "new", false),
+        ] {
+            let standing = standing(way_in, Some(200));
+            let all = [standing.finding(true), standing.finding(false), standing.cost(true, true)];
+            for finding in all.iter().flatten().map(Diagnosis::finding) {
+                assert!(finding.says.contains("Patroni (db)"), "{finding:?}");
+                let command = "`quorate connect patroni 'my dir' --name db`";
+                assert!(finding.remedy.contains(command), "{finding:?}");
+            }
+        }
+    }
+}
