@@ -89,7 +89,8 @@ pub(crate) fn issue(
     let new_client_ca = is_company_ca.then(|| ca.with_file_name("client-ca.pem"));
     let client_ca = new_client_ca.as_deref().or(loaded.etcd.client_ca.as_deref());
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
-    let issued = wanted.reissue(&OldCertificates::default(), &loaded.extra_names, now, days);
+    let issued =
+        wanted.reissue(&OldCertificates::default(), &super::enable_tls::names(loaded), now, days);
     let Issued { set, ca_keys } = issued.map_err(CertificateError::Issue)?;
     for name in set.names() {
         let parent = into.join(name);

@@ -9,6 +9,7 @@ use super::{
         renewal::{DEFAULT_DAYS, Renewal},
     },
     cluster_file::LoadedCluster,
+    lock_file,
 };
 use crate::{
     cluster::extra_name::ExtraName,
@@ -29,14 +30,16 @@ pub(crate) fn first_certificates(
     let folder = loaded.cluster.tls.ca.parent().unwrap_or(loaded.dir());
     let client_ca = loaded.etcd.client_ca.as_deref();
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
-    let (names, now) = (names(loaded, config), jiff::Timestamp::now().as_second());
+    let (names, now) = (names(loaded), jiff::Timestamp::now().as_second());
     let issued = wanted.reissue(&OldCertificates::default(), &names, now, DEFAULT_DAYS);
     Ok(Some(Renewal::of(folder, issued.map_err(CertificateError::Issue)?.set)))
 }
 
-/// The file's extra names, and the host names under which the members advertise themselves.
-fn names(loaded: &LoadedCluster, config: &RunConfig) -> Vec<ExtraName> {
-    let members = config.vault.listed_members().iter();
+/// The names for new members' certificates: the file's extra names, and in a cluster's first ones also
+/// the host names under which the members advertise themselves.
+pub(super) fn names(loaded: &LoadedCluster) -> Vec<ExtraName> {
+    let listing = lock_file::listing(loaded);
+    let members = listing.members.iter().filter(|_| listing.lacks_certificates);
     let urls = members.flat_map(|member| member.client_urls.iter().chain(&member.peer_urls));
     let hosts = urls.filter_map(|url| Some(Url::parse(url)?.host));
     let advertised = hosts.filter(|host| host.parse::<IpAddr>().is_err());

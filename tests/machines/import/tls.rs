@@ -144,7 +144,14 @@ pub(crate) fn a_wal_dir_named_folders_and_host_names_move_to_tls(lab: &Lab) {
     let cluster = Foreign::start(lab, PREVIOUS, "tls=none", OWN_PLACES);
     cluster.start_writing(&cluster.endpoints("http", 2379));
     cluster.import().assert_exit(0);
-    cluster.quorate(&ENABLE).assert_exit(0);
+    // An application gets its files ahead of the outage.
+    let [dir, into] = [cluster.dir(), cluster.dir().join("pg")].map(|p| p.display().to_string());
+    let connect = ["connect", "patroni", "prod", "--into", &into];
+    cluster.quorate(&connect).assert_exit(3).assert_prints("quorate certs issue");
+    cluster.quorate(&["certs", "issue", "prod", "--into", &dir]).assert_exit(0);
+    cluster.quorate(&[&connect[..], &["--offline"]].concat()).assert_exit(0);
+    cluster.quorate(&ENABLE).assert_exit(0).assert_prints("--offline");
+    cluster.quorate(&connect).assert_exit(0).assert_prints("Patroni keeps its certificate");
     cluster.assert_is_managed("");
     let members =
         cluster.etcdctl(&format!("--endpoints https://db2.lab.test:2379 {AS_MEMBER} member list"));
