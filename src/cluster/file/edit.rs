@@ -1,6 +1,6 @@
 //! Edits a cluster file, and keeps its comments, order and layout.
 
-use toml_edit::{DocumentMut, InlineTable, Item, Table, TableLike, Value};
+use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, TableLike, Value};
 
 use super::{FileError, Problem, etcd::flag_name};
 
@@ -26,6 +26,15 @@ pub(crate) enum Edit<'a> {
         flag: &'a str,
         value: &'a str,
     },
+    /// The addresses that may reach the client port, separated by commas or spaces.
+    Clients(&'a str),
+    /// The addresses that may reach the metrics port, separated by commas or spaces.
+    Metrics(&'a str),
+    /// An empty `schedule` ends the scheduled backups. An empty `keep` selects the default.
+    Backup {
+        schedule: &'a str,
+        keep: &'a str,
+    },
 }
 
 impl Edit<'_> {
@@ -46,6 +55,9 @@ impl Edit<'_> {
             Self::RemoveMember(name) => remove_member(&mut document, name),
             Self::Release { version, source } => set_release(root, version, source),
             Self::Setting { flag, value } => set_setting(root, flag, value),
+            Self::Clients(list) => set_sources(root, "clients", list),
+            Self::Metrics(list) => set_sources(root, "metrics", list),
+            Self::Backup { schedule, keep } => set_backup(root, schedule, keep),
         };
         let Some(mut edited) = edited.map(|()| document.to_string()) else {
             return Ok(text.to_owned());
@@ -64,6 +76,11 @@ impl Edit<'_> {
 pub(crate) fn written_source(text: &str) -> Option<String> {
     let document: DocumentMut = text.parse().ok()?;
     Some(document.get("etcd")?.get("source")?.as_str()?.to_owned())
+}
+
+/// The items of a typed list, which commas or spaces separate.
+pub(crate) fn list_items(list: &str) -> impl Iterator<Item = &str> {
+    list.split(|c: char| c == ',' || c.is_whitespace()).filter(|item| !item.is_empty())
 }
 
 fn add_member<'a>(root: &mut Table, keys: impl Iterator<Item = (&'a str, &'a str)>) -> Option<()> {
@@ -139,6 +156,100 @@ fn set_setting(root: &mut Table, flag: &str, value: &str) -> Option<()> {
     let number = value.parse::<i64>().ok().filter(|number| number.to_string() == value);
     let typed = number.map(Value::from).or_else(|| value.parse::<bool>().ok().map(Value::from));
     set(settings, &key, typed.unwrap_or_else(|| value.into()));
+    Some(())
+}
+
+/// Items that stay keep their place and their comments.
+fn set_sources(root: &mut Table, key: &str, list: &str) -> Option<()> {
+    let wanted: Vec<_> = list_items(list).collect();
+    let firewall = child_table(root, "firewall")?;
+    if !firewall.contains_key(key) {
+        wanted.first()?;
+        set(firewall, key, Array::new().into());
+    }
+    let sources = firewall.get_mut(key)?.as_array_mut()?;
+    let is = |source: &Value, item: &str| source.as_str().map(str::trim) == Some(item);
+    for item in &wanted {
+        if !sources.iter().any(|source| is(source, item)) {
+            append(sources, (*item).into());
+        }
+    }
+    while let Some(index) = position(sources, |source| !wanted.iter().any(|item| is(source, item)))
+    {
+        remove_item(sources, index);
+    }
+    Some(())
+}
+
+fn position(array: &Array, predicate: impl Fn(&Value) -> bool) -> Option<usize> {
+    array.iter().position(predicate)
+}
+
+fn text_before(value: &Value) -> &str {
+    value.decor().prefix().and_then(|text| text.as_str()).unwrap_or_default()
+}
+
+/// Splits the text between two items at its first line break: a comment before that is beside the
+/// first item.
+fn split_gap(gap: &str) -> (&str, &str) {
+    gap.split_at(gap.find('\n').unwrap_or(0))
+}
+
+/// Takes the text between the last item and the closing bracket.
+fn take_end(array: &mut Array) -> String {
+    let mut end = String::new();
+    if let Some(last) = array.iter_mut().last() {
+        end.push_str(last.decor().suffix().and_then(|text| text.as_str()).unwrap_or_default());
+        last.decor_mut().set_suffix("");
+    }
+    end + array.trailing().as_str().unwrap_or_default()
+}
+
+/// In a list with a line for each item, the new one gets a line too.
+fn append(array: &mut Array, value: Value) {
+    let end = take_end(array);
+    let (beside, rest) = split_gap(&end);
+    let indent = match array.iter().last().map(text_before) {
+        Some(before) => before.rfind('\n').and_then(|start| before.get(start..)).unwrap_or(" "),
+        None => "",
+    };
+    let indent = if beside.is_empty() || indent.contains('\n') { indent } else { "\n  " };
+    let prefix = format!("{beside}{indent}");
+    array.push_formatted(value.decorated(prefix, ""));
+    array.set_trailing(rest);
+}
+
+/// Takes the comments above and beside the item along.
+fn remove_item(array: &mut Array, index: usize) {
+    let end = take_end(array);
+    let removed = array.remove(index);
+    let (before, next) = (text_before(&removed), array.get_mut(index));
+    let after = next.as_deref().map_or(end.as_str(), text_before);
+    let gap = match (before.contains('\n'), after.contains('\n')) {
+        (true, true) => format!("{}{}", split_gap(before).0, split_gap(after).1),
+        (false, false) if next.is_none() => after.to_owned(),
+        (false, true) => after.to_owned(),
+        (_, false) => before.to_owned(),
+    };
+    if let Some(next) = next {
+        next.decor_mut().set_prefix(gap);
+        array.set_trailing(end);
+    } else {
+        array.set_trailing(gap);
+    }
+}
+
+fn set_backup(root: &mut Table, schedule: &str, keep: &str) -> Option<()> {
+    if schedule.is_empty() {
+        return root.remove("backup").map(drop);
+    }
+    let backup = child_table(root, "backup")?;
+    set(backup, "schedule", schedule.into());
+    if keep.is_empty() {
+        backup.remove("keep");
+    } else {
+        set(backup, "keep", keep.parse::<i64>().map_or_else(|_| keep.into(), Value::from));
+    }
     Some(())
 }
 
@@ -227,6 +338,41 @@ mod tests {
         ] {
             assert_eq!(edited(&text, Edit::Setting { flag, value }), with(lines), "{flag}");
         }
+    }
+
+    #[test]
+    fn clients_that_stay_keep_their_lines_and_comments() {
+        let with = |list: &str| format!("{HEAD}[firewall]\nclients = {list}  # all\n{}", member(1));
+        let lines = "[\n  '::1',  # one\n  # two\n  '::2',  # 2\n]";
+        for (before, typed, after) in [
+            ("[]", "::1,::2 ::1", r#"["::1", "::2"]"#),
+            ("['::1', '::2']", "::2, ::3", r#"['::2', "::3"]"#),
+            ("['::1', '::2']", "::1", "['::1']"),
+            ("['::1', '::2']", "", "[]"),
+            ("['::1'  # one\n]", "::1 ::2", "['::1',  # one\n  \"::2\"\n]"),
+            (lines, "::2 ::1", lines),
+            (lines, "::2", "[\n  # two\n  '::2',  # 2\n]"),
+            (lines, "::1 ::3", "[\n  '::1',  # one\n  \"::3\",\n]"),
+        ] {
+            assert_eq!(edited(&with(before), Edit::Clients(typed)), with(after), "{typed}");
+        }
+    }
+
+    #[test]
+    fn an_empty_list_adds_no_firewall_table() {
+        assert_eq!(edited(SAMPLE, Edit::Clients(" , ")), SAMPLE);
+        let added = Edit::Metrics("10.0.5.0/24").apply(SAMPLE).unwrap();
+        assert_eq!(added, format!("{SAMPLE}\n[firewall]\nmetrics = [\"10.0.5.0/24\"]\n"));
+    }
+
+    #[test]
+    fn a_schedule_is_added_changed_and_removed() {
+        let daily = edited(SAMPLE, Edit::Backup { schedule: "daily", keep: "3" });
+        assert_eq!(daily, format!("{SAMPLE}\n[backup]\nschedule = \"daily\"\nkeep = 3\n"));
+        let hourly =
+            edited(&format!("{daily}dir = '/b'\n"), Edit::Backup { schedule: "hourly", keep: "" });
+        assert_eq!(hourly, format!("{SAMPLE}\n[backup]\nschedule = \"hourly\"\ndir = '/b'\n"));
+        assert_eq!(edited(&hourly, Edit::Backup { schedule: "", keep: "3" }), SAMPLE);
     }
 
     #[test]
