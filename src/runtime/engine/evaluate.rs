@@ -16,7 +16,7 @@ use crate::{
     },
     logic::{
         findings::{self, Diagnosis, Fix, Tag},
-        plan::{ChangeKind, Plan, Reason, Rules, Scope, Trust},
+        plan::{CertificateState, ChangeKind, Plan, Reason, Rules, Scope, Trust},
         reconcile::{self, Assessment, Inputs, KnownCluster},
         render::plan_text::{Basis, PlanText, review::differences},
         run_view::RunView,
@@ -395,8 +395,10 @@ pub fn after_run(
 
 /// The connected applications that are locked out, or need new files.
 fn application_findings(config: &RunConfig, run: &RunProgress) -> Vec<Diagnosis> {
-    let nodes = run.nodes.values().filter_map(|node| node.surveyed.as_ref()?.facts.tls.as_ref());
-    let has_file_cas = nodes.into_iter().all(|tls| tls.has_same_cas || tls.trust == Trust::Both);
+    let surveyed = run.nodes.values().filter_map(|node| node.surveyed.as_ref());
+    let has_file_cas = surveyed.filter_map(|node| node.facts.tls.as_ref()).all(|tls| {
+        (tls.has_same_cas || tls.trust == Trust::Both) && tls.certificate != CertificateState::OldCa
+    });
     let applications = config.vault.applications().iter();
     applications.filter_map(|application| application.finding(has_file_cas)).collect()
 }

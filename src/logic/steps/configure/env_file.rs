@@ -221,7 +221,12 @@ pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeI
     };
     // The settings for joining an existing cluster are rewritten each time.
     let first_start = facts.data.is_none() && inputs.existing.is_none();
-    let is_compared = |key: &str| first_start || !is_bootstrap_setting(key);
+    // Both paths are quorate's own: `client_ca` may have been added or removed since.
+    let has_own_ca = value(facts, "ETCD_TRUSTED_CA_FILE")
+        .is_some_and(|path| [crate::logic::script::layout::CA, CLIENT_CA].contains(&path));
+    let is_compared = |key: &str| {
+        first_start || !(is_bootstrap_setting(key) || has_own_ca && key == "ETCD_TRUSTED_CA_FILE")
+    };
     facts.settings_lines.iter().any(is_generated)
         && wanted.iter().any(|(key, value)| {
             is_compared(key) && !facts.settings_lines.contains(&format!("{key}={value}"))
