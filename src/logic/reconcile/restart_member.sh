@@ -10,7 +10,7 @@ until members=$(ctl "$endpoints" member list 2>/dev/null) && [ -n "$members" ]; 
   sleep 1
 done
 known_alarms=$(alarms "$endpoints")
-listed=$(voters | awk -v id="$own_id" '$1 == id "" { print $2 }')
+listed=$(url_of "$own_id")
 peer=$(voters | awk -v id="$own_id" '$1 == id "" { print $3 }')
 all=$(voters | wc -l)
 

@@ -107,7 +107,8 @@ fn request(
         let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum && etcd.id == id);
         // A member listens at its listed address until it has its new settings.
         let listed = listed(id)?;
-        let address = listed.client_urls.iter().find_map(|url| Address::in_url(url));
+        let address = facts.advertised_address().filter(|_| !facts.is_foreign());
+        let address = address.or(listed.client_urls.iter().find_map(|url| Address::in_url(url)));
         let address = address.unwrap_or(member.address);
         // A moving member is the last choice: its new certificate may not cover its old address.
         let last = needs_restart_at_new_address(member, facts, listed);

@@ -12,8 +12,8 @@ end=$(($(date +%s) + health_timeout))
 require_quorum_without "$(voters | awk -v id="$own_id" '$1 == id "" { print $3 }')" 'not defragmented'
 
 if [ "$(number leader)" = "$(number member_id)" ]; then
-  voters | while read -r id url _; do
-    [ "$id" != "$own_id" ] && answers "$url" && own_ctl move-leader "$id" && break
+  voters | while read -r id _; do
+    [ "$id" != "$own_id" ] && answers "$(url_of "$id")" && own_ctl move-leader "$id" && break
   done
 fi
 answers "$own_url" || fail 'the member has not caught up'

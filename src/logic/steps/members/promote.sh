@@ -5,6 +5,6 @@ up=$(answering "$member_id")
 # Ask the leader, if it answers from here. With authentication, a follower forwards a promotion
 # without the credentials, and it times out (etcd issue 20757).
 leader=$(ctl "$own" endpoint status -w fields | sed -n 's/^"Leader" : //p')
-leader=$(voters | awk -v id="$(printf %x "${leader:-0}")" '$1 == id "" { print $2 }')
+leader=$(url_of "$(printf %x "${leader:-0}")")
 [ -z "$leader" ] || ! answers "$leader" || own=$leader
 request 'unhealthy cluster|in sync with leader' member promote "$member_id"

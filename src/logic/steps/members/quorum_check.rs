@@ -17,6 +17,7 @@ use crate::{
 /// - `ctl URL ARGS…` runs etcdctl against a member.
 /// - `voters` prints the ID, external client URL, peer URLs and name of each voter in `$members`,
 ///   the output of `member list`.
+/// - `url_of ID` prints the client URL at which this node reaches a voter.
 /// - `answers URL` succeeds if the member serves a linearizable read, which needs a quorum.
 #[must_use]
 pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> String {
@@ -44,6 +45,23 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
 mod tests {
     use super::*;
     use crate::cluster::file::tests::lab;
+
+    #[test]
+    fn a_voter_is_asked_at_its_peer_address_if_it_is_there() {
+        // Member a has a client address. b moves to an address that c still has.
+        let script = format!(
+            "{}connect() {{ [ \"$1\" != 10.0.0.4 ]; }}\n\
+             ctl() {{ case $1 in *.1:2379) echo \"$1, a, 3.6\" ;; *) echo \"$1, c, 3.6\" ;; esac; }}\n\
+             members='a, started, a, https://10.0.0.1:2380, https://192.0.2.1:2379, false\n\
+             b, started, b, https://10.0.0.3:2380, https://10.0.0.2:2379, false\n\
+             c, started, c, https://10.0.0.4:2380, https://10.0.0.3:2379, false'\n\
+             for id in a b c d; do url_of $id; done",
+            include_str!("quorum_check.sh")
+        );
+        let output = std::process::Command::new("sh").args(["-uc", &script]).output().unwrap();
+        let expected = "https://10.0.0.1:2379\nhttps://10.0.0.2:2379\nhttps://10.0.0.3:2379\n";
+        assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");
+    }
 
     #[test]
     fn the_api_version_is_set_only_before_3_4() {

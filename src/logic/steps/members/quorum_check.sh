@@ -16,10 +16,24 @@ voters() {
     print $1, n ? urls[i] : "none", $4, $3 ? $3 : "a member that never started"
   }'
 }
-answers() {
+accepts() {
   # etcdctl would wait 5 s for a machine that is off.
   host=${1#*://}; host=${host%:*}; host=${host#"["}
-  connect "${host%"]"}" "${1##*:}" >/dev/null || return 1
+  connect "${host%"]"}" "${1##*:}" >/dev/null
+}
+# url_of ID: a voter may advertise an address that only its clients can reach. So prefer its peer
+# address, unless that leads nowhere or to another member, as it can during a move.
+url_of() {
+  voters | while read -r id url peer _; do
+    [ "$id" = "$1" ] || continue
+    near=${peer%%,*}; near=${near%:*}:2379
+    if [ "$near" != "$url" ] && accepts "$near" &&
+      ctl "$near" endpoint status 2>/dev/null </dev/null | grep -q ", $id, "; then url=$near; fi
+    echo "$url"
+  done
+}
+answers() {
+  accepts "$1" || return 1
   said=$(ctl "$1" endpoint health 2>&1 </dev/null) && return
   # From 3.5 on, a member with a full database counts as unhealthy. It has a quorum all the same.
   case $said in *'Alarm(s): NOSPACE'*) ;; *) return 1 ;; esac

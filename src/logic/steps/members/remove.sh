@@ -3,6 +3,6 @@ up=$(answering "$member_id")
 [ "$up" -gt $((left / 2)) ] ||
   { echo "only $up of the other $left members answer, which is not a quorum"; exit 1; }
 if ctl "$own" endpoint status -w fields | grep -qx "\"Leader\" : $decimal_id"; then
-  ctl "$(voters | awk -v id="$member_id" '$1 == id "" { print $2 }')" move-leader "$own_id"
+  ctl "$(url_of "$member_id")" move-leader "$own_id"
 fi
 request 'unhealthy cluster' member remove "$member_id"

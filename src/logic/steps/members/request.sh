@@ -1,8 +1,8 @@
 # answering ID: counts the voters other than ID that serve a linearizable read.
 answering() {
   voters | {
-    while read -r id url _; do
-      [ "$id" = "$1" ] || { answers "$url" && echo up; } &
+    while read -r id _; do
+      [ "$id" = "$1" ] || { answers "$(url_of "$id")" && echo up; } &
     done
     wait
   } | grep -c up

@@ -44,7 +44,12 @@ fn endpoints(node: &NodeContext<'_>) -> String {
     let configured = node.cluster.members.iter().map(|member| member.address.client_url());
     // Members that are about to move are still at their old addresses.
     let known = node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
-    let known = known.flat_map(|member| member.client_urls.iter().cloned());
+    let known = known.flat_map(|member| {
+        // The member list may have a client address, which this node need not reach.
+        let address = member.peer_urls.iter().find_map(|url| Address::in_url(url));
+        let address = address.filter(|_| !node.facts.is_foreign() && !member.name.is_empty());
+        member.client_urls.iter().cloned().chain(address.map(Address::client_url))
+    });
     let mut urls: Vec<_> = configured.collect();
     // Before a takeover, certificates may be valid only for the members' host names.
     for url in known.filter(|url| Address::in_url(url).is_some() || node.facts.is_foreign()) {
@@ -90,7 +95,8 @@ mod tests {
             for down in 0..all {
                 let script = format!(
                     "voters() {{ for n in $(seq {all}); do echo $n $n peer$n m$n; done; }}\n\
-                     ctl() {{ :; }}; answers() {{ [ $1 -gt {down} ] && [ $1 != {all} ]; }}\n\
+                     ctl() {{ :; }}; url_of() {{ echo $1; }}\n\
+                     answers() {{ [ $1 -gt {down} ] && [ $1 != {all} ]; }}\n\
                      endpoints=all health_timeout=30 end=0\n\
                      {}require_quorum_without peer{all} 'not restarted'; echo stopped",
                     include_str!("restart_guard/functions.sh")

@@ -4,7 +4,7 @@ silent() {
   voters | {
     while read -r id url peer name; do
       case " $1 " in *" $url "* | *" $peer "*) continue ;; esac
-      answers "$url" || echo "$name" &
+      answers "$(url_of "$id")" || echo "$name" &
     done
     wait
   }
