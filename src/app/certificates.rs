@@ -115,7 +115,7 @@ pub(crate) fn inspect(loaded: &LoadedCluster, member: &Member) -> Result<Vec<Req
     let (tls, now) = (&loaded.cluster.tls, Timestamp::now().as_second());
     let mut checks = inspect_files(tls, member, now).map_err(CertificateError::Read)?;
     let certificate = files::read(&tls.cert_of(&member.name))?;
-    extra_names::require(&mut checks, &certificate, &loaded.extra_names);
+    extra_names::require(&mut checks, &certificate, &loaded.certificate_names(member));
     Ok(checks)
 }
 
@@ -150,7 +150,12 @@ pub(crate) fn expiry_warning(loaded: &LoadedCluster, now: Timestamp) -> Option<(
 pub(crate) fn request(loaded: &LoadedCluster, into: Option<&Path>) -> Result<Vec<PathBuf>> {
     let into = into.map_or_else(|| next_request_dir(loaded.dir()), |into| Ok(into.to_owned()))?;
     let members: Vec<_> = loaded.cluster.members.iter().collect();
-    let set = request_with_names(loaded.cluster.name.as_str(), &members, &loaded.extra_names, &[]);
+    let set = request_with_names(
+        loaded.cluster.name.as_str(),
+        &members,
+        &|member| loaded.certificate_names(member),
+        &[],
+    );
     write_set(&set.failed_to("create the requests")?, &into)
 }
 

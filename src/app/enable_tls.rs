@@ -12,7 +12,7 @@ use super::{
     lock_file,
 };
 use crate::{
-    cluster::extra_name::ExtraName,
+    cluster::{Member, extra_name::ExtraName},
     logic::{steps::Operation, survey::endpoint::Url},
     pki::missing::{OldCertificates, Wanted},
     runtime::engine::RunConfig,
@@ -35,19 +35,14 @@ pub(crate) fn first_certificates(
     Ok(Some(Renewal::of(folder, issued.map_err(CertificateError::Issue)?.set)))
 }
 
-/// The names for new members' certificates: the file's extra names, and in a cluster's first ones also
+/// The names for new members' certificates: those from the file, and in a cluster's first ones also
 /// the host names under which the members advertise themselves.
-pub(super) fn names(loaded: &LoadedCluster) -> Vec<ExtraName> {
+pub(super) fn names(loaded: &LoadedCluster) -> impl Fn(&Member) -> Vec<ExtraName> {
     let listing = lock_file::listing(loaded);
     let members = listing.members.iter().filter(|_| listing.lacks_certificates);
     let urls = members.flat_map(|member| member.client_urls.iter().chain(&member.peer_urls));
     let hosts = urls.filter_map(|url| Some(Url::parse(url)?.host));
     let advertised = hosts.filter(|host| host.parse::<IpAddr>().is_err());
-    let mut names = loaded.extra_names.clone();
-    for name in advertised.filter_map(|host| host.parse().ok()) {
-        if !names.contains(&name) {
-            names.push(name);
-        }
-    }
-    names
+    let advertised: Vec<_> = advertised.filter_map(|host| host.parse().ok()).collect();
+    move |member| [loaded.certificate_names(member), advertised.clone()].concat()
 }

@@ -80,7 +80,9 @@ impl PlanFiles {
             {
                 let placeholder = |member: &Member| {
                     let key = loaded.cluster.tls.key_of(&member.name);
-                    (member.name.clone(), NodeFiles::placeholder(key, Arc::clone(&loaded.etcd)))
+                    let files = NodeFiles::placeholder(key, Arc::clone(&loaded.etcd));
+                    let client_address = loaded.client_addresses.get(&member.name).copied();
+                    (member.name.clone(), NodeFiles { client_address, ..files })
                 };
                 (loaded.cluster.members.iter().map(placeholder).collect(), Some((what, path)))
             }
@@ -123,9 +125,11 @@ pub(crate) fn assumed_surveys(
     release: Release,
 ) -> BTreeMap<MemberName, SurveyedNode> {
     let assumed = SurveyedNode::new(Facts::assumed(release), &loaded.etcd);
-    let members = loaded.cluster.members.iter();
-    let mut surveys: BTreeMap<_, _> =
-        members.map(|member| (member.name.clone(), assumed.clone())).collect();
+    let survey = |Member { name, .. }: &Member| {
+        let client_address = loaded.client_addresses.get(name).copied();
+        (name.clone(), assumed.clone().with_client_address(client_address))
+    };
+    let mut surveys: BTreeMap<_, _> = loaded.cluster.members.iter().map(survey).collect();
     FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[]).share(&mut surveys);
     surveys
 }

@@ -40,7 +40,7 @@ pub use self::{
     unfinished::{tls_move_finding, unfinished_restore, unfinished_upgrade},
 };
 use crate::{
-    cluster::{Cluster, ClusterId, Digest, MemberName, firewall::FirewallPolicy},
+    cluster::{Address, Cluster, ClusterId, Digest, MemberName, firewall::FirewallPolicy},
     event::observation::KnownMember,
     logic::{
         connect::standing::Standing,
@@ -136,6 +136,8 @@ pub struct Assessment {
     pub v2_api: V2Api,
     /// The size of the largest database.
     pub db_bytes: Option<u64>,
+    /// The members that have a `client_address`.
+    pub client_addresses: BTreeMap<MemberName, Address>,
     pub now_unix: i64,
 }
 
@@ -181,6 +183,10 @@ impl Assessment {
             request: observer.request(),
             lineage: observer.lineage(),
             db_bytes: all.values().filter_map(|node| node.facts.db_bytes).max(),
+            client_addresses: all
+                .iter()
+                .filter_map(|(name, node)| Some((name.clone(), node.inputs.client_address?)))
+                .collect(),
             v2_api: V2Api::of_cluster(all.values()),
             restored,
             now_unix: inputs.now_unix,

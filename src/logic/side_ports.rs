@@ -3,14 +3,55 @@
 //!
 //! Both are ordinary lines in `[etcd.settings]`, which only new cluster files get.
 
+use std::net::SocketAddr;
+
 use crate::{
-    cluster::{Cluster, Etcd},
-    logic::survey::endpoint::Url,
+    cluster::{CLIENT_PORT, Cluster, Etcd, EtcdVersion, PEER_PORT},
+    logic::survey::{Facts, endpoint::Url},
 };
 
 pub const METRICS_FLAG: &str = "listen-metrics-urls";
 /// The port that kubeadm, RKE2 and Talos use too.
 pub const METRICS_PORT: u16 = 2381;
+
+pub const PEER_NAME_FLAG: &str = "peer-cert-allowed-hostname";
+/// The members' certificates have this name, and those from `connect` have none. Unlike a list of
+/// members, it needs no restart before a member joins.
+pub const PEER_NAME: &str = "localhost";
+/// The first etcd with [`PEER_NAME_FLAG`].
+pub const PEER_NAME_SINCE: EtcdVersion = EtcdVersion::new(3, 4, 0);
+/// The other way to restrict the peer port, which excludes [`PEER_NAME_FLAG`].
+pub const PEER_CN_FLAG: &str = "peer-cert-allowed-cn";
+
+/// Adds the settings of a new cluster file.
+pub fn add_defaults(etcd: &mut Etcd, cluster: &Cluster, closes_peer_port: bool) {
+    etcd.settings.insert(METRICS_FLAG.to_owned(), metrics_urls(cluster));
+    if closes_peer_port {
+        etcd.settings.insert(PEER_NAME_FLAG.to_owned(), PEER_NAME.to_owned());
+    }
+}
+
+/// Whether the node's etcd package is known to have [`PEER_NAME_FLAG`]. Without apt's package lists,
+/// only the Debian release tells: Debian 12 has etcd 3.4.
+#[must_use]
+pub fn package_can_close_peer_port(facts: &Facts) -> bool {
+    let is_recent = || facts.os == "debian" && facts.os_version.parse().is_ok_and(|n: u32| n >= 12);
+    facts.installed.or(facts.offered).map_or_else(is_recent, |version| version >= PEER_NAME_SINCE)
+}
+
+/// The addresses for metrics that the node's etcd does not listen on yet. Other checks cover the
+/// client port and the peer port.
+#[must_use]
+pub fn new_metrics_listeners(etcd: &Etcd, facts: &Facts) -> Vec<SocketAddr> {
+    let variable = crate::cluster::etcd::variable(METRICS_FLAG);
+    let in_use = facts.process.as_ref().and_then(|process| process.setting(&variable));
+    let urls = etcd.settings.get(METRICS_FLAG).into_iter().flat_map(|urls| urls.split(','));
+    let new = urls.filter(|url| !in_use.unwrap_or_default().split(',').any(|own| own == *url));
+    new.filter_map(Url::parse)
+        .filter(|url| ![CLIENT_PORT, PEER_PORT].contains(&url.port))
+        .filter_map(|url| Some(SocketAddr::new(url.ip()?, url.port)))
+        .collect()
+}
 
 /// The port on which other machines can read the metrics without a certificate.
 #[must_use]
@@ -48,6 +89,26 @@ mod tests {
             assert_eq!(metrics_port(&with_metrics(urls)), port, "{urls}");
         }
         assert_eq!(metrics_port(&Etcd::default()), None);
+    }
+
+    #[test]
+    fn the_peer_port_is_closed_only_with_a_package_that_is_known_to_have_the_flag() {
+        use crate::cluster::Release::{Bookworm, Bullseye, Trixie};
+        for (release, expected) in [(Bullseye, false), (Bookworm, true), (Trixie, true)] {
+            let facts = Facts::assumed(release);
+            assert_eq!(package_can_close_peer_port(&facts), expected);
+            assert_eq!(package_can_close_peer_port(&Facts { offered: None, ..facts }), expected);
+        }
+        assert!(!package_can_close_peer_port(&Facts::default()));
+    }
+
+    #[test]
+    fn the_sample_has_the_settings_of_a_new_cluster() {
+        let sample = include_str!("../../assets/cluster.toml");
+        let (read, etcd) = crate::cluster::file::read_all(sample, "/lab".as_ref(), None).unwrap();
+        let mut with_defaults = etcd.clone();
+        add_defaults(&mut with_defaults, &read.cluster, true);
+        assert_eq!(with_defaults, etcd);
     }
 
     #[test]

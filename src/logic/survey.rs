@@ -6,6 +6,7 @@ pub mod facts;
 pub mod firewall;
 pub mod inspect;
 pub mod journal;
+pub mod listener;
 pub mod local_etcd;
 pub mod obstacles;
 pub mod process;

@@ -1,7 +1,10 @@
 //! Adds the cluster file's extra names to certificates, and finds those that a certificate lacks.
 
 use super::{Check, Requirement, Subject, Verdict, describe, pem};
-use crate::cluster::extra_name::ExtraName;
+use crate::cluster::{Member, extra_name::ExtraName};
+
+/// Returns the names that a member's certificate gets besides the standard ones.
+pub(crate) type NamesOf<'a> = &'a dyn Fn(&Member) -> Vec<ExtraName>;
 
 impl Subject {
     pub(super) fn with_names(mut self, names: &[ExtraName]) -> Self {
@@ -52,7 +55,7 @@ pub(crate) fn require(checks: &mut [Requirement], cert_pem: &[u8], names: &[Extr
     if let Some(row) = passed.filter(|_| !missing.is_empty()) {
         row.verdict = Verdict::Look;
         row.says = format!("{}, but not for {}", row.says, missing.join(", "));
-        row.remedy = Some("issue it again, with the cluster file's extra_names".to_owned());
+        row.remedy = Some("with the CA's key, `quorate certs renew` adds them; otherwise, `quorate certs request`".to_owned());
     }
 }
 

@@ -14,11 +14,12 @@ use super::{
     ca::{key_beside, unreadable},
     client::Client,
     describe,
+    extra_names::NamesOf,
     files::read,
     pem,
     set::{CA_DAYS, subject},
 };
-use crate::cluster::{Cluster, Member, extra_name::ExtraName};
+use crate::cluster::{Cluster, Member};
 
 /// A request to issue missing certificates.
 #[derive(Clone, Copy, Debug)]
@@ -68,7 +69,7 @@ impl Owner<'_> {
         &self,
         ca: &Authority,
         old: Option<&X509>,
-        extra_names: &[ExtraName],
+        extra_names: NamesOf<'_>,
         now_unix: i64,
         days: u32,
     ) -> Result<Pair, IssueError> {
@@ -82,7 +83,8 @@ impl Owner<'_> {
                 extra.ips.retain(|ip| !subject.ips.contains(ip));
                 subject.dns.extend(extra.dns);
                 subject.ips.extend(extra.ips);
-                ca.issue(&subject.with_names(extra_names), now_unix, days)
+                let names: Vec<_> = members.iter().flat_map(|member| extra_names(member)).collect();
+                ca.issue(&subject.with_names(&names), now_unix, days)
             }
             Self::Client(client) => {
                 ca.issue_client(common_name.unwrap_or(client.common_name()), now_unix, days)
@@ -127,7 +129,7 @@ impl<'a> Wanted<'a> {
     /// # Errors
     /// If the existing CA cannot sign.
     pub fn issue(&self, now_unix: i64, days: u32) -> Result<Issued, BadAuthority> {
-        self.reissue(&OldCertificates::default(), &[], now_unix, days)
+        self.reissue(&OldCertificates::default(), &|_| Vec::new(), now_unix, days)
     }
 
     /// Like [`Self::issue`], but also replaces the `old` certificates, and keeps their names.
@@ -135,7 +137,7 @@ impl<'a> Wanted<'a> {
     pub(crate) fn reissue(
         &self,
         old: &OldCertificates,
-        extra_names: &[ExtraName],
+        extra_names: NamesOf<'_>,
         now_unix: i64,
         days: u32,
     ) -> Result<Issued, BadAuthority> {

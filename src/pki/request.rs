@@ -16,9 +16,10 @@ use openssl::{
 
 use super::{
     Set, Subject,
+    extra_names::NamesOf,
     set::{format_alt_names, subject},
 };
-use crate::cluster::{Member, Secret, extra_name::ExtraName};
+use crate::cluster::{Member, Secret};
 
 /// The file name of the cover letter.
 pub const LETTER: &str = "mail-to-the-CA-team.txt";
@@ -33,18 +34,19 @@ pub fn request_for(
     members: &[&Member],
     problems: &[String],
 ) -> Result<Set, ErrorStack> {
-    request_with_names(cluster, members, &[], problems)
+    request_with_names(cluster, members, &|_| Vec::new(), problems)
 }
 
 /// Like [`request_for`], and each member also asks for the `extra_names`.
 pub(crate) fn request_with_names(
     cluster: &str,
     members: &[&Member],
-    extra_names: &[ExtraName],
+    extra_names: NamesOf<'_>,
     problems: &[String],
 ) -> Result<Set, ErrorStack> {
-    let subject_of =
-        |member: &&Member| subject(member.name.as_str(), &[member]).with_names(extra_names);
+    let subject_of = |member: &&Member| {
+        subject(member.name.as_str(), &[member]).with_names(&extra_names(member))
+    };
     let subjects: Vec<_> = members.iter().map(subject_of).collect();
     let mut set = Set::default();
     for subject in &subjects {

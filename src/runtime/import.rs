@@ -19,7 +19,7 @@ pub use self::{
     save::save,
 };
 use crate::{
-    cluster::{Cluster, Etcd, Member},
+    cluster::{Address, Cluster, Etcd, Member, MemberName},
     event::observation::KnownMember,
     logic::{
         spec::ExtraName,
@@ -36,6 +36,8 @@ pub struct Discovery {
     pub jump: Option<String>,
     /// The names that only the members' server certificates have.
     extra_names: Vec<ExtraName>,
+    /// Those that quorate has set. A takeover keeps the client URLs of anyone else's members.
+    client_addresses: BTreeMap<MemberName, Address>,
     /// The member list. Without a quorum, it comes from the members' settings and data.
     pub running: RunningEtcd,
     /// Why quorate cannot take the cluster over, as a clause.

@@ -462,6 +462,11 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
         model.etcd.form.focus = PURPOSE_FIELD;
         let mut etcd = made.etcd.clone();
         assert_eq!(etcd.backup.take(), Some(BackupPolicy::default()), "backups are proposed");
+        assert_eq!(
+            etcd.settings.remove("listen-metrics-urls").as_deref(),
+            Some("http://0.0.0.0:2381")
+        );
+        etcd.settings.remove("peer-cert-allowed-hostname");
         etcd
     };
     assert_eq!(answered(&mut model), kubeadm::etcd(kubeadm::RECOMMENDED));
@@ -520,6 +525,24 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
 }
 
 /// The etcd page, with the cluster's purpose selected.
+#[test]
+fn a_new_file_closes_the_peer_port_only_if_every_member_can_still_get_in() {
+    let is_closed = |model: &Model| {
+        let cluster = quorate::ui::screen::answers::etcd::cluster(model).expect("valid answers");
+        let etcd =
+            quorate::ui::screen::answers::etcd::section(model, &cluster).expect("valid answers");
+        etcd.settings.get("peer-cert-allowed-hostname").is_some_and(|name| name == "localhost")
+    };
+    let mut model = at_purpose();
+    assert!(is_closed(&model), "a release");
+    (0..4).for_each(|_| key(&mut model, KeyCode::Right));
+    for (release, expected) in [(Release::Bullseye, false), (Release::Bookworm, true)] {
+        let login = logged_in(RootAccess::Sudo, 9, Some(Box::new(Facts::assumed(release))));
+        model.nodes.logins.insert("198.18.30.36".parse().expect("an address"), login);
+        assert_eq!(is_closed(&model), expected, "the package of {release}");
+    }
+}
+
 fn at_purpose() -> Model {
     let mut model = etcd();
     (0..PURPOSE_FIELD).for_each(|_| key(&mut model, KeyCode::Down));

@@ -35,7 +35,12 @@ pub(crate) fn issue(
     };
     let [mut old, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
     old.extend([ca].into_iter().chain(client_ca).filter(|ca| is_due(ca)).map(Path::to_owned));
-    let issued = wanted.reissue(&OldCertificates::read(&old), &loaded.extra_names, now, days)?;
+    let issued = wanted.reissue(
+        &OldCertificates::read(&old),
+        &|member| loaded.certificate_names(member),
+        now,
+        days,
+    )?;
     Ok(Renewal::of(folder, issued.set))
 }
 

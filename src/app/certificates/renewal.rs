@@ -126,13 +126,15 @@ pub(crate) fn issue_for(loaded: &LoadedCluster, member: &MemberName) -> Result<R
     reissue(loaded, default_days(loaded), |path| path == certificate)
 }
 
-/// Reissues the members' certificates that lack one of the cluster file's extra names. `None` if
+/// Reissues the members' certificates that lack an extra name or a client address. `None` if
 /// none does, or if they cannot be issued on this computer; preflight then reports the names.
 pub(crate) fn add_extra_names(loaded: &LoadedCluster, vault: &Vault) -> Option<Renewal> {
     let mut lacking = Vec::new();
     for member in &loaded.cluster.members {
         let (files, _) = vault.tls(&member.name)?;
-        if !extra_names::missing_in(files.cert.as_bytes(), &loaded.extra_names).is_empty() {
+        if !extra_names::missing_in(files.cert.as_bytes(), &loaded.certificate_names(member))
+            .is_empty()
+        {
             lacking.push(loaded.cluster.tls.cert_of(&member.name));
         }
     }
@@ -155,8 +157,14 @@ fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) 
     }
     let [mut certificates, _] = wanted.there().ok_or(RenewalError::OtherFolder)?;
     certificates.retain(|path| replaces(path));
-    let set =
-        wanted.reissue(&OldCertificates::read(&certificates), &loaded.extra_names, now, days)?.set;
+    let set = wanted
+        .reissue(
+            &OldCertificates::read(&certificates),
+            &|member| loaded.certificate_names(member),
+            now,
+            days,
+        )?
+        .set;
     Ok(Renewal { folder: folder.to_owned(), set })
 }
 
@@ -164,6 +172,29 @@ fn reissue(loaded: &LoadedCluster, days: u32, replaces: impl Fn(&Path) -> bool) 
 mod tests {
     use super::*;
     use crate::app::{certificates::issue, cluster_file};
+
+    #[test]
+    fn a_client_address_goes_into_its_own_members_certificate() {
+        let dir = tempfile::tempdir().unwrap();
+        let load = |address: &str| {
+            let text =
+                include_str!("../../../assets/cluster.toml").replace("\"kubernetes", "\"{member}");
+            let text = format!("{text}client_address = '{address}'\n");
+            cluster_file::parse(&dir.path().join("cluster.toml"), &text).unwrap()
+        };
+        let owners = |address: &str| {
+            let names = [address.parse().unwrap()];
+            let has_it = |number: &u8| {
+                let pem = fs::read(dir.path().join(format!("icc-etcd-{number}.pem"))).unwrap();
+                extra_names::missing_in(&pem, &names).is_empty()
+            };
+            (1..=5).filter(has_it).collect::<Vec<_>>()
+        };
+        issue(&load("10.0.0.5"), dir.path(), 40, false).unwrap();
+        assert_eq!(owners("10.0.0.5"), [5]);
+        issue_all(&load("10.0.1.5"), 40).unwrap().write().unwrap();
+        assert_eq!(owners("10.0.1.5"), [5]);
+    }
 
     #[test]
     fn by_default_a_renewal_never_expires_before_the_old_certificates() {

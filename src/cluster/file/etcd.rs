@@ -20,9 +20,9 @@ const MANAGED_FLAGS: [(&str, &str); 19] = [
     ("name", "use name in [[members]]"),
     ("data-dir", "use data_dir in [etcd]"),
     ("listen-peer-urls", "it follows from address in [[members]]"),
-    ("listen-client-urls", "it follows from address in [[members]]"),
+    ("listen-client-urls", "it follows from address and client_address in [[members]]"),
     ("initial-advertise-peer-urls", "it follows from address in [[members]]"),
-    ("advertise-client-urls", "it follows from address in [[members]]"),
+    ("advertise-client-urls", "use client_address in [[members]]"),
     ("initial-cluster", "it follows from [[members]]"),
     ("initial-cluster-state", "quorate sets it as needed"),
     ("initial-cluster-token", "use token at the top level"),
@@ -51,6 +51,9 @@ const UNSUPPORTED_FLAGS: [(&str, &str); 2] = [
          port, use listen-metrics-urls",
     ),
 ];
+
+/// These exclude each other. A rehearsal has no TLS, and would not notice.
+const PEER_RESTRICTIONS: [&str; 2] = ["peer-cert-allowed-cn", "peer-cert-allowed-hostname"];
 
 /// Parses `data_dir`. The path goes into an environment file and into scripts, so characters that are
 /// special to systemd or a shell are rejected (systemd.exec(5), `EnvironmentFile=`).
@@ -124,6 +127,17 @@ pub(super) fn settings(etcd: &Table<'_>) -> Result<BTreeMap<String, String>, Fil
         if value.chars().any(|c| c.is_control() || "\"'\\$`".contains(c)) {
             let why = "has a value with a quote, a backslash, '$' or a control character, which \
                        systemd would change";
+            return Err(error_at(line, Problem::Setting { key, why }));
+        }
+        let is_restricted = |other: &&str| {
+            *other != flag && settings.get(*other).is_some_and(|own: &String| !own.is_empty())
+        };
+        if PEER_RESTRICTIONS.contains(&flag.as_str())
+            && !value.is_empty()
+            && PEER_RESTRICTIONS.iter().any(is_restricted)
+        {
+            let why = "is a second restriction for peers, and etcd starts with only one; keep \
+                       either peer-cert-allowed-cn or peer-cert-allowed-hostname";
             return Err(error_at(line, Problem::Setting { key, why }));
         }
         if settings.insert(flag.clone(), value).is_some() {

@@ -48,6 +48,14 @@ impl Spec {
         self.client_addresses.get(&member.name).copied().unwrap_or(member.address)
     }
 
+    /// The names that a member's certificate needs, besides its name, its address and loopback.
+    #[must_use]
+    pub fn certificate_names(&self, member: &Member) -> Vec<ExtraName> {
+        let own = self.client_addresses.get(&member.name).map(|own| ExtraName::Ip(own.ip()));
+        let own = own.filter(|own| !self.extra_names.contains(own));
+        self.extra_names.iter().cloned().chain(own).collect()
+    }
+
     /// Parses a cluster file. Relative paths are resolved against `dir`, and `~/` against `home`.
     ///
     /// # Errors

@@ -350,7 +350,8 @@ proptest! {
 
 /// The sample with these lines after `[etcd]`.
 fn with_etcd(lines: &str) -> String {
-    let without_settings = SAMPLE.replace("[etcd.settings]\nauto-compaction-retention", "#");
+    let (head, settings) = SAMPLE.split_once("[etcd.settings]").unwrap();
+    let without_settings = format!("{head}{}", settings.split_once("\n\n").unwrap().1);
     without_settings.replace("[etcd]\n", &format!("[etcd]\n{lines}\n"))
 }
 
@@ -435,4 +436,15 @@ fn what_is_wrong_with_a_release_is_one_sentence() {
         let error = etcd(lines).unwrap_err();
         assert!(error.starts_with("line 2") && error.contains(says), "{lines}: {error}");
     }
+}
+
+#[test]
+fn two_restrictions_for_peers_are_refused() {
+    let with_name = |name| {
+        format!(
+            "settings = {{ peer-cert-allowed-hostname = 'a', peer-cert-allowed-cn = '{name}' }}"
+        )
+    };
+    assert!(etcd(&with_name("b")).unwrap_err().contains("etcd starts with only one"));
+    assert_eq!(etcd(&with_name("")).unwrap().settings.len(), 2);
 }

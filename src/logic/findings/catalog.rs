@@ -100,6 +100,7 @@ const FILES: &[&str] = &[
     include_str!("../../../assets/findings/seen.toml"),
     include_str!("../../../assets/findings/existing.toml"),
     include_str!("../../../assets/findings/tls_move.toml"),
+    include_str!("../../../assets/findings/ports.toml"),
     include_str!("../../../assets/findings/change.toml"),
     include_str!("../../../assets/findings/diagnosis.toml"),
     include_str!("../../../assets/findings/refusal.toml"),

@@ -10,7 +10,9 @@ use crate::{
         record::change::{Cost, Difference, Subject},
         script::task_name,
         steps::{
-            ExistingCluster, NodeInputs, Role, SurveyedNode, backup::schedule, configure::env_file,
+            ExistingCluster, NodeInputs, Role, SurveyedNode,
+            backup::schedule,
+            configure::{client_address, env_file},
         },
         survey::{Facts, facts::Replacement, records::InstalledSchedule, settings},
     },
@@ -148,7 +150,11 @@ fn changed_settings(
     let dropped = env_file::removed_keys(facts, inputs).map(|key| (key.as_str(), None));
     // A takeover implies quorate's paths, and one URL is shown for all four of a new address.
     let has_moved = super::address::old_address(member, facts).is_some();
+    let has_client_address = inputs.client_address.or(client_address::on_node(facts)).is_some();
     let is_implied = |key: &str| {
+        if has_client_address && key == client_address::ADVERTISE {
+            return false;
+        }
         settings::is_bootstrap_setting(key)
             || facts.is_foreign() && settings::is_managed(key)
             || has_moved

@@ -33,6 +33,7 @@ impl FileVersion {
         let mut lines = Vec::new();
         for (name, files) in materials {
             lines.extend(cluster.member(name).map(|member| format!("{name} {}", member.address)));
+            lines.extend(files.client_address.map(|address| format!("clients {address}")));
             lines.extend([files.ca.clone(), files.cert.clone()]);
             lines.extend(files.client.iter().flat_map(|c| [c.ca.clone(), c.cert.clone()]));
             lines.extend(files.etcd.version.map(|version| version.to_string()));

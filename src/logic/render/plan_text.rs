@@ -25,7 +25,7 @@ use crate::{
         script::{Script, Task, task_name},
         steps::{
             self, ExistingCluster, NodeContext, NodeFiles, OperationKind, SurveyedNode,
-            install::apt_cache, preflight,
+            configure::client_address, install::apt_cache, preflight,
         },
         survey::Facts,
     },
@@ -70,6 +70,8 @@ pub struct PlanText<'a> {
     /// The etcd version that the nodes will run. `None` if apt does not offer one yet.
     version: Option<EtcdVersion>,
     existing: Option<Arc<ExistingCluster>>,
+    /// By member name, where a `client_address` is set or was removed.
+    client_urls: BTreeMap<&'a str, String>,
     operation: OperationKind,
     /// `None` for a new cluster.
     changes: Option<Changes<'a>>,
@@ -125,6 +127,11 @@ impl<'a> PlanText<'a> {
         let version = nodes.iter().find_map(|(_, node)| {
             node.files.etcd.version.or(node.facts.installed).or(node.facts.offered)
         });
+        let client_urls = nodes.iter().filter_map(|(member, node)| {
+            let dropped = client_address::on_node(node.facts).map(|_| member.address);
+            Some((member.name.as_str(), node.inputs.client_address.or(dropped)?.client_url()))
+        });
+        let client_urls = client_urls.collect();
         let steps = Step::BOOTSTRAP.map(step_tasks).into();
         let request = nodes.first().map(|(_, node)| &node.inputs.request);
         let operation = request.map_or(OperationKind::Apply, |request| request.operation.kind());
@@ -138,6 +145,7 @@ impl<'a> PlanText<'a> {
             files,
             version,
             existing,
+            client_urls,
             operation,
             changes: None,
         }
@@ -207,17 +215,21 @@ impl<'a> PlanText<'a> {
     pub fn table(&self) -> String {
         let knows_learners = self.version.is_none_or(EtcdVersion::knows_learners);
         let existing = self.existing.as_ref().zip(self.changes.as_ref());
-        if let Some(members) =
-            existing.and_then(|(e, changes)| e.members_after(self.cluster, &changes.plan))
-        {
-            return member_table(&members, knows_learners);
+        let after = existing.and_then(|(e, changes)| e.members_after(self.cluster, &changes.plan));
+        let mut members = after.unwrap_or_else(|| {
+            let identity = Identity::predict(self.cluster);
+            let members = self.cluster.members.iter();
+            let members: Vec<_> = members
+                .filter_map(|m| Some((m.name.clone(), m.address, *identity.members.get(&m.name)?)))
+                .collect();
+            predicted(&members)
+        });
+        for member in &mut members {
+            if let Some(url) = self.client_urls.get(member.name.as_str()) {
+                member.client_urls = vec![url.clone()];
+            }
         }
-        let identity = Identity::predict(self.cluster);
-        let members = self.cluster.members.iter();
-        let members: Vec<_> = members
-            .filter_map(|m| Some((m.name.clone(), m.address, *identity.members.get(&m.name)?)))
-            .collect();
-        member_table(&predicted(&members), knows_learners)
+        member_table(&members, knows_learners)
     }
 
     /// Renders the plan for a change ticket, with file diffs and the command that runs it.

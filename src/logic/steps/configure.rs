@@ -1,5 +1,6 @@
 //! Step 4: writes etcd's settings, creates its data directory, and lets it read its key.
 
+pub mod client_address;
 pub mod data_dir;
 pub mod env_file;
 pub mod etcdctl_profile;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    cluster::{Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, kubeadm},
+    cluster::{Address, Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, kubeadm},
     logic::{
         steps::{
             Assignment, ExistingCluster, Request,
@@ -23,6 +23,8 @@ use crate::{
 pub struct NodeInputs {
     /// The `[etcd]` section of the cluster file, with settings named as this node's etcd expects.
     pub etcd: Arc<Etcd>,
+    /// The member's `client_address` in the cluster file.
+    pub client_address: Option<Address>,
     pub request: Arc<Request>,
     /// The user agreed to move aside what is in the way.
     pub may_move_aside: bool,
@@ -117,6 +119,12 @@ impl SurveyedNode {
         let mut inputs = NodeInputs { etcd: Arc::clone(etcd), ..NodeInputs::default() };
         inputs.follow_renames(&facts, facts.installed.or(etcd.version));
         Self { facts, inputs }
+    }
+
+    #[must_use]
+    pub fn with_client_address(mut self, address: Option<Address>) -> Self {
+        self.inputs.client_address = address;
+        self
     }
 }
 

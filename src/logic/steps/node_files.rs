@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use crate::{
-    cluster::{Digest, Etcd},
+    cluster::{Address, Digest, Etcd},
     logic::script::LocalFile,
 };
 
@@ -19,6 +19,8 @@ pub struct NodeFiles {
     pub key: LocalFile,
     /// The etcd version and settings from the cluster file.
     pub etcd: Arc<Etcd>,
+    /// The member's `client_address` in the cluster file.
+    pub client_address: Option<Address>,
     /// The release archives to upload, by architecture (such as `amd64`).
     pub archives: Arc<BTreeMap<String, LocalFile>>,
     /// Present if clients have a separate CA.
@@ -51,6 +53,7 @@ impl NodeFiles {
             cert: "(kubernetes.pem)\n".to_owned(),
             key,
             etcd,
+            client_address: None,
             archives: Arc::default(),
             client,
         }

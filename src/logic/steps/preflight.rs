@@ -6,12 +6,12 @@ pub mod obstacles;
 use std::{collections::BTreeSet, fmt::Display};
 
 use super::{
-    NodeContext, Role,
-    configure::{env_file, etcdctl_profile},
+    NodeContext, NodeInputs, Role,
+    configure::{client_address, env_file, etcdctl_profile},
     install::{apt_cache, tarball},
 };
 use crate::{
-    cluster::{Digest, EtcdVersion, Member, kubeadm},
+    cluster::{Address, Digest, EtcdVersion, Member, kubeadm},
     event::{observation::NodeSeen, words},
     logic::{
         findings::{self, Diagnosis, found},
@@ -19,6 +19,7 @@ use crate::{
         steps::preflight::layout::MIN_FREE_KIB,
         survey::{
             facts::{Data, PortState},
+            listener::Listener,
             process::Process,
             tools,
         },
@@ -37,6 +38,8 @@ pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
         check_package_source(node),
         check_hostname(node),
         check_address(node),
+        check_client_address(node),
+        check_metrics_port(node),
         check_disk(node),
         check_apt_lock(node),
         check_apt_candidate(node),
@@ -101,15 +104,25 @@ fn check_hostname(node: &NodeContext<'_>) -> Option<Diagnosis> {
 }
 
 fn check_address(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    if node.facts.addresses.is_empty() || node.facts.addresses.contains(&node.member.address.ip()) {
+    require_address(node, node.member.address, "address-not-there")
+}
+
+fn check_client_address(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    require_address(node, node.inputs.client_address?, "client-address-not-there")
+}
+
+fn require_address(node: &NodeContext<'_>, address: Address, key: &str) -> Option<Diagnosis> {
+    if node.facts.addresses.is_empty() || node.facts.addresses.contains(&address.ip()) {
         return None;
     }
     let actual: Vec<_> = node.facts.addresses.iter().map(ToString::to_string).collect();
-    Some(node_finding(
-        node,
-        "address-not-there",
-        &[("address", &node.member.address), ("actual", &actual.join(", "))],
-    ))
+    Some(node_finding(node, key, &[("address", &address), ("actual", &actual.join(", "))]))
+}
+
+fn check_metrics_port(node: &NodeContext<'_>) -> Option<Diagnosis> {
+    let Listener { port, program, pid } = node.facts.obstacles.on_metrics_port.as_ref()?;
+    let values: [(&str, &dyn Display); 3] = [("port", port), ("program", program), ("pid", pid)];
+    Some(node_finding(node, "metrics-port-taken", &values))
 }
 
 fn check_disk(node: &NodeContext<'_>) -> Option<Diagnosis> {
@@ -311,16 +324,18 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
     let renewed = |path: &str| is_ours && path != layout::PROFILE;
     let paths = wanted.iter().filter(differs).map(|(path, _)| *path).filter(|path| !renewed(path));
     let cluster = &node.facts.before_data_move(node.cluster);
-    let settings_differ =
-        |member: &Member| env_file::differs(cluster, member, node.facts, node.inputs);
-    // Settings for the member's previous address or name also belong to this cluster.
-    let previous = || Member {
+    let settings_differ = |member, inputs| env_file::differs(cluster, member, node.facts, inputs);
+    // Settings for the member's previous addresses or name also belong to this cluster.
+    let previous = Member {
         address: env_file::address(node.facts).unwrap_or(node.member.address),
         name: env_file::name(node.facts).unwrap_or_else(|| node.member.name.clone()),
         ..node.member.clone()
     };
-    let is_own = || renewed(layout::ENV_FILE) && !settings_differ(&previous());
-    let settings = settings_differ(node.member) && !env_file::lost_its_data(node) && !is_own();
+    let previous_inputs =
+        NodeInputs { client_address: client_address::on_node(node.facts), ..node.inputs.clone() };
+    let is_own = || renewed(layout::ENV_FILE) && !settings_differ(&previous, &previous_inputs);
+    let settings =
+        settings_differ(node.member, node.inputs) && !env_file::lost_its_data(node) && !is_own();
     let settings = settings.then_some(layout::ENV_FILE);
     paths.chain(settings).map(str::to_owned).collect()
 }

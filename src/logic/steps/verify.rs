@@ -11,6 +11,7 @@ pub mod history;
 pub mod measurement;
 mod membership;
 mod paths;
+pub mod peer_port;
 mod query;
 pub mod stall;
 pub mod strain;

@@ -28,6 +28,8 @@ pub struct Obstacles {
     pub missing_tools: Vec<String>,
     /// The name `localhost` does not resolve.
     pub lacks_localhost: bool,
+    /// The program that keeps etcd from listening for metrics.
+    pub on_metrics_port: Option<super::listener::Listener>,
     /// Entries in the data directory that do not belong to etcd.
     pub unrelated_files: Vec<String>,
     /// The time of day in UTC at which `unattended-upgrades` reboots the node, if an update needs it.

@@ -338,7 +338,14 @@ pub fn after_run(
     }
     if config.intent == Intent::Check {
         let facts = run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
-        found.extend(verify::history::never_compacted(run.measurements.values(), facts));
+        found.extend(verify::history::never_compacted(run.measurements.values(), facts.clone()));
+        let has_name = || certificates::disallowed::all_have_peer_name(config);
+        found.extend(verify::peer_port::open(
+            &config.cluster,
+            config.vault.etcd(),
+            facts,
+            has_name,
+        ));
     }
     if verified && config.intent != Intent::Members {
         found.extend(application_findings(config, run));

@@ -110,16 +110,16 @@ pub(super) fn check_release_download(
 fn connect_and_survey(
     cluster: &Cluster,
     member: &Member,
-    etcd: &Arc<Etcd>,
+    files: &NodeFiles,
     connector: &dyn Connector,
 ) -> Result<(Connection, SurveyedNode), Box<Diagnosis>> {
     let survey_failed = |reason: &str| Box::new(survey_failed(&member.name, reason));
     let connection = connector.connect(member, &Cancel::default());
     let mut connection = connection.map_err(|failure| Box::new(failure.finding))?;
-    match survey_after(None, connection.host.as_mut(), cluster, member, etcd)
+    match survey_after(None, connection.host.as_mut(), cluster, member, &files.etcd)
         .map(|(_, surveyed)| surveyed)
     {
-        Ok(Ok(surveyed)) => Ok((connection, surveyed)),
+        Ok(Ok(surveyed)) => Ok((connection, surveyed.with_client_address(files.client_address))),
         Ok(Err(error)) => Err(survey_failed(&format!("the survey {error}"))),
         Err(error) => Err(survey_failed(&error.to_string())),
     }
@@ -140,8 +140,7 @@ pub fn survey_all(
         let files = node_files
             .get(&member.name)
             .ok_or_else(|| survey_failed(&member.name, "it has no certificate"))?;
-        let (mut connection, mut surveyed) =
-            connect_and_survey(cluster, member, &files.etcd, connector)?;
+        let (mut connection, mut surveyed) = connect_and_survey(cluster, member, files, connector)?;
         let host = connection.host.as_mut();
         Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
             .run(host, &mut surveyed, &mut None)
@@ -192,7 +191,7 @@ pub fn first_incomplete_step(
     files: &NodeFiles,
     connector: &dyn Connector,
 ) -> Result<Option<ObservedStep>, Box<Diagnosis>> {
-    let (mut connection, surveyed) = connect_and_survey(cluster, member, &files.etcd, connector)?;
+    let (mut connection, surveyed) = connect_and_survey(cluster, member, files, connector)?;
     let node = NodeContext::new(cluster, member, files, &surveyed);
     let host = connection.host.as_mut();
     for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {

@@ -339,7 +339,16 @@ impl StatusReader {
         status.exclude_strangers();
         let unlisted = status.member_list().iter().filter_map(|known| {
             let address = known.client_urls.iter().find_map(|url| Address::in_url(url))?;
-            let is_in_file = in_file.iter().any(|member| member.address == address);
+            // A member that advertises a client address has been asked at its own.
+            let was_asked = |member: &Member| {
+                let has_answered =
+                    |own: &MemberStatus| own.address == member.address && own.is_up();
+                known.peer_urls.contains(&member.address.peer_url())
+                    && (self.vault.spec().client_addresses.contains_key(&member.name)
+                        || status.members.iter().any(has_answered))
+            };
+            let is_in_file =
+                in_file.iter().any(|member| member.address == address || was_asked(member));
             let first = in_file.first().filter(|_| !is_in_file)?;
             let name = known.name.parse().unwrap_or_else(|_| first.name.clone());
             Some(Member { name, address, ..first.clone() })

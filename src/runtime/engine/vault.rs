@@ -108,9 +108,9 @@ impl Vault {
         if vault.lacks_certificates() {
             for Member { name, .. } in &cluster.members {
                 let files = NodeFiles::placeholder(cluster.tls.key_of(name), Arc::clone(etcd));
-                vault
-                    .node_files
-                    .insert(name.clone(), NodeFiles { archives: Arc::clone(&archives), ..files });
+                let client_address = spec.client_addresses.get(name).copied();
+                let files = NodeFiles { archives: Arc::clone(&archives), client_address, ..files };
+                vault.node_files.insert(name.clone(), files);
             }
             return Ok(vault);
         }
@@ -125,6 +125,7 @@ impl Vault {
                 cert,
                 key: key_file,
                 etcd: Arc::clone(etcd),
+                client_address: spec.client_addresses.get(&member.name).copied(),
                 archives: Arc::clone(&archives),
                 client: client.clone(),
             };

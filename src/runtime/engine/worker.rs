@@ -282,6 +282,8 @@ impl Worker {
         } else {
             surveyed
         };
+        let client_address = self.config.vault.spec().client_addresses.get(&self.member.name);
+        let surveyed = surveyed.map(|node| node.with_client_address(client_address.copied()));
         let mut surveyed = match surveyed {
             Ok(surveyed) => surveyed,
             Err(error) => return Ok(connection_lost(format!("the survey {error}"))),

@@ -18,6 +18,7 @@ use crate::{
     logic::{
         reconcile,
         spec::Spec,
+        steps::configure::client_address,
         survey::{Facts, facts::RunningEtcd, settings},
     },
     pki::client::Client,
@@ -88,6 +89,12 @@ pub(super) fn describe(
         running,
         jump,
         extra_names: Vec::new(),
+        client_addresses: surveyed
+            .iter()
+            .filter_map(|(node, survey)| {
+                Some((node.member.name.clone(), client_address::on_node(&survey.facts)?))
+            })
+            .collect(),
         applied: all_facts()
             .filter_map(|facts| facts.applied.clone())
             .max_by_key(|file| file.serial),
@@ -144,7 +151,9 @@ impl Discovery {
     /// The content of `cluster.toml`.
     pub(crate) fn text(&self) -> String {
         let (jump, extra_names) = (self.jump.clone(), self.extra_names.clone());
-        Spec { extra_names, jump, ..Spec::new(self.cluster.clone(), self.etcd.clone()) }.to_toml()
+        let spec = Spec::new(self.cluster.clone(), self.etcd.clone());
+        Spec { extra_names, jump, client_addresses: self.client_addresses.clone(), ..spec }
+            .to_toml()
     }
 
     /// The values come from the nodes, so the file's own parser has to accept them.

@@ -2,7 +2,7 @@
 
 use crate::{
     base::units::bytes,
-    cluster::Cluster,
+    cluster::{Cluster, Member},
     logic::{
         findings::{Diagnosis, found},
         plan::{ChangeKind, Plan},
@@ -19,7 +19,10 @@ pub(in crate::logic::reconcile) fn of_plan(
         return Vec::new();
     }
     let size = assessment.db_bytes.map_or_else(|| "the database".to_owned(), bytes);
-    let urls: Vec<_> = cluster.members.iter().map(|member| member.address.client_url()).collect();
+    let url = |member: &Member| {
+        assessment.client_addresses.get(&member.name).unwrap_or(&member.address).client_url()
+    };
+    let urls: Vec<_> = cluster.members.iter().map(url).collect();
     let evidence = vec![
         format!("Outage: about ten seconds, plus copying {size} here and to each node"),
         format!("Afterwards, clients connect to {}", urls.join(", ")),

@@ -1,18 +1,15 @@
 //! The exported script's preflight checks. Unlike the engine, the script cannot adapt to a machine
 //! that has changed since the export, so it stops.
 
-use crate::{
-    cluster::Member,
-    logic::{
-        script::{Script, layout},
-        steps::{
-            NodeContext,
-            configure::{data_dir, env_file},
-            preflight::expected_digests,
-            start,
-        },
-        survey::tools,
+use crate::logic::{
+    script::{Script, ScriptBuilder, layout},
+    steps::{
+        NodeContext,
+        configure::{data_dir, env_file},
+        preflight::expected_digests,
+        start,
     },
+    survey::tools,
 };
 
 /// Returns each check's name and its probe, which prints the reason if it fails.
@@ -20,7 +17,7 @@ use crate::{
 pub(super) fn checks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
     vec![
         ("preflight.system", check_system(node)),
-        ("preflight.address", check_address(node.member)),
+        ("preflight.address", check_addresses(node)),
         ("preflight.files", check_files(node)),
         ("preflight.data", check_data(node)),
         ("preflight.restart", check_no_restart(node)),
@@ -35,11 +32,12 @@ fn check_system(node: &NodeContext<'_>) -> String {
     Script::builder().args(tools).include(include_str!("check_system.sh")).into()
 }
 
-fn check_address(member: &Member) -> String {
-    Script::builder()
-        .var("address", member.address)
-        .include(include_str!("check_address.sh"))
-        .into()
+fn check_addresses(node: &NodeContext<'_>) -> String {
+    let check = |script: ScriptBuilder, address| {
+        script.var("address", address).include(include_str!("check_address.sh"))
+    };
+    let addresses = [node.member.address].into_iter().chain(node.inputs.client_address);
+    addresses.fold(Script::builder(), check).into()
 }
 
 /// Fails if a file would be replaced that the user has not agreed to move aside.

@@ -40,6 +40,7 @@ fn node_files(key: &Path) -> NodeFiles {
         key: file,
         etcd: std::sync::Arc::default(),
         archives: std::sync::Arc::default(),
+        client_address: None,
         client: None,
     }
 }

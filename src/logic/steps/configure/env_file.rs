@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, collections::BTreeSet};
 
-use super::kept;
+use super::{client_address, kept};
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
     logic::{
@@ -166,6 +166,11 @@ fn generated_settings(
     let mut entries: Vec<Setting> =
         settings(cluster, member).into_iter().map(|(key, value)| (key.into(), value)).collect();
     entries = with_overrides(entries, kept::of_member(member, facts, inputs));
+    if let Some(address) = inputs.client_address {
+        for (key, value) in &mut entries {
+            client_address::apply(address, key, value);
+        }
+    }
     if inputs.etcd.client_ca.is_some() {
         let clients = entries.iter_mut().filter(|(key, _)| key == "ETCD_TRUSTED_CA_FILE");
         clients.for_each(|(_, value)| CLIENT_CA.clone_into(value));

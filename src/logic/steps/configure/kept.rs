@@ -7,7 +7,10 @@ use std::{
     net::{IpAddr, SocketAddr},
 };
 
-use super::env_file;
+use super::{
+    client_address::{self, ADVERTISE, LISTEN},
+    env_file,
+};
 use crate::{
     cluster::{Address, CLIENT_PORT, Member},
     logic::{
@@ -17,8 +20,6 @@ use crate::{
     },
 };
 
-const LISTEN: &str = "ETCD_LISTEN_CLIENT_URLS";
-const ADVERTISE: &str = "ETCD_ADVERTISE_CLIENT_URLS";
 const CERT_AUTH: &str = "ETCD_CLIENT_CERT_AUTH";
 const CLIENT_CA: &str = "ETCD_TRUSTED_CA_FILE";
 const KEYS: [&str; 4] = [LISTEN, ADVERTISE, CERT_AUTH, CLIENT_CA];
@@ -40,7 +41,14 @@ pub(crate) fn of_member(member: &Member, facts: &Facts, inputs: &NodeInputs) -> 
         None => KeptSettings::new(),
     };
     if let Some(urls) = kept.get_mut(LISTEN) {
-        *urls = with_own_listener(urls, member.address);
+        // The listener for a client address is quorate's, and goes when that address does.
+        let old = client_address::on_node(facts).filter(|old| Some(*old) != inputs.client_address);
+        let old = old.map(Address::client_url);
+        let others: Vec<_> = urls.split(',').filter(|url| Some(*url) != old.as_deref()).collect();
+        *urls = with_own_listener(&others.join(","), member.address);
+    }
+    if inputs.client_address.is_some() {
+        kept.remove(ADVERTISE);
     }
     kept
 }

@@ -4,7 +4,10 @@ use super::node_finding;
 use crate::logic::{
     findings::{Diagnosis, found},
     script::layout::LOCAL_UNIT_PATH,
-    steps::{NodeContext, configure::env_file},
+    steps::{
+        NodeContext,
+        configure::{client_address, env_file},
+    },
     survey::obstacles::{LocalUnit, Override},
 };
 
@@ -87,7 +90,12 @@ fn check_executable(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
 /// Reports only the overrides that differ from the planned value.
 fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis> + 'a {
-    let (member, wanted) = (node.member, env_file::settings(node.cluster, node.member));
+    let (member, mut wanted) = (node.member, env_file::settings(node.cluster, node.member));
+    if let Some(address) = node.inputs.client_address {
+        for (key, value) in &mut wanted {
+            client_address::apply(address, key, value);
+        }
+    }
     // Someone else's unit does not read `/etc/default/etcd`, and is replaced as a whole.
     let is_managed = !node.facts.is_foreign();
     node.facts.obstacles.overridden.iter().filter(move |_| is_managed).filter_map(move |setting| {

@@ -1,6 +1,6 @@
 //! Preflight checks of the certificates on this computer.
 
-mod disallowed;
+pub(super) mod disallowed;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,6 +13,7 @@ use crate::{
     event::{Severity, words::all},
     logic::{
         findings::{Diagnosis, found},
+        spec::ExtraName,
         steps::SurveyedNode,
     },
     pki::{Bundle, Check, Need, Requirement, Verdict, extra_names, inspect::BadBundle},
@@ -67,7 +68,12 @@ pub(super) fn check(
     });
     let client = client_problems(config).into_iter();
     let client = client.map(|problem| problem.finding("client", None, ""));
-    let others = missing_extra_names(config).into_iter().chain(disallowed::finding(config));
+    let others = [
+        missing_extra_names(config),
+        missing_client_addresses(config),
+        disallowed::finding(config).or_else(|| disallowed::on_nodes(config, surveys)),
+    ];
+    let others = others.into_iter().flatten();
     ca.into_iter().chain(members).chain(client).chain(others).collect()
 }
 
@@ -91,6 +97,22 @@ fn missing_extra_names(config: &RunConfig) -> Option<Diagnosis> {
     let values: [(_, &dyn Display); 2] =
         [("names", &names.join(", ")), ("cluster", &config.cluster.name)];
     (!names.is_empty()).then(|| found(key, None, &values))
+}
+
+/// A member must not advertise an address at which its clients would refuse it.
+fn missing_client_addresses(config: &RunConfig) -> Option<Diagnosis> {
+    let missing = config.vault.node_files().iter().filter_map(|(name, files)| {
+        let address = files.client_address?;
+        let wanted = [ExtraName::Ip(address.ip())];
+        let is_missing = !extra_names::missing_in(files.cert.as_bytes(), &wanted).is_empty();
+        is_missing.then(|| format!("{address} ({name})"))
+    });
+    let missing: Vec<_> = missing.collect();
+    let values: [(_, &dyn Display); 2] =
+        [("addresses", &missing.join(", ")), ("cluster", &config.cluster.name)];
+    let finding =
+        (!missing.is_empty()).then(|| found("client-address-not-certified", None, &values))?;
+    Some(if config.is_mutating() { finding } else { finding.look() })
 }
 
 fn member_problems(

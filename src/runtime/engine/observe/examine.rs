@@ -13,10 +13,12 @@ use crate::{
         plan::Rules,
         reconcile::{self, KnownCluster},
         script::Task,
+        side_ports,
         steps::{NodeContext, NodeFiles, NodeInputs, SurveyedNode},
         survey::{
             self, Facts,
             inspect::{self, Inspection},
+            listener,
         },
     },
     runtime::{
@@ -121,6 +123,11 @@ impl Examination<'_> {
             let output =
                 run_one(host, &inspect::script(self.cluster, facts, &inputs.etcd, timeout, false))?;
             facts.inspection = Inspection::parse(&output);
+        }
+        let wanted = side_ports::new_metrics_listeners(&inputs.etcd, facts);
+        if !wanted.is_empty() {
+            let output = run_one(host, &listener::script(&wanted))?;
+            facts.obstacles.on_metrics_port = listener::in_the_way(&output, &wanted, facts);
         }
         facts.running = discover::running_etcd(host, self.member, facts, self.vault)?;
         // No peer can reach a stranded member, so only its revision matters.

@@ -135,6 +135,19 @@ pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
     (total(Verdict::Wrong), total(Verdict::Look))
 }
 
+/// Whether every member's certificate has `localhost` and 127.0.0.1, as generated ones do.
+#[must_use]
+pub fn have_loopback_names(cx: &Context) -> bool {
+    let has_them = |column: &Column| {
+        column.cell(Check::Loopback).is_some_and(|cell| cell.verdict == Verdict::Ok)
+    };
+    match &cx.certificates.folder {
+        Folder::Unset => true,
+        Folder::Read(_, contents) => contents.columns.iter().all(has_them),
+        Folder::Reading(_) | Folder::Failed(..) => false,
+    }
+}
+
 /// The cell explained on the page: the selected one, or else the worst.
 #[must_use]
 pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {

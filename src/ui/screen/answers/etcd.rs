@@ -19,7 +19,7 @@ use crate::{
         backup::{BackupPolicy, check_schedule},
         file::DATA_DIR,
     },
-    logic::{spec::Application, steps::verify::history::AUTO_COMPACTION},
+    logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
         Context, Dialog, Effect, Exit, Job, MenuItem,
         input::form::{Field, Form},
@@ -160,6 +160,20 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
     })
 }
 
+/// The `[etcd]` section of the new file. The peer port is closed only if every member is known to get in.
+///
+/// # Errors
+/// See [`State::etcd`].
+pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String> {
+    let mut etcd = cx.etcd.etcd()?;
+    let has_flag = etcd.version.map_or_else(
+        || machines::all_surveyed(cx, side_ports::package_can_close_peer_port),
+        |version| version >= side_ports::PEER_NAME_SINCE,
+    );
+    side_ports::add_defaults(&mut etcd, cluster, has_flag && certificates::have_loopback_names(cx));
+    Ok(etcd)
+}
+
 /// The cluster's name, or "a cluster" if it has none yet.
 #[must_use]
 pub fn name(cx: &Context) -> &str {
@@ -178,10 +192,10 @@ pub fn predict_ids(cx: &Context) -> Option<Identity> {
 /// Saves the cluster, or shows the first validation error.
 pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
     let folder = cx.etcd.folder().to_owned();
-    let answers =
-        cluster(cx).and_then(|cluster| Ok((cluster, cx.etcd.etcd()?, certificates::source(cx)?)));
+    let answers = cluster(cx)
+        .and_then(|cluster| Ok((section(cx, &cluster)?, cluster, certificates::source(cx)?)));
     match answers {
-        Ok((cluster, etcd, source)) => {
+        Ok((etcd, cluster, source)) => {
             let used_for = purpose::current(&cx.etcd);
             let answers = Box::new(Answers { cluster, etcd, used_for, folder, source });
             vec![Effect::Job(Job::Save { answers, move_aside: false })]

@@ -8,7 +8,8 @@ use crate::{
 
 /// Until the answers are complete, shows the steps that follow instead.
 pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
-    let (Ok(cluster), Ok(settings)) = (etcd::cluster(cx), cx.etcd.etcd()) else {
+    let answers = etcd::cluster(cx).and_then(|cluster| Ok((etcd::section(cx, &cluster)?, cluster)));
+    let Ok((settings, cluster)) = answers else {
         return overview::draw(cx, theme, writer);
     };
     let file = Spec { used_for: etcd::purpose::current(&cx.etcd), ..Spec::new(cluster, settings) }

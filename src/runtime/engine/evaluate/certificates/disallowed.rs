@@ -2,14 +2,17 @@
 //!
 //! A rehearsal cannot show that, because its etcd has neither peers nor TLS.
 
-use std::fmt::Display;
+use std::{collections::BTreeMap, fmt::Display};
 
 use openssl::x509::X509;
 
 use crate::{
+    cluster::{MemberName, etcd::variable},
     logic::{
         findings::{Diagnosis, found},
-        steps::NodeFiles,
+        side_ports::PEER_NAME,
+        steps::{NodeFiles, OperationKind, SurveyedNode},
+        survey::inspect::PEER_CERT,
     },
     pki::describe,
     runtime::engine::config::RunConfig,
@@ -52,6 +55,50 @@ pub(super) fn finding(config: &RunConfig) -> Option<Diagnosis> {
     })
 }
 
+/// Members restart one at a time, so the first one with a new restriction must also accept the
+/// certificates that the others still have.
+pub(super) fn on_nodes(
+    config: &RunConfig,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<Diagnosis> {
+    // These stop all members, and start them with the new certificates.
+    if matches!(config.request.operation.kind(), OperationKind::Restore | OperationKind::EnableTls)
+    {
+        return None;
+    }
+    let members = || {
+        let running = surveys.iter().filter(|(_, node)| node.facts.process.is_some());
+        running.filter_map(|(name, SurveyedNode { facts, .. })| {
+            let certificate = X509::from_pem(facts.inspection.pem.get(PEER_CERT.0)?).ok()?;
+            Some((name, facts.process.as_ref()?, certificate))
+        })
+    };
+    let mut for_peers = RESTRICTIONS.into_iter().filter(|(flag, ..)| flag.starts_with("peer"));
+    for_peers.find_map(|(flag, _, names)| {
+        let value = config.vault.etcd().settings.get(flag).filter(|value| !value.is_empty())?;
+        // A member that already runs with the restriction needs its new certificate to get back in.
+        let refused = members().filter_map(|(member, process, certificate)| {
+            let names = names(&certificate);
+            let is_new = process.setting(&variable(flag)) != Some(value);
+            (is_new && !names.iter().any(|name| allows(value, name)))
+                .then(|| format!("the certificate on {member} has {}", names.join(", ")))
+        });
+        let evidence: Vec<_> = refused.collect();
+        let values: [(&str, &dyn Display); 3] =
+            [("flag", &flag), ("value", value), ("cluster", &config.cluster.name)];
+        let finding = || found("certificate-not-allowed/on-nodes", None, &values);
+        (!evidence.is_empty()).then(|| Diagnosis { evidence, ..finding() })
+    })
+}
+
+/// Whether every member's certificate on this computer has the name that closes the peer port.
+pub(in crate::runtime::engine::evaluate) fn all_have_peer_name(config: &RunConfig) -> bool {
+    config.vault.node_files().values().all(|files| {
+        let certificate = X509::from_pem(files.cert.as_bytes());
+        certificate.is_ok_and(|own| host_names(&own).iter().any(|name| allows(PEER_NAME, name)))
+    })
+}
+
 /// From 3.6 on, the value can be a list.
 fn allows(value: &str, name: &str) -> bool {
     value.split(',').chain([value]).any(|allowed| {
@@ -65,7 +112,38 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::runtime::engine::{Vault, tests::fake_host::config};
+    use crate::{
+        logic::{
+            side_ports::PEER_NAME_FLAG,
+            survey::{Facts, process::Process},
+        },
+        pki::{Authority, Subject},
+        runtime::engine::{Vault, tests::fake_host::config},
+    };
+
+    #[test]
+    fn a_new_restriction_waits_until_the_nodes_have_certificates_that_pass_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut config = config(dir.path());
+        let mut spec = config.vault.spec().clone();
+        Arc::make_mut(&mut spec.etcd).settings =
+            [(PEER_NAME_FLAG.to_owned(), PEER_NAME.to_owned())].into();
+        config.vault = Arc::new(Vault::open(&spec).unwrap());
+        assert!(finding(&config).is_none() && all_have_peer_name(&config));
+        for (name, is_in_force, is_refused) in
+            [("db.test", false, true), ("db.test", true, false), (PEER_NAME, false, false)]
+        {
+            let (common_name, dns) = ("n1".to_owned(), vec![name.to_owned()]);
+            let subject = Subject { common_name, dns, ..Subject::default() };
+            let pair = Authority::new("CA", 0, 1).unwrap().issue(&subject, 0, 1).unwrap();
+            let setting = is_in_force.then(|| (variable(PEER_NAME_FLAG), PEER_NAME.to_owned()));
+            let process = Process { settings: setting.into_iter().collect(), ..Process::default() };
+            let mut facts = Facts { process: Some(process), ..Facts::default() };
+            facts.inspection.pem.insert(PEER_CERT.0.to_owned(), pair.cert_pem);
+            let surveys = [(config.cluster.members[0].name.clone(), facts.into())].into();
+            assert_eq!(on_nodes(&config, &surveys).is_some(), is_refused, "{name} {is_in_force}");
+        }
+    }
 
     #[test]
     fn a_setting_that_would_refuse_the_members_certificates_is_refused_first() {

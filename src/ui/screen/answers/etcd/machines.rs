@@ -96,6 +96,13 @@ pub(super) fn any_lacks_apt(cx: &Context) -> bool {
     surveys.any(|facts| facts.obstacles.lacks_apt)
 }
 
+/// Whether every machine was surveyed, and passes the `test`.
+pub(super) fn all_surveyed(cx: &Context, test: fn(&Facts) -> bool) -> bool {
+    let passes = |address| cx.nodes.logins.get(address).and_then(facts).is_some_and(test);
+    let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+    members.iter().all(|(_, address)| passes(address))
+}
+
 fn facts(login: &LoginResult) -> Option<&Facts> {
     match login {
         LoginResult::LoggedIn { facts, .. } => facts.as_deref(),

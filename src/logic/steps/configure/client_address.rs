@@ -1,0 +1,102 @@
+//! The settings of a member whose clients are on another network than its peers.
+//!
+//! etcd advertises only the client address, because applications such as Patroni try every URL in the
+//! member list. It keeps listening on the member's address, which quorate and the node scripts use.
+
+use std::net::SocketAddr;
+
+use super::env_file;
+use crate::{
+    cluster::{Address, CLIENT_PORT},
+    logic::survey::{Facts, endpoint::Url},
+};
+
+pub(crate) const LISTEN: &str = "ETCD_LISTEN_CLIENT_URLS";
+pub(crate) const ADVERTISE: &str = "ETCD_ADVERTISE_CLIENT_URLS";
+
+/// The client address that quorate has written into a node's file.
+#[must_use]
+pub fn on_node(facts: &Facts) -> Option<Address> {
+    let url = env_file::value(facts, ADVERTISE).filter(|_| !facts.kept_keys.contains(ADVERTISE))?;
+    let own = env_file::address(facts).filter(|_| !facts.is_foreign())?;
+    Address::in_url(url).filter(|address| *address != own && address.client_url() == url)
+}
+
+/// Adds the client address to the value of a setting.
+pub(crate) fn apply(address: Address, key: &str, value: &mut String) {
+    let socket = SocketAddr::new(address.ip(), CLIENT_PORT);
+    let is_covered =
+        |urls: &str| urls.split(',').filter_map(Url::parse).any(|url| url.listens_on(socket));
+    match key {
+        ADVERTISE => *value = address.client_url(),
+        LISTEN if !is_covered(value) => *value = format!("{value},{}", address.client_url()),
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::{
+        cluster::file::tests::lab,
+        logic::steps::{NodeContext, NodeFiles, NodeInputs, configure::kept},
+    };
+
+    const OWN: &str = "https://141.22.30.32:2379";
+
+    /// Writes the settings with each client address in turn. Returns the listen and advertised URLs.
+    fn urls_after(mut facts: Facts, addresses: &[Option<&str>]) -> [String; 2] {
+        let (cluster, files) = (lab(), NodeFiles::placeholder("key".into(), Arc::default()));
+        let member = &cluster.members[0];
+        for address in addresses {
+            let client_address = address.map(|address| address.parse().unwrap());
+            let inputs = NodeInputs { client_address, ..NodeInputs::default() };
+            let write = |facts: &Facts| {
+                let node = NodeContext {
+                    cluster: &cluster,
+                    member,
+                    files: &files,
+                    facts,
+                    inputs: &inputs,
+                };
+                let content = env_file::content(&node);
+                let kept = kept::of_member(member, facts, &inputs).into_keys();
+                Facts {
+                    settings_lines: content.lines().map(|line| line.replace('"', "")).collect(),
+                    kept_keys: kept.map(str::to_owned).collect(),
+                    ..Facts::default()
+                }
+            };
+            facts = write(&facts);
+            assert_eq!(write(&facts), facts, "a second run");
+            assert_eq!(on_node(&facts), client_address);
+        }
+        [LISTEN, ADVERTISE].map(|key| env_file::value(&facts, key).unwrap().to_owned())
+    }
+
+    #[test]
+    fn a_client_address_is_added_changed_and_removed() {
+        let taken_over = |listen: &str| Facts {
+            kept_keys: [LISTEN, ADVERTISE].map(str::to_owned).into(),
+            settings_lines: vec![
+                format!("{LISTEN}={listen}"),
+                format!("{ADVERTISE}=https://a.test:2379"),
+            ],
+            ..Facts::default()
+        };
+        let (standard, kept) =
+            (format!("{OWN},https://localhost:2379"), format!("{OWN},http://127.0.0.1:2379"));
+        let steps = [Some("10.0.0.1"), Some("2001:db8::1"), None];
+        for (facts, listen) in [(Facts::default(), standard), (taken_over(&kept), kept)] {
+            for (count, url) in [(1, "https://10.0.0.1:2379"), (2, "https://[2001:db8::1]:2379")] {
+                let expected = [format!("{listen},{url}"), url.to_owned()];
+                assert_eq!(urls_after(facts.clone(), &steps[..count]), expected);
+            }
+            assert_eq!(urls_after(facts, &steps), [listen, OWN.to_owned()]);
+        }
+        let everywhere = "https://0.0.0.0:2379";
+        assert_eq!(urls_after(taken_over(everywhere), &steps[..1])[0], everywhere);
+    }
+}

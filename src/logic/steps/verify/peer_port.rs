@@ -1,0 +1,88 @@
+//! Notices a peer port that accepts the certificates of applications.
+
+use std::fmt::Display;
+
+use crate::{
+    cluster::{Cluster, Etcd, etcd::variable},
+    logic::{
+        findings::{Diagnosis, found},
+        side_ports::{PEER_CN_FLAG, PEER_NAME, PEER_NAME_FLAG, PEER_NAME_SINCE},
+        survey::Facts,
+    },
+};
+
+/// Reports members of quorate's that restrict nothing on their peer port. `have_name` says whether
+/// all their certificates have [`PEER_NAME`].
+#[must_use]
+pub fn open<'a>(
+    cluster: &Cluster,
+    etcd: &Etcd,
+    nodes: impl Iterator<Item = &'a Facts>,
+    have_name: impl FnOnce() -> bool,
+) -> Option<Diagnosis> {
+    let members = nodes.filter(|facts| facts.was_set_up() && !facts.is_foreign());
+    let members = members.filter_map(|facts| Some((facts.process.as_ref()?, facts.installed?)));
+    let members: Vec<_> = members.collect();
+    let oldest = members.iter().map(|(_, version)| *version).min()?;
+    // etcd refuses to start with both flags.
+    let is_set = |flag: &&str| {
+        etcd.settings.contains_key(*flag)
+            || members.iter().any(|(process, _)| process.setting(&variable(flag)).is_some())
+    };
+    if etcd.client_ca.is_some() || [PEER_NAME_FLAG, PEER_CN_FLAG].iter().any(is_set) {
+        return None;
+    }
+    let key = if oldest < PEER_NAME_SINCE {
+        "peer-port-open/old-etcd"
+    } else if have_name() {
+        "peer-port-open"
+    } else {
+        "peer-port-open/no-name"
+    };
+    let line = format!("{PEER_NAME_FLAG} = \"{PEER_NAME}\"");
+    let values: [(&str, &dyn Display); 3] =
+        [("line", &line), ("version", &oldest), ("cluster", &cluster.name)];
+    Some(found(key, None, &values))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        cluster::{EtcdVersion, file::tests::lab},
+        logic::{findings::Tag, script::layout::PROFILE, survey::process::Process},
+    };
+
+    fn member(minor: u16, flags: &[&str]) -> Facts {
+        let settings = flags.iter().map(|flag| (variable(flag), "x".to_owned())).collect();
+        let unit = Some(crate::logic::survey::process::UNIT.to_owned());
+        let executable = "/usr/bin/etcd".to_owned();
+        Facts {
+            process: Some(Process { settings, unit, executable, ..Process::default() }),
+            installed: Some(EtcdVersion::new(3, minor.into(), 0)),
+            managed_files: [PROFILE.to_owned()].into(),
+            ..Facts::default()
+        }
+    }
+
+    #[test]
+    fn the_advice_is_a_line_that_the_cluster_can_start_with() {
+        let advice = |etcd: &Etcd, facts: Facts, have_name: bool| {
+            let finding = open(&lab(), etcd, [facts].iter(), || have_name)?;
+            assert!(finding.has_tag(Tag::Informational));
+            let remedy = finding.finding().remedy;
+            assert!(remedy.ends_with(": peer-cert-allowed-hostname = \"localhost\""), "{remedy}");
+            remedy.split(' ').next().map(str::to_owned)
+        };
+        let standard = Etcd::default();
+        assert_eq!(advice(&standard, member(4, &[]), true).unwrap(), "Add");
+        assert_eq!(advice(&standard, member(3, &[]), true).unwrap(), "Upgrade");
+        assert_eq!(advice(&standard, member(6, &[]), false).unwrap(), "Give");
+        for flag in [PEER_NAME_FLAG, PEER_CN_FLAG] {
+            assert_eq!(advice(&standard, member(6, &[flag]), true), None);
+        }
+        let with_client_ca = Etcd { client_ca: Some("ca".into()), ..Etcd::default() };
+        assert_eq!(advice(&with_client_ca, member(6, &[]), true), None);
+        assert_eq!(advice(&standard, Facts::default(), true), None);
+    }
+}
