@@ -87,6 +87,7 @@ mod machines {
     pub(crate) mod setup {
         pub(crate) mod baseline;
         pub(crate) mod bootstrap;
+        pub(crate) mod client_address;
         pub(crate) mod documents;
         pub(crate) mod firewall;
         pub(crate) mod ipv6;
@@ -98,6 +99,7 @@ mod machines {
         pub(crate) mod rootless;
         pub(crate) mod saved_plan;
         pub(crate) mod script;
+        pub(crate) mod side_ports;
     }
 
     pub(crate) mod support {

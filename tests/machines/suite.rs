@@ -282,6 +282,12 @@ fn setup() -> Vec<Test> {
         rootless::root_in_a_container_is_refused_before_any_download => nothing(),
         rootless::a_user_is_told_that_machines_belong_to_root => bare(3),
         documents::every_command_in_the_documents_runs => cluster(5),
+        side_ports::metrics_need_no_certificate_and_only_members_use_the_peer_port => cluster(3).machines(5),
+        side_ports::etcd_3_3_serves_metrics_and_is_told_to_upgrade_first => cluster(3).on(Bullseye),
+        client_address::it_is_added_changed_and_removed_with_rolling_restarts => cluster(3),
+        client_address::it_outlives_an_exported_script_and_every_change_of_members => installed(5),
+        client_address::it_outlives_an_upgrade_a_restore_and_a_recovery => bare(3),
+        client_address::it_is_there_after_the_move_to_tls => bare(3),
         ipv6::members_with_ipv6_addresses_are_a_cluster => bare(3),
         kubernetes::kubeadms_preflight_gets_its_answers_with_the_files_written => cluster(3).gate(),
         kubernetes::etcd_refuses_clients_with_a_certificate_of_the_companys_ca => bare(3).on(Trixie),
@@ -392,6 +398,6 @@ fn baseline() -> Vec<Test> {
         baseline::up_takes_at_most_a_tenth_longer => installed(5).alone(),
         baseline::check_and_status_take_at_most_a_tenth_longer => cluster(3).alone(),
         baseline::it_replays_a_new_log_and_its_saved_plan_is_checked => installed(3),
-        baseline::its_cluster_needs_no_restart => bare(3),
+        baseline::its_cluster_needs_no_restart_and_gets_no_new_rule_or_port => with_ufw(3),
     }
 }

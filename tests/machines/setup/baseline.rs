@@ -68,12 +68,22 @@ pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
     assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
 }
 
-pub(crate) fn its_cluster_needs_no_restart(lab: &Lab) {
-    let invocations = || lab.run_on_all("systemctl show etcd -p InvocationID\n");
+pub(crate) fn its_cluster_needs_no_restart_and_gets_no_new_rule_or_port(lab: &Lab) {
+    lab.run_on_all("ufw allow 22/tcp && ufw --force enable\n");
+    let state = || {
+        lab.run_on_all(
+            "set -e; systemctl show etcd -p InvocationID; cat /etc/default/etcd; ufw status\n\
+             ss -Hltn | awk '{ print $4 }' | sort\n",
+        )
+    };
     timed_up(lab, &program().expect("a baseline"));
-    let before = invocations();
-    timed_up(lab, &lab::program());
-    assert_eq!(invocations(), before);
+    let before = state();
+    assert!(before.values().all(|own| own.contains("2379:2380/tcp") && own.contains(":2380\n")));
+    lab.quorate(&["up", &lab.file(), "--plain", "--yes"])
+        .assert_exit(0)
+        .assert_prints("No changes");
+    assert_eq!(state(), before);
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
 }
 
 pub(crate) fn it_replays_a_new_log_and_its_saved_plan_is_checked(lab: &Lab) {

@@ -44,6 +44,8 @@ fn cluster(lab: &Lab, dir: &Path) -> String {
     for name in ["known_hosts", "ca.pem", "kubernetes.pem", "kubernetes-key.pem"] {
         text = text.replace(&at(lab.dir(), name), &at(dir, name));
     }
+    text.push_str("[etcd.settings]\nlisten-metrics-urls = \"http://[::]:2381\"\n");
+    text.push_str("peer-cert-allowed-hostname = \"localhost\"\n");
     let file = dir.join("cluster.toml");
     fs::write(&file, text).expect("a file");
     file.display().to_string()
@@ -60,6 +62,8 @@ pub(crate) fn members_with_ipv6_addresses_are_a_cluster(lab: &Lab) {
         .assert_exit(0)
         .assert_prints(&format!("https://[{}32]:2380", prefix(lab)))
         .assert_prints("six is healthy");
+    let metrics = super::side_ports::get(&format!("{}32", prefix(lab)), "/metrics");
+    assert!(metrics.contains("etcd_server_has_leader 1"), "{metrics}");
     lab.quorate(&up).assert_exit(0).assert_prints("six is healthy");
     lab.quorate(&["check", &file, "--plain"]).assert_exit(0).assert_prints("six is up");
     lab.quorate(&["reset", &file, "--plain", "--confirm", "six"]).assert_exit(0);

@@ -20,7 +20,7 @@ pub(crate) fn import(lab: &Lab, into: &Path, options: &[&str]) -> RunOutput {
     )
 }
 
-pub(super) fn import_arguments(lab: &Lab, into: &Path) -> [String; 8] {
+pub(crate) fn import_arguments(lab: &Lab, into: &Path) -> [String; 8] {
     let [into, identity, known_hosts] =
         [into.to_owned(), lab.dir().join("id_ed25519"), lab.dir().join("known_hosts")]
             .map(|path| path.display().to_string());

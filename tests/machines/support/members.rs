@@ -113,6 +113,13 @@ impl Members {
         fs::write(&self.file, text).expect("a file");
     }
 
+    pub(crate) fn add_client_address(&self, node: &str, address: &str) {
+        let text = fs::read_to_string(&self.file).expect("the file");
+        let name = format!("name = \"{node}\"\n");
+        let text = text.replace(&name, &format!("{name}client_address = \"{address}\"\n"));
+        fs::write(&self.file, text).expect("a file");
+    }
+
     /// Issues certificates for the members into a new directory.
     pub(crate) fn issue(&self, lab: &Lab, options: &[&str]) -> TempDir {
         let folder = TempDir::new().expect("a directory");

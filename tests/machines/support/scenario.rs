@@ -55,6 +55,8 @@ pub(crate) struct Scenario<'a> {
     pub(crate) ssh_user: &'static str,
     pub(crate) certificates: PathBuf,
     pub(crate) data_dir: &'static str,
+    /// Returns a node's `client_address`.
+    pub(crate) client_address: Option<fn(&Lab, &str) -> String>,
     lab: &'a Lab,
     file: Members,
 }
@@ -86,6 +88,7 @@ impl<'a> Scenario<'a> {
             ssh_user: "root",
             certificates: lab.dir().to_owned(),
             data_dir: "/var/lib/etcd",
+            client_address: None,
             lab,
             file: Members::first(lab, members),
         }
@@ -116,6 +119,11 @@ impl<'a> Scenario<'a> {
         self.file.use_certificates(self.lab, &self.certificates);
         self.file.set_data_dir(self.data_dir);
         self.file.set_ssh_user(self.ssh_user);
+        if let Some(address) = self.client_address {
+            for node in &self.nodes {
+                self.file.add_client_address(node, &address(self.lab, node));
+            }
+        }
         self.file.file()
     }
 
