@@ -191,7 +191,13 @@ fn machines(cluster: &Cluster, etcd: &Arc<Etcd>, operation: &Operation) -> [Surv
     for node in &mut nodes[1..] {
         node.inputs.request = Arc::new(operation.clone().into());
         let surveys = cluster.members.iter().map(|member| (member.name.clone(), node.clone()));
-        node.inputs.firewalls = Arc::new(FirewallPlan::new(cluster, None, &surveys.collect(), &[]));
+        node.inputs.firewalls = Arc::new(FirewallPlan::new(
+            cluster,
+            None,
+            &surveys.collect(),
+            &[],
+            quorate::logic::plan::Rules::ALL,
+        ));
     }
     nodes
 }

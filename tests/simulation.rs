@@ -90,6 +90,11 @@ fn operations_stops_and_stale_copies_keep_the_rules_of_the_plan() {
 }
 
 #[test]
+fn whoever_passed_the_firewalls_still_does_unless_the_plan_names_them() {
+    assert_histories_pass(&[], Ending::Firewalls, sample(0..600));
+}
+
+#[test]
 fn a_takeover_finishes_after_any_interruption() {
     assert_histories_pass(&[], Ending::Takeover, sample(0..400));
 }
@@ -182,8 +187,8 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
         Rule::BringBackAddress => (&["all nodes have"], 0),
         Rule::AcceptNewCaFirst => (&["new CA"], 0),
         Rule::DeadLeaveFirst => (&["is emptied", "grows"], 1),
-        Rule::MoveNewestData => (&[], 0),
-        Rule::KeepWrittenCluster => (&[], 1),
+        Rule::OpenFirewallsForMove => (&[], 99),
+        Rule::AdmitSourceAddresses | Rule::MoveNewestData | Rule::KeepWrittenCluster => (&[], 1),
     }
 }
 
@@ -193,8 +198,11 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
 fn without_any_one_rule_a_history_ends_badly() {
     for rule in Rule::ALL {
         let (script, pinned) = counterexample(*rule);
-        let is_about_tls = matches!(rule, Rule::MoveNewestData | Rule::KeepWrittenCluster);
-        let ending = if is_about_tls { Ending::MoveToTls } else { Ending::Up };
+        let ending = match rule {
+            Rule::MoveNewestData | Rule::KeepWrittenCluster => Ending::MoveToTls,
+            Rule::AdmitSourceAddresses | Rule::OpenFirewallsForMove => Ending::Firewalls,
+            _ => Ending::Up,
+        };
         let fails = |seed, rules| history::run(seed, script, ending, rules, false).is_err();
         let shows_it =
             |seed: &u64| fails(*seed, Rules::ALL.without(*rule)) && !fails(*seed, Rules::ALL);

@@ -130,7 +130,8 @@ pub(crate) fn assumed_surveys(
         (name.clone(), assumed.clone().with_client_address(client_address))
     };
     let mut surveys: BTreeMap<_, _> = loaded.cluster.members.iter().map(survey).collect();
-    FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[]).share(&mut surveys);
+    FirewallPlan::new(&loaded.cluster, loaded.firewall.as_ref(), &surveys, &[], Rules::ALL)
+        .share(&mut surveys);
     surveys
 }
 

@@ -42,6 +42,26 @@ impl Network {
     pub fn covers(self, other: Network) -> bool {
         self.0.contains(&other.0)
     }
+
+    /// The addresses that are in both.
+    #[must_use]
+    pub fn shared_with(self, other: Network) -> Option<Network> {
+        self.overlaps(other).then(|| if self.covers(other) { other } else { self })
+    }
+
+    #[must_use]
+    pub fn is_ipv6(self) -> bool {
+        self.0.addr().is_ipv6()
+    }
+
+    /// Parses a firewall's source, in which "10.0.5.7/24" means the whole subnet.
+    #[must_use]
+    pub fn around(text: &str) -> Option<Self> {
+        match text.parse() {
+            Err(NetworkError::HostBits(net)) => Some(Self(net.trunc())),
+            parsed => parsed.ok(),
+        }
+    }
 }
 
 impl From<IpAddr> for Network {

@@ -103,7 +103,8 @@ impl Inputs<'_> {
         let existing = existing.filter(|_| self.request.operation.snapshot().is_none());
         let locked = self.known.map(|known| &known.members);
         let listed = existing.and_then(|existing| existing.members.as_ref().or(locked));
-        FirewallPlan::new(self.cluster, self.firewall, surveys, listed.map_or(&[], Vec::as_slice))
+        let listed = listed.map_or(&[][..], Vec::as_slice);
+        FirewallPlan::new(self.cluster, self.firewall, surveys, listed, self.rules)
     }
 }
 

@@ -5,6 +5,7 @@ pub mod endpoint;
 pub mod facts;
 pub mod firewall;
 pub mod inspect;
+pub mod interface;
 pub mod journal;
 pub mod listener;
 pub mod local_etcd;

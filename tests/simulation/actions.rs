@@ -17,7 +17,7 @@ use super::{
     },
     defragment,
     events::{boot, fail_member},
-    foreign,
+    firewall, foreign,
     names::{PLACEHOLDERS, cluster_id, host, members_of, release_of},
     operator::{Operator, RunOutcome, View},
     restore, tls_move,
@@ -186,6 +186,9 @@ impl RoundRunner<'_> {
             | Action::WriteJoinSettings
             | Action::WriteMemberSettings => {
                 self.write_settings(world, node);
+            }
+            Action::AddFirewallRules | Action::RemoveFirewallRules => {
+                firewall::apply(world, operator, self.view, action, node);
             }
             Action::MarkJoined => self.mark_joined(world, node),
             Action::Start => return self.start(world, node, assignment),

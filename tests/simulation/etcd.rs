@@ -61,7 +61,8 @@ impl World {
             listed == Some(machine.running_address)
         };
         log.cluster == others.cluster
-            && (knows(log, others.member, other) || knows(others, log.member, one))
+            && (knows(log, others.member, other) && self.has_way(a, b)
+                || knows(others, log.member, one) && self.has_way(b, a))
     }
 
     /// `--force-new-cluster`: the other members learn that they were removed, and exit. What only they
@@ -104,6 +105,7 @@ impl World {
 
     /// Leaders step down or are elected, and the others catch up.
     pub(crate) fn settle(&mut self) {
+        self.update_connections();
         let all = self.machines.len();
         for node in 0..all {
             let removed = |log: &Log| log.members.get(log.member).is_none();
@@ -294,6 +296,7 @@ impl World {
         if machine.is_running() || !machine.powered_on {
             return;
         }
+        self.update_connections();
         self.machines[node].already_bootstrapped = false;
         let refuses = Self::is_invalid(machine.settings_version)
             || !machine.has_address(machine.listen_address)
@@ -385,6 +388,7 @@ impl World {
             let peer = &self.machines[*other];
             let cut = machine.cut_links & 1 << other != 0
                 || peer.cut_links & 1 << node != 0
+                || !self.can_dial(node, *other)
                 || machine.trusted_cas & 1 << peer.signed_by == 0
                 || peer.running_trusted_cas & 1 << machine.signed_by == 0;
             *other != node && peer.is_listening() && !cut && urls & 1 << peer.running_address != 0

@@ -9,7 +9,7 @@ use super::{
     applications, day_two, defragment,
     events::{apply_event, boot, mount},
     expected::{can_serve, needs_manual_repair},
-    expiry, foreign,
+    expiry, firewall, foreign,
     operator::{Operator, RunOutcome},
     random::Random,
     restore, tls_move,
@@ -32,6 +32,8 @@ pub(crate) enum Ending {
     Defragment,
     /// Edits, operations, stops and stale copies of the folder, once the cluster is healthy.
     DayTwo,
+    /// The healthy cluster gets firewalls, and its addresses and clients change.
+    Firewalls,
     /// The healthy cluster turns out to be someone else's.
     Takeover,
     /// The same, and it has no TLS.
@@ -61,7 +63,11 @@ pub(crate) fn run(
     up(&mut world, &mut operator, 4);
     let needs_no_event = matches!(
         ending,
-        Ending::Takeover | Ending::MoveToTls | Ending::Expiry | Ending::Applications
+        Ending::Firewalls
+            | Ending::Takeover
+            | Ending::MoveToTls
+            | Ending::Expiry
+            | Ending::Applications
     );
     if world.random.one_in(8) {
         leave_as_release_0_1(&mut world, &mut operator);
@@ -95,6 +101,7 @@ pub(crate) fn run(
             _ if ended != RunOutcome::NoChanges || world.failure.is_some() => {}
             Ending::Defragment => defragment::history(&mut world, &mut operator),
             Ending::DayTwo => day_two::history(&mut world, &mut operator),
+            Ending::Firewalls => firewall::history(&mut world, &mut operator),
             Ending::Takeover => foreign::history(&mut world, &mut operator),
             Ending::MoveToTls => tls_move::history(&mut world, &mut operator),
             Ending::Expiry => expiry::history(&mut world, &mut operator),

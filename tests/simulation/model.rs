@@ -9,6 +9,7 @@ pub(crate) mod etcd;
 pub(crate) mod events;
 pub(crate) mod expected;
 pub(crate) mod expiry;
+pub(crate) mod firewall;
 pub(crate) mod foreign;
 pub(crate) mod history;
 pub(crate) mod members;

@@ -12,6 +12,7 @@ use quorate::{
             self, Advice, Approval, Assessment, Inputs, KnownCluster, LocalNames, assignments,
         },
         record::change::PlannedChange,
+        spec::FirewallPolicy,
         steps::{Assignment, Operation, Request, SurveyedNode},
     },
 };
@@ -20,6 +21,7 @@ use super::{
     actions::RoundRunner,
     checks::{check_still_serving, check_unplanned, serving_voters},
     events::time_out,
+    firewall,
     members::Members,
     names::{self, member_name, members_of, release_of},
     restore,
@@ -47,6 +49,7 @@ pub(crate) struct Operator {
     pub(crate) release: usize,
     /// `keep` under `[backup]`.
     pub(crate) keep: Option<u32>,
+    pub(crate) firewall: Option<FirewallPolicy>,
     /// Which data directory the file names.
     pub(crate) data_dir: u8,
     /// Whether to record [`Self::report`], which takes time.
@@ -117,6 +120,7 @@ impl Operator {
             applications: Vec::new(),
             release: 2,
             keep: None,
+            firewall: None,
             data_dir: 0,
             reads_output: false,
             report: Report::default(),
@@ -148,7 +152,7 @@ impl Operator {
     pub(crate) fn digest(&self) -> Digest {
         let content =
             (self.urls(), self.settings_version, self.certificate, self.release, self.keep);
-        let content = (content, self.cas());
+        let content = (content, self.cas(), &self.firewall);
         Digest::of(format!("{content:?}").as_bytes())
     }
 
@@ -180,7 +184,7 @@ impl Operator {
         ended
     }
 
-    fn cluster(&self) -> Cluster {
+    pub(crate) fn cluster(&self) -> Cluster {
         Cluster { data_dir: names::data_dir(self.data_dir), ..names::cluster(&self.file) }
     }
 
@@ -210,6 +214,7 @@ impl Operator {
         if plan.has(ChangeKind::Restore) {
             restore::check_start(world, self);
         }
+        firewall::read_plan(world, cluster, &view, &plan);
         if plan.has(ChangeKind::SetUp) {
             return self.set_up(world, cluster, &view, &plan);
         }
@@ -296,7 +301,7 @@ impl Operator {
         if is_verified { Ok(RunOutcome::NoChanges) } else { Err(RunOutcome::Failed(Action::Start)) }
     }
 
-    fn assess(&self, world: &mut World, cluster: &Cluster) -> View {
+    pub(crate) fn assess(&self, world: &mut World, cluster: &Cluster) -> View {
         world.settle();
         let mut surveys = self.survey(world, cluster);
         let assessment = Assessment::new(self.inputs(world, cluster, &self.digest()), &mut surveys);
@@ -308,7 +313,7 @@ impl Operator {
         let (known, now_unix) = (known.as_ref(), world.now_unix);
         Inputs {
             cluster,
-            firewall: None,
+            firewall: self.firewall.as_ref(),
             applications: &self.applications,
             request,
             known,

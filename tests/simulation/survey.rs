@@ -12,6 +12,7 @@ use quorate::{
         plan::{Access, CertificateState, Trust},
         reconcile::addresses_to_query,
         script::{layout, task_name},
+        side_ports::{METRICS_FLAG, metrics_urls},
         steps::{NodeInputs, SurveyedNode},
         survey::{
             Facts,
@@ -23,7 +24,7 @@ use quorate::{
 };
 
 use super::{
-    foreign,
+    firewall, foreign,
     names::{RELEASES, SAMPLE, address_of, cluster_id, data_dir, host, member_id, member_list},
     operator::Operator,
     tls_move,
@@ -57,6 +58,9 @@ impl Operator {
         etcd.version = Some(RELEASES[self.release]);
         etcd.settings
             .insert("quota-backend-bytes".into(), quota_bytes(self.settings_version).to_string());
+        if self.firewall.is_some() {
+            etcd.settings.insert(METRICS_FLAG.into(), metrics_urls(cluster));
+        }
         etcd.backup = self.keep.map(|keep| {
             let mut policy = BackupPolicy::default();
             policy.keep = keep;
@@ -74,6 +78,7 @@ impl Operator {
         for (name, node) in reached {
             let mut facts = files_and_unit(world, node, &etcd);
             self.examine(world, node, &mut facts);
+            firewall::survey(world, node, &self.file, &mut facts);
             foreign::disguise(world, node, &mut facts);
             tls_move::add_progress(&world.machines[node], &mut facts);
             if facts.owner().is_some() {

@@ -6,8 +6,8 @@ use quorate::{
 };
 
 use super::{
-    members::Members, names::cluster_id, operator::Crash, random::Random, restore::Restores,
-    tls_move::MoveRecord,
+    firewall::Firewalls, members::Members, names::cluster_id, operator::Crash, random::Random,
+    restore::Restores, tls_move::MoveRecord,
 };
 
 pub(crate) type Address = u8;
@@ -56,6 +56,7 @@ pub(crate) struct World {
     /// Every note about the applied cluster file that a node ever got.
     pub(crate) file_versions: Vec<(FileVersion, Vec<ReplacedValue>)>,
     pub(crate) restores: Restores,
+    pub(crate) firewalls: Firewalls,
     /// The database that a move to TLS has copied to the operator's computer.
     pub(crate) fetched: Option<Log>,
     /// Someone else's unit is called `etcd.service`, so the survey sees it even while it is stopped.
@@ -267,6 +268,7 @@ impl World {
             timeout: None,
             file_versions: Vec::new(),
             restores: Restores::default(),
+            firewalls: Firewalls::default(),
             fetched: None,
             shares_unit_name: false,
             compacted: false,
@@ -391,6 +393,7 @@ impl World {
             && client.trusted_cas & 1 << server.signed_by != 0
             && server.running_trusted_cas & 1 << client.signed_by != 0
             && !self.is_expired(from)
+            && self.can_dial(from, to)
     }
 
     pub(crate) fn is_expired(&self, node: MachineIndex) -> bool {

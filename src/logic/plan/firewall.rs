@@ -2,6 +2,8 @@
 //!
 //! So a member can be reached for as long as it is in the member list.
 
+use std::collections::BTreeMap;
+
 use super::{
     change::{Change, ChangeKind},
     observed::{MemberEntry, NodeIndex, Scope, TlsRequest},
@@ -10,13 +12,24 @@ use super::{
     situation::Situation,
     state::State,
 };
+use crate::cluster::MemberId;
 
 /// The nodes on which quorate keeps firewall rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Firewalls {
-    pub managed: Vec<NodeIndex>,
     pub with_missing_rules: Vec<NodeIndex>,
     pub with_stale_rules: Vec<NodeIndex>,
+    /// The nodes that have stale rules once this entry of the member list has left or moved.
+    pub stale_without: BTreeMap<MemberId, Vec<NodeIndex>>,
+}
+
+impl Firewalls {
+    /// Expects the stale rules of an entry that leaves or moves.
+    pub(super) fn release(&mut self, member: MemberId) {
+        self.with_stale_rules.extend(self.stale_without.remove(&member).into_iter().flatten());
+        self.with_stale_rules.sort_unstable();
+        self.with_stale_rules.dedup();
+    }
 }
 
 /// The change that comes before `next`, or that may lift its obstacle. A setup opens the firewalls itself.

@@ -2,6 +2,8 @@
 //!
 //! This way, a foreseeable refusal comes before the first change.
 
+use std::collections::BTreeSet;
+
 use super::{
     ca_rotation::CaStage,
     change::{Action, Change, ChangeKind},
@@ -149,9 +151,8 @@ impl Forecast<'_> {
             change.kind.rounds().iter().filter(|round| !is_redundant(situation, change, round));
         let outside_before = expected.members_outside_file();
         rounds.copied().flatten().for_each(|action| expected.apply(*action));
-        if expected.members_outside_file() < outside_before {
-            let firewalls = &mut expected.observed.firewalls;
-            firewalls.with_stale_rules.clone_from(&firewalls.managed);
+        for id in outside_before.difference(&expected.members_outside_file()) {
+            expected.observed.firewalls.release(*id);
         }
         if change.kind.is_firewall() && !firewall::is_cause_of_outage(situation, &expected.members)
         {
@@ -181,8 +182,8 @@ impl Forecast<'_> {
         expected.observed
     }
 
-    fn members_outside_file(&self) -> usize {
-        self.members.iter().filter(|member| member.node.is_none()).count()
+    fn members_outside_file(&self) -> BTreeSet<MemberId> {
+        self.members.iter().filter(|member| member.node.is_none()).map(|member| member.id).collect()
     }
 
     /// Members that have waited for a quorum become ready.

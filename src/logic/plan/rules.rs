@@ -87,6 +87,12 @@ rules! {
     /// Dead members are removed before any is added. Otherwise, etcd rejects the addition, or the
     /// quorum grows while members are missing.
     DeadLeaveFirst,
+    /// Firewalls admit the addresses from which members connect, and keep those that their machines
+    /// still have. Otherwise, a cluster lives on its open connections, until a member restarts.
+    AdmitSourceAddresses,
+    /// Before a member moves, even a firewall that was opened by hand gets rules. Otherwise, it blocks
+    /// the member once the old address is removed.
+    OpenFirewallsForMove,
     /// A move to TLS continues with the newest of the stopped members' data. Otherwise, the last
     /// writes are lost.
     MoveNewestData,
@@ -96,10 +102,10 @@ rules! {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rules(u32);
+pub struct Rules(u64);
 
 impl Rules {
-    pub const ALL: Self = Self(u32::MAX);
+    pub const ALL: Self = Self(u64::MAX);
 
     #[must_use]
     pub const fn without(self, rule: Rule) -> Self {

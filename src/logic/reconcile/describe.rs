@@ -216,6 +216,7 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
         );
     }
     costs.extend(plan.changes.iter().flat_map(|change| restore::costs(assessment, change)));
+    costs.extend(firewall::cost(cluster, assessment, plan));
     costs.extend(tls_move::costs::of_plan(cluster, assessment, plan));
     costs.extend(plan.has(ChangeKind::Compact).then(|| found("history-discarded", None, &[])));
     costs

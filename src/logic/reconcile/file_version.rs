@@ -43,12 +43,10 @@ impl FileVersion {
                 lines.extend(after.clone());
             }
         }
-        lines.extend(
-            firewall
-                .iter()
-                .flat_map(|policy| &policy.clients)
-                .map(|client| format!("client {client}")),
-        );
+        if let Some(FirewallPolicy { clients, metrics }) = firewall {
+            lines.extend(clients.iter().map(|client| format!("client {client}")));
+            lines.extend(metrics.iter().map(|source| format!("metrics {source}")));
+        }
         Digest::of(lines.join("\n").as_bytes())
     }
 
@@ -120,6 +118,7 @@ fn fingerprint(difference: &Difference, side: Side) -> u32 {
         Subject::BackupSetting { key } => format!("backup {key}"),
         Subject::Member => format!("member {either}"),
         Subject::FirewallClient => format!("client {either}"),
+        Subject::FirewallMetrics { port } => format!("metrics {port} {either}"),
         Subject::EtcdVersion => "version".to_owned(),
         Subject::Ca => "ca".to_owned(),
         Subject::Certificate => "certificate".to_owned(),

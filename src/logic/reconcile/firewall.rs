@@ -1,14 +1,19 @@
 //! The nodes' firewalls for the planner, and the rules that its changes add and remove.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use super::Assessment;
 use crate::{
-    cluster::{Cluster, MemberName},
+    cluster::{Cluster, MemberId, MemberName},
     logic::{
+        findings::Diagnosis,
         plan::{Change, ChangeKind, Firewalls, Plan},
         record::change::{Difference, Subject},
-        steps::{SurveyedNode, firewall::FirewallPlan},
-        survey::{Facts, firewall::Rule},
+        steps::{
+            SurveyedNode,
+            firewall::{NodeFirewall, findings},
+        },
+        survey::firewall::{Rule, describe},
     },
 };
 
@@ -16,63 +21,84 @@ pub(super) fn observe(
     cluster: &Cluster,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Firewalls {
-    let nodes = |fits: fn(&FirewallPlan, &MemberName, &Facts) -> bool| {
+    let nodes = |fits: &dyn Fn(NodeFirewall<'_>) -> bool| -> Vec<_> {
         let members = cluster.members.iter().enumerate().filter(|(_, member)| {
-            let node = surveys.get(&member.name);
-            node.is_some_and(|node| fits(&node.inputs.firewalls, &member.name, &node.facts))
+            surveys.get(&member.name).and_then(|node| managed(&member.name, node)).is_some_and(fits)
         });
         members.map(|(index, _)| index).collect()
     };
+    let entries = surveys.values().take(1).flat_map(|node| node.inputs.firewalls.entries());
+    let stale_without =
+        entries.map(|id| (id, nodes(&|own| !own.stale(|other| other == id).is_empty())));
     Firewalls {
-        managed: nodes(|plan, name, facts| plan.managed(name, facts).is_some()),
-        with_missing_rules: nodes(|plan, name, facts| !plan.missing(name, facts).is_empty()),
-        with_stale_rules: nodes(FirewallPlan::has_stale),
+        with_missing_rules: nodes(&|own| !own.missing().is_empty()),
+        with_stale_rules: nodes(&|own| !own.stale(|_| false).is_empty()),
+        stale_without: stale_without.filter(|(_, nodes)| !nodes.is_empty()).collect(),
     }
 }
 
-/// The rules that `change` adds to a node, or removes from it.
+fn managed<'a>(name: &MemberName, node: &'a SurveyedNode) -> Option<NodeFirewall<'a>> {
+    node.inputs.firewalls.managed(name, &node.facts)
+}
+
+/// The firewalls and zones that `change` edits on a node, and the rules that it adds or removes.
 pub(super) fn differences(
     name: &MemberName,
-    SurveyedNode { facts, inputs }: &SurveyedNode,
+    node: &SurveyedNode,
     change: &Change,
     plan: &Plan,
 ) -> Vec<Difference> {
+    let Some(own) = managed(name, node).filter(|_| change.kind.is_firewall()) else {
+        return Vec::new();
+    };
     let is_gone = |id| {
         plan.has(ChangeKind::ContinueAlone) || plan.changes.iter().any(|c| c.about == Some(id))
     };
-    match change.kind {
-        ChangeKind::OpenFirewall => {
-            inputs.firewalls.missing(name, facts).into_iter().map(added).collect()
-        }
-        ChangeKind::CloseFirewall => {
-            inputs.firewalls.stale(name, facts, is_gone).into_iter().map(removed).collect()
-        }
-        _ => Vec::new(),
-    }
-}
-
-/// The clients in which a node differs from the file. The members' rules follow from the member list.
-pub(super) fn clients(
-    name: &MemberName,
-    SurveyedNode { facts, inputs }: &SurveyedNode,
-) -> Vec<Difference> {
-    let missing = inputs.firewalls.missing(name, facts).into_iter().map(added);
-    let stale = inputs.firewalls.stale(name, facts, |_| false).into_iter().map(removed);
-    missing
-        .chain(stale)
-        .filter(|difference| difference.subject == Subject::FirewallClient)
-        .collect()
-}
-
-fn added(rule: Rule) -> Difference {
-    let (subject, source) = match rule {
-        Rule::Member(source) => (Subject::FirewallMember, source),
-        Rule::Client(source) => (Subject::FirewallClient, source),
+    let (placed, rules) = if change.kind == ChangeKind::OpenFirewall {
+        (own.missing(), added(own))
+    } else {
+        (own.stale(is_gone), removed(own, is_gone))
     };
-    Difference::new(subject, None, Some(source.to_string()))
+    let places: BTreeSet<_> = placed.into_iter().map(|(place, _)| place).collect();
+    let firewall = Difference::new(Subject::Firewall, None, Some(describe(&places)));
+    (!places.is_empty()).then_some(firewall).into_iter().chain(rules).collect()
 }
 
-fn removed(rule: Rule) -> Difference {
-    let Difference { subject, new, .. } = added(rule);
-    Difference::new(subject, new, None)
+/// The clients and metrics addresses in which a node differs from the file. The members' rules follow
+/// from the member list.
+pub(super) fn clients(name: &MemberName, node: &SurveyedNode) -> Vec<Difference> {
+    let all = managed(name, node).into_iter().flat_map(|own| [added(own), removed(own, |_| false)]);
+    all.flatten().filter(|difference| difference.subject != Subject::FirewallMember).collect()
+}
+
+/// Names whoever the plan shuts out.
+pub(super) fn cost(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Option<Diagnosis> {
+    let is_removed = |id| {
+        plan.has(ChangeKind::ContinueAlone)
+            || plan.changes.iter().any(|c| c.kind == ChangeKind::Remove && c.about == Some(id))
+    };
+    findings::shut_out(cluster, &assessment.firewalls, is_removed)
+        .filter(|_| plan.has(ChangeKind::CloseFirewall))
+}
+
+fn added(own: NodeFirewall<'_>) -> Vec<Difference> {
+    let rules: BTreeSet<_> = own.missing().into_iter().map(|(_, rule)| rule).collect();
+    let difference =
+        |rule: Rule| Difference::new(subject(rule), None, Some(rule.source().to_string()));
+    rules.into_iter().map(difference).collect()
+}
+
+fn removed(own: NodeFirewall<'_>, is_gone: impl Fn(MemberId) -> bool + Copy) -> Vec<Difference> {
+    let rules: BTreeSet<_> = own.stale(is_gone).into_iter().map(|(_, rule)| rule).collect();
+    let difference =
+        |rule: Rule| Difference::new(subject(rule), Some(rule.source().to_string()), None);
+    rules.into_iter().filter(|rule| own.loses(*rule, is_gone)).map(difference).collect()
+}
+
+fn subject(rule: Rule) -> Subject {
+    match rule {
+        Rule::Member(_) => Subject::FirewallMember,
+        Rule::Client(_) => Subject::FirewallClient,
+        Rule::Metrics(_, port) => Subject::FirewallMetrics { port },
+    }
 }

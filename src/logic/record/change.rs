@@ -73,6 +73,12 @@ pub enum Subject {
     FirewallMember,
     /// A firewall rule for port 2379. The values are its source.
     FirewallClient,
+    /// A firewall rule for the metrics port. The values are its source.
+    FirewallMetrics {
+        port: u16,
+    },
+    /// The new value names the firewalls and zones whose rules change.
+    Firewall,
     /// The distribution's package, which a release has replaced.
     Package,
     /// A task whose probe fails. The old value is what the probe has printed.
@@ -152,6 +158,11 @@ impl fmt::Display for Difference {
             Subject::FirewallMember => write!(f, "opens 2379 and 2380 to {new}"),
             Subject::FirewallClient if self.new.is_none() => write!(f, "closes 2379 to {old}"),
             Subject::FirewallClient => write!(f, "opens 2379 to {new}"),
+            Subject::FirewallMetrics { port } if self.new.is_none() => {
+                write!(f, "closes {port} to {old}")
+            }
+            Subject::FirewallMetrics { port } => write!(f, "opens {port} to {new}"),
+            Subject::Firewall => write!(f, "changes {new}"),
             Subject::Package => f.write_str("remove the package"),
             Subject::Task { .. } | Subject::Other => {
                 f.write_str(self.old.as_deref().unwrap_or("…"))

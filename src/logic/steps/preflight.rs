@@ -8,6 +8,7 @@ use std::{collections::BTreeSet, fmt::Display};
 use super::{
     NodeContext, NodeInputs, Role,
     configure::{client_address, env_file, etcdctl_profile},
+    firewall,
     install::{apt_cache, tarball},
 };
 use crate::{
@@ -50,7 +51,8 @@ pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
         data_elsewhere(node),
     ];
     let obstacles = obstacles::findings(node);
-    checks.into_iter().flatten().chain(obstacles).chain(check_ports(node)).collect()
+    let checks = checks.into_iter().flatten().chain(obstacles).chain(check_ports(node));
+    checks.chain(firewall::findings::of_node(node)).collect()
 }
 
 fn node_finding(node: &NodeContext<'_>, key: &str, values: &[(&str, &dyn Display)]) -> Diagnosis {
@@ -190,7 +192,8 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
         .filter(|(to, result)| is_blocked(result) && !node.inputs.firewalls.opens(**to))
         .map(|(to, _)| to.to_string())
         .collect();
-    if blocked.is_empty() {
+    // The verification explains the connections of a running member.
+    if blocked.is_empty() || node.inputs.existing.is_some() && node.facts.active_pid().is_some() {
         return None;
     }
     let peers = blocked.join(", ");

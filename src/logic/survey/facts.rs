@@ -12,6 +12,7 @@ use super::{
     endpoint::Url,
     firewall::Firewall,
     inspect::Inspection,
+    interface::Interface,
     process::{self, Process},
     wal,
 };
@@ -48,6 +49,10 @@ pub struct Facts {
     /// The public SSH host keys, used to detect cloned machines.
     pub host_keys: BTreeSet<String>,
     pub addresses: Vec<IpAddr>,
+    /// How each of [`Self::addresses`] is configured. Empty if the node lacks `ip`.
+    pub interfaces: BTreeMap<IpAddr, Interface>,
+    /// For each other member's address, the source address of new connections to it.
+    pub sources: BTreeMap<IpAddr, IpAddr>,
     /// How far the node's clock is ahead of this computer's.
     pub ahead_ms: i64,
     /// Free space on the data disk, in KiB, and its file system type.
@@ -65,7 +70,7 @@ pub struct Facts {
     pub peer_error: Option<String>,
     /// The routes to the peers whose port does not answer.
     pub routes: BTreeMap<IpAddr, Route>,
-    /// `None`: neither firewalld nor ufw is active, or has rules of quorate's.
+    /// `None`: neither firewalld nor ufw is on, starts at boot, or has rules of quorate's.
     pub firewall: Option<Firewall>,
     /// Whether the link exists that starts etcd at boot.
     pub has_boot_link: bool,
@@ -317,6 +322,10 @@ impl Facts {
             let fields: Vec<_> = rest.split(' ').collect();
             match (key, fields.as_slice()) {
                 ("package", [name, "installed", version]) => packages.push((*name, *version)),
+                ("interface", fields) => facts.interfaces.extend(Interface::parse(fields)),
+                ("source", [to, from]) => {
+                    facts.sources.extend(to.parse::<IpAddr>().ok().zip(from.parse().ok()));
+                }
                 ("clock", [now]) => facts.ahead_ms = millis(now) - arrived_ms,
                 ("log", [part]) => log.extend(decode_block(part).unwrap_or_default()),
                 ("schedule", [count, part]) => {

@@ -24,8 +24,18 @@ done
 for f in ${files#*/etc/default/etcd}; do
   read_settings "$f" 2>/dev/null | sed "s|^|override $f |"
 done
-# A running etcd would log these connections as errors. Its paths are verified with TLS instead.
-if [ "$state" != active ]; then
+firewall=$(read_firewall "$own_address")
+echo "$firewall"
+has_other_source=
+for to in $peers; do
+  from=$(ip route get "$to" 2>/dev/null)
+  case $from in *' src '*) from=${from#* src } from=${from%% *} ;; *) continue ;; esac
+  echo "source $to $from"
+  [ "$from" = "$own_address" ] || has_other_source=yes
+done
+# Open connections outlive a firewall's rules, so only new ones show whether a member can restart. etcd logs
+# them as errors, so a running member tests them only if there is a reason to doubt.
+if [ "$state" != active ] || [ -n "$firewall$has_other_source" ] || ! profile_is_managed; then
   (
     say=$(timeout 2 bash -c 'for to; do (
         why=$( (exec 3<>"/dev/tcp/$to/2380") 2>&1 ) && echo "reach $to open" && exit
@@ -42,7 +52,6 @@ fi
 [ -d /run/systemd/system ] || echo "missing systemd"
 systemctl --version | { read -r _ version _ && echo "systemd $version"; }
 for tool in $tools; do command -v "$tool" >/dev/null || echo "missing $tool"; done
-read_firewall "$own_address"
 line=$(uname -nm)
 echo "hostname ${line% *}"
 echo "arch ${line##* }"
@@ -50,8 +59,9 @@ read -r machine </etc/machine-id && echo "machine $machine"
 for f in /etc/ssh/ssh_host_*_key.pub; do
   read -r type key _ <"$f" && echo "hostkey $type $key"
 done 2>/dev/null
-ip -o addr show scope global 2>/dev/null | while read -r _ _ _ address _; do
+ip -o addr show scope global 2>/dev/null | while read -r _ link _ address flags; do
   echo "address ${address%/*}"
+  case $flags in *deprecated*) echo "interface $link $address deprecated" ;; *) echo "interface $link $address" ;; esac
 done
 at=$data
 until [ -d "$at" ]; do at=${at%/*}; at=${at:-/}; done

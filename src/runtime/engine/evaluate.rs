@@ -336,6 +336,9 @@ pub fn after_run(
             run.nodes.values().filter_map(|node| node.surveyed.as_ref()),
         ));
     }
+    if verified && config.intent != Intent::Members {
+        found.extend(steps::firewall::findings::left_over(&config.cluster, &run.surveys()));
+    }
     if config.intent == Intent::Check {
         let facts = run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
         found.extend(verify::history::never_compacted(run.measurements.values(), facts.clone()));

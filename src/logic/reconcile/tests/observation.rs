@@ -28,7 +28,7 @@ fn fields(world: &mut World) -> Fields {
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust keeps_old_ca
         has_member_list target_version downgrade corrupt access space unmounted restore
         unrecorded_restore serving_old_data; nodes reports firewalls);
-    add!(fields, firewalls, Firewalls: managed with_missing_rules with_stale_rules);
+    add!(fields, firewalls, Firewalls: with_missing_rules with_stale_rules stale_without);
     if let Some(lock) = lock {
         add!(fields, lock, Lock: index members);
     }
@@ -100,6 +100,12 @@ fn stale_client(w: &mut World) {
     w.firewall = Some(FirewallPolicy::default());
 }
 
+fn leaving_member(w: &mut World) {
+    turn_on(w, &[1, 2, 3, 4, 5], &[]);
+    w.power_off(5);
+    w.cluster.members.pop();
+}
+
 fn silent(w: &mut World) {
     w.node(1).running = None;
 }
@@ -130,7 +136,7 @@ fn cases() -> Vec<Case> {
         case("Observed.access", |w| w.stop(1..=5), NONE),
         case("Observed.space", |w| w.etcd(2).is_full = true, Space::StaleAlarm),
         case("Observed.space", |w| (w.etcd(2).is_full, w.etcd(2).db_bytes) = (true, 2 << 30), Space::Full),
-        case("Firewalls.managed", |w| turn_on(w, &[1, 2, 3, 4, 5], &[]), [0, 1, 2, 3, 4]),
+        case("Firewalls.stale_without", leaving_member, BTreeMap::from([(serving(|_| ()).list()[4].id, [0, 1, 2, 3])])),
         case("Firewalls.with_missing_rules", |w| turn_on(w, &[1], &[]), [0, 1, 2, 3, 4]),
         case("Firewalls.with_stale_rules", stale_client, [0, 1, 2, 3, 4]),
         case("Observed.unmounted", |w| w.unmount(2), Some(1)),

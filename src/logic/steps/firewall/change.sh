@@ -17,7 +17,9 @@ edit_firewalld() {
 edit_ufw() {
   if [ "$1" = add ]; then set -- allow; else set -- delete allow; fi
   while read -r source ports; do
-    ufw "$@" proto tcp from "$source" port 1024:65535 to any port "$(echo "$ports" | tr - :)" comment quorate || return
+    # A stopped ufw saves the rule, and then fails to load it. The probe tells whether it was saved.
+    ufw "$@" proto tcp from "$source" port 1024:65535 to any port "$(echo "$ports" | tr - :)" comment quorate ||
+      ! ufw_is_loaded || return
   done
 }
 

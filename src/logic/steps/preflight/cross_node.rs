@@ -27,7 +27,7 @@ pub fn check_across_nodes(
     found.extend(check_duplicates(cluster, nodes));
     found.extend(check_versions(nodes));
     found.extend(check_reboots(cluster, nodes));
-    found.extend(firewall::announcement(nodes));
+    found.extend(firewall::findings::of_cluster(cluster, nodes));
     found
 }
 

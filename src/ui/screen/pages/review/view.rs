@@ -238,6 +238,10 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
         ("Start", start),
         ("Verify", "checks every member; writes through one, reads from another".to_owned()),
     ];
+    let rules = cx.run.diagnoses().into_iter().find(|found| found.id() == "firewall-rules");
+    if let Some(tool) = rules.as_ref().and_then(|found| found.value("tool")) {
+        changes.insert(3, ("Firewall", format!("opens etcd's ports in {tool}")));
+    }
     let accepted =
         version.filter(|version| kubeadm::accepts(*version) && kubernetes::may_be_for_kubeadm(cx));
     changes.extend(accepted.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));

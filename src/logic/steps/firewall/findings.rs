@@ -1,0 +1,227 @@
+//! What the user has to know about the firewalls: who gets in, who does not, and what stays open.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+    net::IpAddr,
+};
+
+use super::{FirewallPlan, NodeFirewall};
+use crate::{
+    cluster::{Cluster, MemberId, MemberName, firewall::Network},
+    event::words,
+    logic::{
+        findings::{Diagnosis, found},
+        script::quote,
+        side_ports,
+        steps::{NodeContext, SurveyedNode},
+        survey::{
+            firewall::{Conflict, Rule, describe, zone},
+            interface::Interface,
+        },
+    },
+};
+
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
+
+/// The findings that concern all firewalls.
+pub(in crate::logic::steps) fn of_cluster(cluster: &Cluster, surveys: &Surveys) -> Vec<Diagnosis> {
+    let plan = surveys.values().next().map(|node| &node.inputs.firewalls);
+    let no_port = plan.filter(|plan| plan.lacks_metrics_port).map(|_| {
+        let urls = side_ports::metrics_urls(cluster);
+        found("no-metrics-port", None, &[("urls", &urls), ("name", &cluster.name)])
+    });
+    announcement(surveys).into_iter().chain(no_port).collect()
+}
+
+/// Announces the firewalls' first rules, and warns if they admit no application.
+fn announcement(surveys: &Surveys) -> Option<Diagnosis> {
+    let mut nodes: BTreeMap<String, Vec<&MemberName>> = BTreeMap::new();
+    for (name, SurveyedNode { facts, inputs }) in surveys {
+        let new = inputs.firewalls.managed(name, facts).filter(|own| !own.firewall.has_rules());
+        let places: BTreeSet<_> =
+            new.into_iter().flat_map(NodeFirewall::missing).map(|(place, _)| place).collect();
+        if !places.is_empty() {
+            nodes.entry(describe(&places)).or_default().push(name);
+        }
+    }
+    let with_nodes = |(tool, names): (&String, &Vec<&MemberName>)| {
+        if names.len() == surveys.len() {
+            tool.clone()
+        } else {
+            format!("{tool} on {}", words::list(names))
+        }
+    };
+    let tools: Vec<_> = nodes.iter().map(with_nodes).collect();
+    let plan = &surveys.values().next().filter(|_| !tools.is_empty())?.inputs.firewalls;
+    let has_clients = plan.in_file.iter().any(|rule| rule.is_client());
+    let key = if has_clients { "firewall-rules" } else { "firewall-rules/without-clients" };
+    Some(found(key, None, &[("tool", &tools.join(", and in "))]))
+}
+
+/// The administrator's settings that keep a member, a client or a metrics address from connecting.
+pub(in crate::logic::steps) fn of_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
+    let name = &node.member.name;
+    let Some(own) = node.inputs.firewalls.managed(name, node.facts) else {
+        let stopped = node.facts.firewall.iter().filter(|firewall| firewall.is_stopped);
+        let stopped = stopped.filter(|_| node.inputs.existing.is_some());
+        let finding = |tool| {
+            found("firewall-stopped", Some(name), &[("tool", tool), ("name", &node.cluster.name)])
+        };
+        return stopped.map(|firewall| finding(&firewall.tool)).collect();
+    };
+    let missing: BTreeSet<_> = own.missing().into_iter().map(|(_, rule)| rule).collect();
+    let mut groups: BTreeMap<_, (Vec<Rule>, bool)> = BTreeMap::new();
+    for (rule, conflict) in own.conflicts(node.member.address) {
+        let is_new = missing.contains(&rule);
+        // Only what this run would add is refused, so that `up` can still repair a cluster.
+        let (key, place, source, stops) = match conflict {
+            Conflict::Zone { place, source }
+                if own.firewall.places_of(rule).any(|at| at == place) =>
+            {
+                ("firewall-zone-blocks/admitted", place, source, false)
+            }
+            Conflict::Zone { place, source } => ("firewall-zone-blocks", place, source, is_new),
+            Conflict::Denied { place } => {
+                ("firewall-denies", place, rule.source(), is_new && rule.is_member())
+            }
+            Conflict::Ipv6 => ("firewall-without-ipv6", "", rule.source(), false),
+        };
+        let group = groups.entry((key, place)).or_default();
+        group.0.push(with_source(rule, source));
+        group.1 |= stops;
+    }
+    let finding = |((key, place), (rules, stops)): ((&str, &str), (Vec<Rule>, bool))| {
+        let commands: Vec<_> = rules.iter().map(|rule| admit_first(place, *rule)).collect();
+        let values: [(&str, &dyn Display); 5] = [
+            ("firewall", &describe(&[place].into())),
+            ("zone", &zone(place).unwrap_or_default()),
+            ("sources", &sources_with_ports(&rules)),
+            ("commands", &commands.join(" && ")),
+            ("name", &node.cluster.name),
+        ];
+        let finding = found(key, Some(name), &values);
+        if stops { finding } else { finding.look() }
+    };
+    groups.into_iter().map(finding).collect()
+}
+
+fn with_source(rule: Rule, source: Network) -> Rule {
+    match rule {
+        Rule::Member(_) => Rule::Member(source),
+        Rule::Client(_) => Rule::Client(source),
+        Rule::Metrics(_, port) => Rule::Metrics(source, port),
+    }
+}
+
+/// Such as "10.0.5.7 and 10.0.6.0/24 on port 2379".
+fn sources_with_ports<'a>(rules: impl IntoIterator<Item = &'a Rule>) -> String {
+    let mut by_port: BTreeMap<u16, Vec<Network>> = BTreeMap::new();
+    for rule in rules {
+        by_port.entry(rule.port()).or_default().push(rule.source());
+    }
+    let group =
+        |(port, sources): (&u16, &Vec<Network>)| format!("{} on port {port}", words::list(sources));
+    by_port.iter().map(group).collect::<Vec<_>>().join(", and ")
+}
+
+/// The commands that admit a source ahead of the administrator's rules, and change nothing else.
+fn admit_first(place: &str, rule: Rule) -> String {
+    let (source, ports) = (rule.source(), rule.ports());
+    let Some(zone) = zone(place) else {
+        let ports = ports.replace('-', ":");
+        // ufw skips a rule that matches the same packets as another. The source ports prevent that.
+        return format!(
+            "ufw prepend allow proto tcp from {source} port 1:65535 to any port {ports}"
+        );
+    };
+    let family = if source.is_ipv6() { "ipv6" } else { "ipv4" };
+    let options = format!(
+        "--zone={} --add-rich-rule='rule priority=-32768 family={family} source address={source} \
+         port port={ports} protocol=tcp accept'",
+        quote(zone)
+    );
+    if place.starts_with("offline:") {
+        format!("firewall-offline-cmd {options}")
+    } else {
+        format!("firewall-cmd {options} && firewall-cmd --permanent {options}")
+    }
+}
+
+/// Names whoever can no longer connect once the old rules are gone, and the lines that would admit them.
+#[must_use]
+pub fn shut_out(
+    cluster: &Cluster,
+    plan: &FirewallPlan,
+    leaves: impl Fn(MemberId) -> bool,
+) -> Option<Diagnosis> {
+    let gone = Some(plan.shut_out(leaves)).filter(|gone| !gone.is_empty())?;
+    let line = |key: &str, fits: fn(Rule) -> bool| {
+        let rules = plan.in_file.union(&gone).filter(|rule| fits(**rule));
+        let sources: BTreeSet<_> = rules.map(|rule| rule.source()).collect();
+        let sources: Vec<String> = sources.iter().map(|source| format!("\"{source}\"")).collect();
+        let is_needed = gone.iter().any(|rule| fits(*rule));
+        is_needed.then(|| format!("`{key} = [{}]`", sources.join(", ")))
+    };
+    let is_metrics: fn(Rule) -> bool = |rule| matches!(rule, Rule::Metrics(..));
+    let lines = line("clients", Rule::is_client).into_iter().chain(line("metrics", is_metrics));
+    let mut lines = format!("{} under [firewall]", words::list(&lines.collect::<Vec<_>>()));
+    // The port itself has changed or gone if the file still names the address.
+    let is_named = |rule: &Rule| {
+        plan.in_file.iter().any(|own| is_metrics(*own) && own.source().covers(rule.source()))
+    };
+    let mut scrapers = gone.iter().filter(|rule| is_metrics(**rule));
+    if let Some(rule) = scrapers.find(|rule| plan.lacks_metrics_port || is_named(rule)) {
+        let (flag, port) = (side_ports::METRICS_FLAG, rule.port());
+        lines = format!("{lines}, and port {port} in `{flag}`");
+    }
+    let values: [(&str, &dyn Display); 3] =
+        [("sources", &sources_with_ports(&gone)), ("lines", &lines), ("name", &cluster.name)];
+    Some(found("firewall-shuts-out", None, &values))
+}
+
+/// Says which old rules a run has left, and how to get rid of them.
+#[must_use]
+pub fn left_over(cluster: &Cluster, surveys: &Surveys) -> Option<Diagnosis> {
+    let plan = &surveys.values().next()?.inputs.firewalls;
+    if let Some(node) = &plan.unproved {
+        let finding = found("firewall-rules-kept", Some(node), &[("name", &cluster.name)]);
+        return plan.awaits_proof().then_some(finding);
+    }
+    let (mut addresses, mut steps) = (Vec::<&IpAddr>::new(), Vec::new());
+    for member in &cluster.members {
+        let facts = &surveys.get(&member.name)?.facts;
+        let device = facts.interfaces.get(&member.address.ip()).map(|own| &own.device);
+        // A machine with several networks may connect from another device for good.
+        let is_old = |(address, interface): &(&IpAddr, &Interface)| {
+            plan.is_left_over(Rule::Member((**address).into()))
+                && (Some(&interface.device) == device
+                    || !facts.sources.values().any(|s| s == *address))
+        };
+        let old: Vec<_> = facts.interfaces.iter().filter(is_old).collect();
+        if !old.is_empty() {
+            let removals: Vec<_> = old.iter().map(|(at, own)| remove_address(**at, own)).collect();
+            let (name, removals) = (&member.name, removals.join(" && "));
+            steps.push(format!(
+                "On {name}: `systemctl stop etcd && {removals}; systemctl start etcd`."
+            ));
+            addresses.extend(old.into_iter().map(|(address, _)| address));
+        }
+    }
+    let values: [(&str, &dyn Display); 3] = [
+        ("addresses", &words::list(&addresses)),
+        ("steps", &steps.join(" ")),
+        ("name", &cluster.name),
+    ];
+    (!steps.is_empty()).then(|| found("old-addresses", None, &values))
+}
+
+fn remove_address(address: IpAddr, Interface { device, prefix_len, .. }: &Interface) -> String {
+    let remove = format!("ip address del {address}/{prefix_len} dev {}", quote(device));
+    if address.is_ipv6() {
+        return remove;
+    }
+    // Otherwise, Linux deletes the subnet's other addresses with its first one (ip-sysctl.rst).
+    let setting = format!("/proc/sys/net/ipv4/conf/{device}/promote_secondaries");
+    format!("echo 1 >{} && {remove}", quote(&setting))
+}

@@ -1,0 +1,26 @@
+//! A machine's addresses, with the network devices that have them.
+
+use std::net::IpAddr;
+
+/// How one address is configured.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Interface {
+    pub device: String,
+    pub prefix_len: u8,
+    /// The kernel opens no connections from it. quorate's temporary addresses are such.
+    pub is_deprecated: bool,
+}
+
+impl Interface {
+    /// Parses `DEVICE ADDRESS/LENGTH FLAG…`.
+    #[must_use]
+    pub fn parse(fields: &[&str]) -> Option<(IpAddr, Self)> {
+        let [device, address, flags @ ..] = fields else { return None };
+        // The address of a point-to-point link has no length.
+        let (address, length) = address.split_once('/').unwrap_or((address, ""));
+        let address: IpAddr = address.parse().ok()?;
+        let prefix_len = length.parse().unwrap_or(if address.is_ipv6() { 128 } else { 32 });
+        let is_deprecated = flags.contains(&"deprecated");
+        Some((address, Self { device: (*device).to_owned(), prefix_len, is_deprecated }))
+    }
+}
