@@ -100,6 +100,7 @@ mod machines {
         pub(crate) mod saved_plan;
         pub(crate) mod script;
         pub(crate) mod side_ports;
+        pub(crate) mod ways_in;
     }
 
     pub(crate) mod support {

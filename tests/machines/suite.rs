@@ -11,8 +11,8 @@ use super::{
     reconcile::{campaign, every_operation},
     support::{
         fixture::{
-            Fixture, bare, cluster, image, installed, nothing, rocky_stand_ins, with_puppet,
-            with_ufw,
+            Fixture, bare, cluster, image, installed, nothing, rocky_stand_ins,
+            with_both_firewalls, with_puppet, with_ufw,
         },
         lab::Lab,
         pool::Test,
@@ -259,6 +259,8 @@ fn setup() -> Vec<Test> {
         rocky::a_clusters_whole_life_needs_no_tool_of_debians => rocky_stand_ins(3).gate(),
         rocky::a_node_that_cannot_download_gets_the_release_from_this_computer => rocky_stand_ins(3),
         firewall::a_firewall_that_was_opened_by_hand_gets_no_rules_until_it_blocks => rocky_stand_ins(3),
+        ways_in::all_members_move_behind_ufw => with_ufw(3),
+        ways_in::one_member_moves_behind_ufw_and_firewalld_that_were_opened_by_hand => with_both_firewalls(3),
         firewall::ufw_follows_the_members_and_keeps_other_rules => with_ufw(3),
         bootstrap::from_nothing_one_command_ends_with_the_table => nothing(),
         bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3).gate(),

@@ -247,6 +247,7 @@ impl Round {
         cluster.restart_all();
         cluster.assert_healthy(client);
         cluster.assert_hashes_agree();
+        cluster.assert_new_connections_write();
         let moment = if hit { "during" } else { "after" };
         println!(
             "seed {}: {:?} {moment} {:?}, exit {}",
@@ -286,7 +287,7 @@ impl Round {
         // A run that was killed after the move has left the last files to `up`.
         cluster.quorate(&["up", "prod", "--plain", "--yes"]).assert_exit(0);
         story.add("all members restart");
-        lab.run_on_all("systemctl restart --no-block etcd\n");
+        lab.run_on_all("timeout 120 systemctl restart etcd\n");
         cluster.await_health(&format!("{} {AS_MEMBER}", cluster.endpoints("https", 2379)));
         cluster.assert_is_managed("");
         println!(

@@ -13,7 +13,7 @@ use crate::machines::support::{
 };
 
 /// Whether this computer can connect to a node's port.
-fn is_open(lab: &Lab, node: &str, port: u16) -> bool {
+pub(super) fn is_open(lab: &Lab, node: &str, port: u16) -> bool {
     let address = SocketAddr::new(lab.address(node).parse().expect("an address"), port);
     TcpStream::connect_timeout(&address, Duration::from_secs(2)).is_ok()
 }

@@ -53,6 +53,11 @@ pub(crate) fn with_ufw(machines: usize) -> Fixture {
     Fixture::new(Stage::Custom(Content::DebianWithUfw), machines)
 }
 
+/// Running machines with ufw and firewalld, which are both off.
+pub(crate) fn with_both_firewalls(machines: usize) -> Fixture {
+    Fixture::new(Stage::Custom(Content::DebianWithBothFirewalls), machines)
+}
+
 /// Running stand-ins for Rocky Linux, with firewalld on.
 pub(crate) fn rocky_stand_ins(machines: usize) -> Fixture {
     Fixture::new(Stage::Custom(Content::RockyStandIn), machines)

@@ -77,6 +77,7 @@ pub(crate) enum Content {
     DebianWithEtcd,
     DebianWithPuppet,
     DebianWithUfw,
+    DebianWithBothFirewalls,
     RockyStandIn,
 }
 
@@ -111,6 +112,10 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
         Content::DebianWithEtcd => derive("etcd", INSTALL_ETCD),
         Content::DebianWithPuppet => derive("puppet", &install("puppet-agent", NO_CLOUD_FACTS)),
         Content::DebianWithUfw => derive("ufw", &install("ufw", "")),
+        Content::DebianWithBothFirewalls => derive(
+            "firewalls",
+            &install("ufw,firewalld,nftables,netbase", "systemctl disable firewalld"),
+        ),
         Content::RockyStandIn => {
             derive("rocky", &install("firewalld,nftables,netbase,gawk,curl", BECOME_ROCKY))
         }

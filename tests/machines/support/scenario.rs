@@ -50,6 +50,10 @@ pub(crate) struct Scenario<'a> {
     pub(crate) backup: Option<String>,
     /// `None`: the file has no `[firewall]`.
     pub(crate) firewall_clients: Option<Vec<IpAddr>>,
+    /// A whole `[firewall]` table, instead of [`Self::firewall_clients`].
+    pub(crate) firewall_table: String,
+    /// The members that the file has at [`Lab::other_address`].
+    pub(crate) moved: Vec<&'static str>,
     /// Serves the releases. Without it, they are uploaded from their folder.
     pub(crate) mirror: Option<SocketAddr>,
     pub(crate) ssh_user: &'static str,
@@ -84,6 +88,8 @@ impl<'a> Scenario<'a> {
             settings: "",
             backup: None,
             firewall_clients: None,
+            firewall_table: String::new(),
+            moved: Vec::new(),
             mirror: None,
             ssh_user: "root",
             certificates: lab.dir().to_owned(),
@@ -112,11 +118,14 @@ impl<'a> Scenario<'a> {
             let clients: Vec<_> = clients.iter().map(ToString::to_string).collect();
             format!("[firewall]\nclients = {clients:?}\n")
         });
-        let firewall: String = firewall.collect();
+        let firewall: String = firewall.chain([self.firewall_table.clone()]).collect();
         let lines = format!("{release}[etcd.settings]\n{}\n{backup}{firewall}", self.settings);
         let nodes: Vec<_> = self.nodes.iter().map(|&node| node.to_owned()).collect();
         self.file.write(self.lab, &nodes, &lines);
         self.file.use_certificates(self.lab, &self.certificates);
+        for node in &self.moved {
+            self.file.set_address(self.lab, node, &self.lab.other_address(node));
+        }
         self.file.set_data_dir(self.data_dir);
         self.file.set_ssh_user(self.ssh_user);
         if let Some(address) = self.client_address {
@@ -185,7 +194,8 @@ impl<'a> Scenario<'a> {
         let (nodes, backup) = (self.nodes.clone(), self.backup.clone());
         let (certificates, firewall_clients) =
             (self.certificates.clone(), self.firewall_clients.clone());
-        Self { nodes, backup, firewall_clients, certificates, file, ..*self }
+        let (firewall_table, moved) = (self.firewall_table.clone(), self.moved.clone());
+        Self { nodes, backup, firewall_clients, firewall_table, moved, certificates, file, ..*self }
     }
 
     pub(crate) fn lock(&self) -> PathBuf {
@@ -237,6 +247,14 @@ impl<'a> Scenario<'a> {
         assert!(members.iter().all(|member| member["isLearner"] != true), "{list}");
         client.await_writes();
         client.finish(self.lab, self.nodes[0]);
+    }
+
+    /// A connection that was open before a change says nothing about the next one.
+    pub(crate) fn assert_new_connections_write(&self) {
+        for node in &self.nodes {
+            let put = || self.post(node, "kv/put", r#"{"key":"bmV3"}"#).is_some();
+            wait_until(&format!("a new connection to {node} writes"), put);
+        }
     }
 
     pub(crate) fn assert_hashes_agree(&self) {
