@@ -8,10 +8,10 @@ use std::{
 
 use super::side_ports;
 use crate::machines::support::{
-    application::SPARE,
+    application::{Files, SPARE},
     backup::Backup,
     client::Client,
-    foreign::Foreign,
+    foreign::{AS_MEMBER, Foreign},
     import::import_arguments,
     lab::Lab,
     releases::{PREVIOUS, VERSION},
@@ -64,16 +64,16 @@ pub(crate) fn it_is_added_changed_and_removed_with_rolling_restarts(lab: &Lab) {
         [Lab::address, Lab::other_address, third_address].map(|of| of(lab, N1));
 
     cluster.client_address = Some(Lab::other_address);
-    cluster
-        .refuses(&["up"])
-        .assert_prints(&format!("{N1} does not have its client address {other}"));
-    add_addresses(lab, Lab::other_address);
     let [key, elsewhere] = ["ca-key.pem", "elsewhere"].map(|name| folder.path().join(name));
     fs::rename(&key, &elsewhere).expect("the CA's key");
     let refusal = cluster.refuses(&["up"]);
     refusal.assert_prints(&format!("{other} ({N1})")).assert_prints("quorate certs request");
     fs::rename(&elsewhere, &key).expect("the CA's key");
+    cluster
+        .refuses(&["up"])
+        .assert_prints(&format!("{N1} does not have its client address {other}"));
 
+    add_addresses(lab, Lab::other_address);
     add_addresses(lab, third_address);
     let mut old = own.clone();
     for (address, new) in [
@@ -111,6 +111,10 @@ pub(crate) fn it_outlives_an_exported_script_and_every_change_of_members(lab: &L
     let output = Command::new("sh").arg(&script).stdin(Stdio::null()).output().expect("sh");
     assert!(output.status.success(), "{output:?}");
     assert_serves_clients(&cluster);
+    let files = Files::new("etcdctl");
+    files.connect(&cluster, &[]).assert_exit(0);
+    let settings = fs::read_to_string(files.folder().join("etcdctl.env")).expect("the settings");
+    assert!(settings.contains(&lab.other_address(N3)) && !settings.contains(&lab.address(N3)));
 
     let client = cluster.client();
     lab.practice(&["new", N2, "--yes"]).assert_exit(0);
@@ -171,7 +175,7 @@ pub(crate) fn it_is_there_after_the_move_to_tls(lab: &Lab) {
     let run = cluster.quorate(&["enable-tls", "prod", "--plain", "--confirm", "prod"]);
     run.assert_exit(0).assert_prints(&format!("clients connect to {url}"));
     cluster.assert_is_managed("");
-    let list = lab.run_on(N1, &format!("etcdctl --endpoints {url} member list\n"));
+    let list = cluster.etcdctl(&format!("--endpoints {url} {AS_MEMBER} member list"));
     assert!(list.contains(&url), "{list}");
 
     let again = cluster.dir().with_file_name("again");
