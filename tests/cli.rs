@@ -350,3 +350,22 @@ fn restore_names_the_right_order_of_swapped_arguments() {
         assert!(error.contains(&format!("quorate restore {file} cluster.toml")), "{error}");
     }
 }
+
+#[test]
+fn an_export_is_refused_until_the_certificate_has_the_client_address() {
+    let dir = cluster_folder();
+    let text = concat!(include_str!("../assets/cluster.toml"), "client_address = '10.0.0.5'\n");
+    fs::write(dir.path().join("cluster.toml"), text).unwrap();
+    let exports = ["plan --as sh", "plan --as puppet"];
+    for export in exports {
+        let output = quorate(&dir, export).output().unwrap();
+        let message = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success() && output.stdout.is_empty(), "{message}");
+        assert!(message.contains("10.0.0.5 (icc-etcd-5)") && message.contains("certs renew"));
+    }
+    quorate(&dir, "certs renew --yes").assert().success();
+    for export in exports {
+        let text = String::from_utf8(quorate(&dir, export).output().unwrap().stdout).unwrap();
+        assert!(text.contains(r#"ETCD_ADVERTISE_CLIENT_URLS="https://10.0.0.5:2379""#), "{export}");
+    }
+}

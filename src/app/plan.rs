@@ -36,6 +36,11 @@ pub(crate) enum PlanError {
         "{0} already exists, and a Puppet manifest is for a new cluster; to change it: quorate up {0}"
     )]
     ClusterExists(ClusterName),
+    #[error(
+        "a member's certificate lacks its client address: {addresses}; with the CA's key, run \
+         `quorate certs renew {cluster}`, and otherwise `quorate certs request {cluster}`"
+    )]
+    Uncertified { addresses: String, cluster: String },
     #[error("not saved: {0}")]
     NotSaved(ArtifactError),
 }
@@ -60,6 +65,9 @@ impl PlanFiles {
             Err(error) => return Self::without_vault(loaded, error),
         };
         let renewal = may_renew.then(|| renewal::add_extra_names(loaded, &vault)).flatten();
+        if !may_renew {
+            require_client_addresses(loaded, &vault)?;
+        }
         if renewal.is_some() {
             vault = open_renewed_vault(loaded, renewal.as_slice())?;
         }
@@ -135,12 +143,19 @@ pub(crate) fn assumed_surveys(
     surveys
 }
 
+/// An export installs the certificates as they are, and its own checks use only `address`.
+fn require_client_addresses(loaded: &LoadedCluster, vault: &Vault) -> Result<()> {
+    let Some(addresses) = vault.uncertified_client_addresses() else { return Ok(()) };
+    Err(PlanError::Uncertified { addresses, cluster: loaded.argument() }.into())
+}
+
 pub(crate) fn puppet_manifest(loaded: &LoadedCluster, release: Release) -> Result<String> {
     let cluster = &loaded.cluster;
     if lock_file::open(loaded)?.and_then(|lock| lock.read()).is_some() {
         return Err(PlanError::ClusterExists(cluster.name.clone()).into());
     }
     let (vault, surveys) = (open_vault(loaded)?, assumed_surveys(loaded, release));
+    require_client_addresses(loaded, &vault)?;
     let nodes: Vec<_> = NodeContext::all(cluster, vault.node_files(), &surveys).collect();
     Ok(puppet::manifest(cluster, &nodes, Basis::Assumed(release)))
 }

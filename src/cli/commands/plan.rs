@@ -99,7 +99,7 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     };
     io::stdout().write_all(text.as_bytes())?;
     if files.renewal.is_some() && !args.save && !global.quiet {
-        let note = "`up` issues certificates with the extra names, so its plan gets another number; \
+        let note = "`up` issues certificates with the new names, so its plan gets another number; \
                     to keep one, use --live --save";
         writeln!(io::stderr(), "quorate: {note}")?;
     }

@@ -19,10 +19,10 @@ use crate::{
     logic::{
         connect::standing::Standing,
         script::{LocalFile, Script},
-        spec::Spec,
+        spec::{ExtraName, Spec},
         steps::{ClientFiles, NodeFiles},
     },
-    pki::{client::Client, files, pem::normalize},
+    pki::{client::Client, extra_names, files, pem::normalize},
     runtime::ssh::https::TlsClient,
 };
 
@@ -212,6 +212,18 @@ impl Vault {
         };
         self.keys.insert(path, key);
         Ok(file)
+    }
+
+    /// The client addresses that their members' certificates lack, as `ADDRESS (MEMBER), …`.
+    #[must_use]
+    pub fn uncertified_client_addresses(&self) -> Option<String> {
+        let missing = self.node_files.iter().filter_map(|(name, files)| {
+            let address = files.client_address?;
+            let wanted = [ExtraName::Ip(address.ip())];
+            let is_missing = !extra_names::missing_in(files.cert.as_bytes(), &wanted).is_empty();
+            is_missing.then(|| format!("{address} ({name})"))
+        });
+        Some(missing.collect::<Vec<_>>().join(", ")).filter(|list| !list.is_empty())
     }
 
     /// The files to install on each node.

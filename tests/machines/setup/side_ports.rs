@@ -54,10 +54,11 @@ fn peer_port_admits(lab: &Lab, node: &str, [cert, key]: &[PathBuf; 2]) -> bool {
 }
 
 fn pair_in(folder: &Path) -> [PathBuf; 2] {
-    let names = fs::read_dir(folder).expect("a folder").flatten().map(|entry| entry.file_name());
-    let names: Vec<_> = names.filter_map(|name| name.into_string().ok()).collect();
-    let owner = names.iter().find_map(|name| name.strip_suffix("-key.pem")).expect("a key");
-    ["", "-key"].map(|end| folder.join(format!("{owner}{end}.pem")))
+    let mut paths = fs::read_dir(folder).expect("a folder").flatten().map(|entry| entry.path());
+    let is_key =
+        |path: &PathBuf| fs::read_to_string(path).is_ok_and(|text| text.contains("PRIVATE KEY"));
+    let key = paths.find(is_key).expect("a key");
+    [key.with_extension("crt"), key]
 }
 
 pub(crate) fn metrics_need_no_certificate_and_only_members_use_the_peer_port(lab: &Lab) {

@@ -13,7 +13,6 @@ use crate::{
     event::{Severity, words::all},
     logic::{
         findings::{Diagnosis, found},
-        spec::ExtraName,
         steps::SurveyedNode,
     },
     pki::{Bundle, Check, Need, Requirement, Verdict, extra_names, inspect::BadBundle},
@@ -101,17 +100,10 @@ fn missing_extra_names(config: &RunConfig) -> Option<Diagnosis> {
 
 /// A member must not advertise an address at which its clients would refuse it.
 fn missing_client_addresses(config: &RunConfig) -> Option<Diagnosis> {
-    let missing = config.vault.node_files().iter().filter_map(|(name, files)| {
-        let address = files.client_address?;
-        let wanted = [ExtraName::Ip(address.ip())];
-        let is_missing = !extra_names::missing_in(files.cert.as_bytes(), &wanted).is_empty();
-        is_missing.then(|| format!("{address} ({name})"))
-    });
-    let missing: Vec<_> = missing.collect();
+    let addresses = config.vault.uncertified_client_addresses()?;
     let values: [(_, &dyn Display); 2] =
-        [("addresses", &missing.join(", ")), ("cluster", &config.cluster.name)];
-    let finding =
-        (!missing.is_empty()).then(|| found("client-address-not-certified", None, &values))?;
+        [("addresses", &addresses), ("cluster", &config.cluster.name)];
+    let finding = found("client-address-not-certified", None, &values);
     Some(if config.is_mutating() { finding } else { finding.look() })
 }
 
