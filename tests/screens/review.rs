@@ -223,6 +223,17 @@ fn cleaning_a_full_disk_is_in_the_review() {
     assert!(screen.contains("Nothing else is deleted."), "{screen}");
 }
 
+#[test]
+fn the_review_of_a_setup_has_a_row_for_the_firewalls() {
+    let mut model = review(NO_PACKAGES, numbered(|_| ()));
+    let tools = "firewalld (zone public) on db2, and in ufw on db1";
+    let (ms, finding) = (model.run.ms, found("firewall-rules", None, &[("tool", &tools)]));
+    update(&mut model, Msg::Run(Box::new(Record::new(ms, finding))));
+    let screen = draw(&model, 80, 24).backend().to_string();
+    let row = "Firewall      opens etcd's ports in firewalld (zone public) on db2";
+    assert!(screen.contains(row), "{screen}");
+}
+
 /// `up --plan` would do only what the file says.
 #[test]
 fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {

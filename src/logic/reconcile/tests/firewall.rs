@@ -272,3 +272,14 @@ fn a_stopped_firewall_gets_rules_only_on_a_new_node_or_if_the_file_asks() {
          icc-etcd-2, but only for the members."
     );
 }
+
+#[test]
+fn clients_are_admitted_in_the_zone_of_the_client_address_too() {
+    let mut world = serving(|w| name_clients(w, &["10.0.6.7"]));
+    let others = ["other runtime:dmz 10.0.6.1", "other runtime:external 192.0.2.1"];
+    first_has(&mut world, "runtime:public", &others);
+    let first = world.surveys.values_mut().next().unwrap();
+    first.inputs.client_address = "10.0.6.1".parse().ok();
+    let line = lines(&mut world).remove(0);
+    assert!(line.ends_with("firewalld (zones dmz and public); opens 2379 to 10.0.6.7"), "{line}");
+}
