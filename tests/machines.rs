@@ -40,6 +40,7 @@ mod machines {
         pub(crate) mod diagnosis;
         pub(crate) mod latency;
         pub(crate) mod node_diff;
+        pub(crate) mod reach;
         pub(crate) mod status;
         pub(crate) mod strain;
         pub(crate) mod writes;

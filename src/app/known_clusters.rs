@@ -20,7 +20,7 @@ use crate::{
     base::units::relative_time,
     cluster::ClusterName,
     event::{Ended, Intent, RunState, Step},
-    logic::status::Health,
+    logic::status::{Health, MemberStatus, NoAnswerKind},
     pki::Verdict,
     runtime::{
         history::{cluster_lock, known, last::last_run},
@@ -102,6 +102,11 @@ fn live_status(
     let up = status.members.iter().filter(|member| member.is_up()).count();
     let (verdict, message) = match status.health() {
         Health::Unknown => return None,
+        Health::Degraded if status.members.iter().any(MemberStatus::is_unknown) => return None,
+        // Nothing here logs in, so a firewall looks like a machine that is off.
+        Health::Degraded if status.members.iter().any(|m| m.fails_with(NoAnswerKind::TimedOut)) => {
+            (Verdict::Look, format!("{up} of {total} answer"))
+        }
         Health::Healthy => expiry_warning(loaded, Timestamp::now())
             .unwrap_or_else(|| (Verdict::Ok, format!("{up} of {total} up"))),
         Health::Degraded => (Verdict::Look, format!("{up} of {total} up")),

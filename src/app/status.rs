@@ -17,12 +17,15 @@ use crate::{
         connect::Client,
         findings::{Diagnosis, Tag},
         reconcile::{tls_move_finding, unfinished_restore, unfinished_upgrade},
-        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+        status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         steps::backup::status::BackupStatus,
         survey::endpoint::{Endpoint, Port},
     },
     pki::Bundle,
-    runtime::engine::connector::ssh::SshConnector,
+    runtime::engine::{
+        Connector,
+        connector::ssh::{SilentConnector, SshConnector},
+    },
 };
 
 /// The longest wait for a login and a look at etcd's unit, on a node whose member is down.
@@ -47,7 +50,7 @@ pub(crate) struct StatusReport {
     /// The practice machines are switched off, so no member was asked.
     pub is_switched_off: bool,
     /// Caveats about how the members were asked, as sentences.
-    pub notes: Vec<&'static str>,
+    pub notes: Vec<String>,
     /// Everything that has a remedy, such as an unfinished operation or a slow machine.
     pub warnings: Vec<Diagnosis>,
     /// A clause about the members' certificates, if they expire soon or are not valid.
@@ -69,25 +72,33 @@ impl StatusReport {
     }
 }
 
-/// Asks the members, and meanwhile lists the backups. `connector` is called for each of the two.
+/// Asks the members, and meanwhile lists the backups.
 pub(crate) fn query(
     loaded: &LoadedCluster,
-    connector: &(dyn Fn() -> SshConnector + Sync),
+    ssh: SshConnector,
     depth: Depth,
 ) -> Result<StatusReport> {
     let is_switched_off = options_if_all_off(loaded).is_some();
+    let ssh = Arc::new(ssh);
     let (queried, backups) = thread::scope(|scope| {
-        let backups = scope.spawn(|| backups::status(loaded, &connector()));
+        let backups = scope.spawn(|| backups::status(loaded, &ssh));
         let queried = if is_switched_off {
             Ok((switched_off_status(loaded), Vec::new(), Vec::new()))
         } else {
-            query_members(loaded, connector(), depth)
+            query_members(loaded, &ssh, depth)
         };
         (queried, backups.join())
     });
     let (status, notes, mut warnings) = queried?;
-    let backups =
+    let mut backups =
         backups.map_err(|_| Error::other("internal error in listing backups; report it"))?;
+    // The listing never prompts, but a password may be known by now.
+    if !backups.unreachable.is_empty() && ssh.has_prompted() {
+        backups = backups::status(loaded, &ssh);
+    }
+    if !is_switched_off {
+        warnings.extend(backups.unseen_warnings(&loaded.argument()));
+    }
     let now = jiff::Timestamp::now();
     let now_unix = now.as_second();
     let certificate_warning = expiry_warning(loaded, now).map(|(_, message)| message);
@@ -132,6 +143,7 @@ fn switched_off_status(loaded: &LoadedCluster) -> Status {
         quota_bytes: None,
         cause: None,
         readings: Readings::default(),
+        reach: Reach::Direct,
     };
     Status { members: loaded.cluster.members.iter().map(member).collect() }
 }
@@ -139,18 +151,21 @@ fn switched_off_status(loaded: &LoadedCluster) -> Status {
 /// Queries the members. Returns their status, any caveats, and what their nodes warn of.
 fn query_members(
     loaded: &LoadedCluster,
-    ssh: SshConnector,
+    ssh: &Arc<SshConnector>,
     depth: Depth,
-) -> Result<(Status, Vec<&'static str>, Vec<Diagnosis>)> {
+) -> Result<(Status, Vec<String>, Vec<Diagnosis>)> {
     let (with_causes, vault) = (depth == Depth::Causes, open_vault(loaded)?);
     let can_log_in = switched_off(loaded).is_empty();
-    let reader_with = |ssh: SshConnector| {
-        Arc::new(status_reader(loaded, Arc::clone(&vault), can_log_in.then(|| Arc::new(ssh) as _)))
+    let reader_with = |ssh: Arc<dyn Connector>| {
+        Arc::new(status_reader(loaded, Arc::clone(&vault), can_log_in.then_some(ssh)))
     };
     // A cause is not worth a prompt, or the wait for a machine that is off.
-    let (diagnoser, reader) = (reader_with(ssh.non_interactive()), reader_with(ssh));
+    let diagnoser = reader_with(Arc::new(SilentConnector(Arc::clone(ssh))));
+    let reader = reader_with(Arc::clone(ssh) as _);
     let mut status = reader.poll();
-    let is_refused = |member: &MemberStatus| member.fails_with(NoAnswerKind::NotListening);
+    let is_refused = |member: &MemberStatus| {
+        member.fails_with(NoAnswerKind::NotListening) && member.reach != Reach::Unreachable
+    };
     diagnoser.add_causes(&mut status, DIAGNOSIS_WAIT, |member| with_causes && is_refused(member));
     // The lock gets the ID of a restored cluster only once the restore is finished.
     let lock = lock_file::open(loaded).ok().flatten().and_then(|lock| lock.read());
@@ -159,7 +174,7 @@ fn query_members(
     let is_plain = |member| !Endpoint::listed(member, Port::Client, vault.listed_members()).has_tls;
     let was_plain = loaded.cluster.members.iter().any(is_plain);
     let may_be_replaced = |member: &MemberStatus| match &member.response {
-        _ if depth == Depth::Metrics => false,
+        _ if depth == Depth::Metrics || member.reach == Reach::Unreachable => false,
         Ok(report) => report.cluster != known,
         Err(_) => was_plain || with_causes && is_refused(member),
     };
@@ -180,10 +195,6 @@ fn query_members(
         status.add_slow_machines(&strain);
         warnings.extend(strain);
     }
-    let tunneled = reader.is_tunneled().then_some(
-        "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \
-         `quorate check` tests that port between the nodes.",
-    );
     let authentication = status.has_authentication().then_some(
         "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.",
     );
@@ -191,5 +202,7 @@ fn query_members(
         "The cluster has no TLS: anyone who can reach it can read and write its data, unless \
          authentication is on. `quorate enable-tls` shows the way to TLS.",
     );
-    Ok((status, [tunneled, authentication, plain].into_iter().flatten().collect(), warnings))
+    let notes = [authentication, plain].into_iter().flatten().map(str::to_owned);
+    let notes = status.tunnel_note().into_iter().chain(notes).collect();
+    Ok((status, notes, warnings))
 }

@@ -1,12 +1,16 @@
 //! Interprets a poll: whether clients can write, and how many more members can fail.
 
 mod no_answer;
+mod reach;
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-pub use self::no_answer::{DownCause, NoAnswer, NoAnswerKind};
+pub use self::{
+    no_answer::{DownCause, NoAnswer, NoAnswerKind},
+    reach::Reach,
+};
 
 use crate::{
     cluster::{Address, ClusterName, MemberId, fault_tolerance, quorum},
@@ -45,6 +49,8 @@ pub struct MemberStatus {
     pub cause: Option<DownCause>,
     #[serde(default)]
     pub readings: Readings,
+    #[serde(default)]
+    pub reach: Reach,
 }
 
 /// The measurements that a poll takes for the charts. They do not affect a member's health.
@@ -108,6 +114,12 @@ impl MemberStatus {
     #[must_use]
     pub fn needs_login(&self) -> bool {
         self.fails_with(NoAnswerKind::NeedsLogin) || self.fails_with(NoAnswerKind::NeedsPassword)
+    }
+
+    /// Whether the poll does not show if the member is up.
+    #[must_use]
+    pub fn is_unknown(&self) -> bool {
+        self.needs_login() || self.fails_with(NoAnswerKind::OutOfReach)
     }
 
     /// Whether the member's certificate has expired. etcd may still be running.
@@ -339,6 +351,7 @@ impl Status {
             }
             Health::Degraded => {
                 let tolerance = match self.spare_voters() {
+                    _ if self.has_unseen_voters() => String::new(),
                     0 => ", but no other member may fail".to_owned(),
                     1 => "; you can lose one more member".to_owned(),
                     spare => format!("; you can lose {} more members", number(spare)),
@@ -382,6 +395,9 @@ impl Status {
                 (_, true, _) => "cannot reach the others",
                 _ if unavailable.iter().all(|member| member.needs_login()) => {
                     "cannot be checked without SSH"
+                }
+                _ if unavailable.iter().all(|member| member.is_unknown()) => {
+                    "cannot be reached from this computer"
                 }
                 (.., 1) => "does not answer",
                 _ => "do not answer",
@@ -484,6 +500,7 @@ pub(crate) mod tests {
                 quota_bytes: None,
                 cause: None,
                 readings: Readings::default(),
+                reach: Reach::Direct,
             }
         };
         Status { members: said.iter().enumerate().map(member_status).collect() }

@@ -5,6 +5,7 @@
 //! results come back as messages.
 
 pub mod answers;
+pub mod applications;
 pub mod backups;
 pub mod context;
 mod dialog;

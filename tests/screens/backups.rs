@@ -71,8 +71,8 @@ fn cluster_page() -> Model {
 /// The Backups page, with the newest backup selected.
 pub(super) fn backups() -> Model {
     let mut model = cluster_page();
-    let index = choices(&model).iter().position(|action| *action == ClusterAction::Backups);
-    model.pages.cluster.choice = index.expect("a choice");
+    assert!(choices(&model).contains(&ClusterAction::Backups));
+    model.pages.cluster.choice = Some(ClusterAction::Backups);
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::List))]));
     key(&mut model, KeyCode::Down);
     model

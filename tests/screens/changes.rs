@@ -13,9 +13,8 @@ use super::{HEALTHY, draw, key, model_at, snapshot};
 pub(super) fn changes() -> Model {
     let mut model = model_at(HEALTHY, u64::MAX);
     model.capabilities.rerun = true;
-    let change =
-        choices(&model).iter().position(|next| *next == ClusterAction::Change).expect("a choice");
-    model.pages.cluster.choice = change;
+    assert!(choices(&model).contains(&ClusterAction::Change));
+    model.pages.cluster.choice = Some(ClusterAction::Change);
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Changes);
     model

@@ -1,5 +1,9 @@
 //! The Cluster page as a dashboard: true in every state, at every size.
 
+#[path = "dashboard/details.rs"]
+mod details;
+#[path = "dashboard/menu.rs"]
+mod menu;
 #[path = "dashboard/scene.rs"]
 mod scene;
 
@@ -26,8 +30,8 @@ fn starts_check(effects: &[Effect]) -> bool {
 }
 
 fn open(model: &mut Model, action: ClusterAction) {
-    model.pages.cluster.choice =
-        choices(model).iter().position(|own| *own == action).expect("offered");
+    assert!(choices(model).contains(&action), "{action:?}");
+    model.pages.cluster.choice = Some(action);
     key(model, KeyCode::Enter);
 }
 

@@ -140,8 +140,8 @@ impl Lab {
     }
 
     fn choose(&mut self, action: ClusterAction) {
-        let index = choices(&self.model).iter().position(|offered| *offered == action);
-        self.model.pages.cluster.choice = index.expect("it is offered");
+        assert!(choices(&self.model).contains(&action), "{action:?}");
+        self.model.pages.cluster.choice = Some(action);
         self.press(&[Enter]);
     }
 
@@ -579,12 +579,15 @@ fn a_replay_shows_each_kind_of_problem_as_the_screen_did() {
             (None, response) => response.as_mut().expect("it is up").reads = false,
         }
         lab.send(Msg::Done(JobResult::Refreshed(Box::new(status.clone()))));
+        // A replay always shows the first entry as selected.
+        lab.press(&[Enter]);
         lab.assert_shows(&["DEGRADED", "shell on icc-etcd-3"], &[]);
         lab.assert_export_matches();
         let logged = lab.log.len();
         lab.send(Msg::Done(JobResult::Refreshed(Box::new(status))));
         assert_eq!(lab.log.len(), logged, "only changes are logged");
         lab.poll(&[]);
+        lab.press(&[Enter]);
         lab.assert_shows(&["HEALTHY"], &[]);
         lab.assert_export_matches();
     }

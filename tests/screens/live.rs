@@ -7,7 +7,7 @@ use quorate::{
     logic::{
         findings::found,
         record::Record,
-        status::{DownCause, MemberStatus, Readings, Status},
+        status::{DownCause, MemberStatus, Reach, Readings, Status},
         training::exercise,
     },
     runtime::{engine::etcd::RequestError, ssh::https::TlsFault},
@@ -52,6 +52,7 @@ pub(super) fn status(model: &Model, down: &[usize]) -> Status {
             quota_bytes: None,
             cause: why,
             readings: Readings::default(),
+            reach: Reach::Direct,
         }
     });
     Status { members: asked.collect() }
@@ -74,13 +75,15 @@ fn report_status(model: &mut Model, down: &[usize]) {
 }
 
 #[test]
-fn a_member_that_dies_later_is_seen_and_enter_repairs_it() {
+fn a_member_that_dies_later_is_seen_and_can_be_repaired() {
     let mut model = result();
     let before = draw(&model, 80, 24).backend().to_string();
     assert!(after(&mut model, 0).is_empty(), "the run has just asked");
     report_status(&mut model, &[3]);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("icc-etcd-4 is down. Writes still work"), "{screen}");
+    assert!(screen.contains("▸ Make changes"), "{screen}");
+    select_first(&mut model);
     snapshot("live-degraded", result_with(&[3]));
     snapshot("live-no-quorum", result_with(&[1, 2, 3]));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
@@ -88,6 +91,7 @@ fn a_member_that_dies_later_is_seen_and_enter_repairs_it() {
 
     // The member recovers without a repair.
     report_status(&mut model, &[]);
+    select_first(&mut model);
     let screen = draw(&model, 80, 24).backend().to_string();
     let lines = |screen: &str| {
         // The vital signs remember the fault.
@@ -133,8 +137,7 @@ fn the_database_is_shown_with_its_quota_and_a_warning_before_it_is_full() {
 fn fault_menu(drill: bool) -> Model {
     let mut model = result();
     (model.capabilities.exercises, model.capabilities.drill) = (true, drill);
-    model.pages.cluster.choice =
-        choices(&model).iter().position(|next| *next == ClusterAction::InjectFault).expect("it");
+    model.pages.cluster.choice = Some(ClusterAction::InjectFault);
     update(&mut model, Msg::Key(KeyCode::Enter.into()));
     model
 }
@@ -142,7 +145,14 @@ fn fault_menu(drill: bool) -> Model {
 fn result_with(down: &[usize]) -> Model {
     let mut model = result();
     report_status(&mut model, down);
+    select_first(&mut model);
     model
+}
+
+fn select_first(model: &mut Model) {
+    for _ in choices(model) {
+        update(model, Msg::Key(KeyCode::Left.into()));
+    }
 }
 
 #[test]
@@ -225,7 +235,7 @@ fn a_failed_check_is_about_the_cluster_again_once_all_members_answer() {
     report_status(&mut model, &[]);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("All five members are up. You can lose two."), "{screen}");
-    assert!(screen.contains("▸ Check again") && !screen.contains("Repair"), "{screen}");
+    assert!(screen.contains("The menu has changed.") && !screen.contains("Repair"), "{screen}");
 }
 
 #[test]

@@ -47,7 +47,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
         (_, true) => Depth::Verdict,
         _ => Depth::Causes,
     };
-    let report = app::status::query(&loaded, &|| plain_connector(global, &loaded, false), depth)?;
+    let report = app::status::query(&loaded, plain_connector(global, &loaded, false), depth)?;
     let StatusReport { status, backups, notes, now_unix, .. } = &report;
     if args.prometheus {
         // The cluster's health matters more than an unreadable list of its clients.
@@ -76,8 +76,7 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     }
     let out = if global.json {
         let backups = backups_as_json(backups, *now_unix);
-        let notes: Vec<_> =
-            notes.iter().copied().chain(warnings.iter().map(String::as_str)).collect();
+        let notes: Vec<_> = notes.iter().chain(&warnings).map(String::as_str).collect();
         format!("{:#}\n", as_json(&loaded, &report, &message, &notes, &backups))
     } else {
         let paint = Paint(global.output_options().color);

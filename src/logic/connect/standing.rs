@@ -118,6 +118,15 @@ impl Standing {
         }
     }
 
+    /// Whether `diagnosis` is one of [`Self::finding`] or [`Self::cost`].
+    #[must_use]
+    pub fn has_found(diagnosis: &Diagnosis) -> bool {
+        matches!(
+            diagnosis.id(),
+            "application-locked-out" | "application-out-of-date" | "closes-way-in"
+        )
+    }
+
     fn diagnosis(&self, key: &str) -> Diagnosis {
         let values: [(_, &dyn Display); 4] = [
             ("client", &self.client),

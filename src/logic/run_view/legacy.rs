@@ -17,7 +17,7 @@ use crate::{
             change::{Difference, PlannedChange, Subject, Voter, VoterStatus},
             exercise::{ExerciseAction, ExerciseEvent, ExerciseId},
         },
-        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         steps::OperationKind,
     },
 };
@@ -195,6 +195,7 @@ fn polled_member(run: &RunState, node: &NodeState) -> Option<MemberStatus> {
         quota_bytes: None,
         cause,
         readings: Readings::default(),
+        reach: Reach::Direct,
     })
 }
 

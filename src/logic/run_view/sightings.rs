@@ -227,7 +227,7 @@ impl Sightings {
                 Err(error) => match error.kind {
                     NoAnswerKind::NotListening => MemberState::Down,
                     NoAnswerKind::Stranger => MemberState::Outside,
-                    NoAnswerKind::NeedsLogin | NoAnswerKind::NeedsPassword => MemberState::Unknown,
+                    _ if member.is_unknown() => MemberState::Unknown,
                     // If no member answers, the fault may be on this computer.
                     _ if health == Health::Unknown => MemberState::Unknown,
                     _ => MemberState::NoAnswer,

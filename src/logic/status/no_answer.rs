@@ -18,6 +18,8 @@ pub enum NoAnswerKind {
     NotListening,
     /// The member hangs, or a firewall drops the packets.
     TimedOut,
+    /// This computer cannot reach the member, but the quorum shows that it may well be up.
+    OutOfReach,
     /// The member's certificate has expired. etcd may still be running.
     Expired,
     /// The member answers, but only `etcdctl` on its node can get its status.

@@ -107,6 +107,8 @@ pub struct TimerState {
     pub due_unix: i64,
     /// Why the last scheduled backup failed.
     pub failure: Option<String>,
+    /// The timer has not run yet.
+    pub is_pending: bool,
 }
 
 impl TimerState {
@@ -115,7 +117,7 @@ impl TimerState {
     pub fn parse(line: &str) -> Option<Self> {
         let (due, result) = line.trim_end().split_once(' ')?;
         let failure = result.strip_prefix("failed").map(|reason| reason.trim().to_owned());
-        Some(Self { due_unix: due.parse().ok()?, failure })
+        Some(Self { due_unix: due.parse().ok()?, failure, is_pending: result == "pending" })
     }
 }
 

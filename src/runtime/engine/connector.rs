@@ -2,6 +2,8 @@
 
 pub mod ssh;
 
+use std::net::IpAddr;
+
 use crate::{
     cluster::Member,
     logic::findings::Diagnosis,
@@ -17,6 +19,22 @@ pub struct Connection {
     pub user: String,
     pub auth_method: AuthMethod,
     pub root: RootAccess,
+}
+
+/// A connection to a node, for requests to its member.
+pub struct Tunnel {
+    pub host: Box<dyn Host>,
+    /// The address at which this computer has reached the node; `None` behind a proxy.
+    pub address: Option<IpAddr>,
+}
+
+/// What the login for a [`Tunnel`] may ask of the user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TunnelLogin {
+    /// A login as any other, which may prompt.
+    Full,
+    /// No prompt, and no sudo.
+    Silent,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,4 +53,12 @@ pub trait Connector: Send + Sync {
     /// # Errors
     /// If the node is unreachable or rejects the login.
     fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>>;
+
+    /// Logs in to the member's node, in order to reach its ports from there.
+    ///
+    /// # Errors
+    /// As [`Self::connect`].
+    fn open_tunnel(&self, member: &Member, _: TunnelLogin) -> Result<Tunnel, Box<ConnectFailure>> {
+        Ok(Tunnel { host: self.connect(member, &Cancel::default())?.host, address: None })
+    }
 }

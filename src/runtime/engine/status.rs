@@ -2,22 +2,23 @@
 //! is the fallback, and is also used to find out why a member is down.
 
 pub mod client_test;
+mod direct;
+mod route;
+mod tunnels;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    io,
-    net::SocketAddr,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicBool, AtomicUsize, Ordering},
+        atomic::{AtomicUsize, Ordering},
         mpsc::channel,
     },
     thread,
     time::{Duration, Instant},
 };
 
+use self::{route::Detour, tunnels::Tunnels};
 use crate::{
-    base::parallel::in_parallel,
     cluster::{Address, Cluster, EtcdVersion, Member, MemberName},
     event::observation::MemberSeen,
     logic::{
@@ -27,13 +28,12 @@ use crate::{
         },
         findings::Diagnosis,
         script::Script,
-        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+        status::{DownCause, MemberStatus, NoAnswerKind, Reach, Readings, Status},
         steps::verify::{
             measurement::is_at_quota,
             strain::{self, InspectedMember, NodeStrain, StrainMetrics},
         },
         survey::{
-            endpoint::{Endpoint, Port},
             journal::{self, JournalTail},
             records::RecordedState,
         },
@@ -49,24 +49,22 @@ use crate::{
             node::Node,
             vault::Vault,
         },
-        ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, network::Network},
+        ssh::{Host, network::Network},
     },
 };
 
-/// The timeout for connecting, and for each response.
-const TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a poll waits for diagnoses. Slower ones appear in the next poll.
 const DIAGNOSIS_WAIT: Duration = Duration::from_millis(500);
 
-/// Polls the members directly, or through SSH if none is reachable from this computer.
+/// Polls the members directly, and over SSH those that this computer cannot reach.
 pub struct StatusReader {
     cluster: Arc<Cluster>,
     vault: Arc<Vault>,
     network: Network,
     connector: Option<Arc<dyn Connector>>,
-    /// The last poll needed SSH.
-    tunneled: AtomicBool,
-    /// SSH connections kept open between polls.
+    tunnels: Option<Tunnels>,
+    detours: Mutex<BTreeMap<Address, Detour>>,
+    /// Logins as root, kept open between polls.
     nodes: Mutex<BTreeMap<MemberName, Node>>,
     causes: Mutex<Causes>,
     /// For the members that answered the last poll.
@@ -102,7 +100,8 @@ impl StatusReader {
         network: Network,
         connector: Option<Arc<dyn Connector>>,
     ) -> Self {
-        let (tunneled, nodes) = (AtomicBool::new(false), Mutex::default());
+        let tunnels = connector.clone().map(Tunnels::new);
+        let (detours, nodes) = (Mutex::default(), Mutex::default());
         let (causes, constants, strain) = (Mutex::default(), Mutex::default(), Mutex::default());
         let quiet_polls = AtomicUsize::new(0);
         Self {
@@ -110,7 +109,8 @@ impl StatusReader {
             vault,
             network,
             connector,
-            tunneled,
+            tunnels,
+            detours,
             nodes,
             causes,
             constants,
@@ -213,7 +213,9 @@ impl StatusReader {
         if !metrics.values().any(|own| own.show_strain(now_unix)) && !status.is_slow() {
             return Vec::new();
         }
-        let may_run = |member: &MemberStatus| !member.fails_with(NoAnswerKind::NotListening);
+        let may_run = |member: &MemberStatus| {
+            member.reach != Reach::Unreachable && !member.fails_with(NoAnswerKind::NotListening)
+        };
         let outputs = self.read_all(status, &strain::script(), wait, may_run);
         let nodes = self.cluster.members.iter().zip(&status.members).filter_map(|(member, own)| {
             Some((member, own, NodeStrain::parse(outputs.get(&member.name)?)?))
@@ -281,61 +283,11 @@ impl StatusReader {
         result
     }
 
-    /// Polls all members, without diagnosing those that are down.
+    /// Polls the members in the cluster file, then any others in etcd's member list. Does not
+    /// diagnose those that are down.
     pub fn poll(&self) -> Status {
-        let mut refused = BTreeMap::new();
-        if !self.is_tunneled() {
-            let status = self.query_all(&|member| Ok(self.query_directly(member)?));
-            let any_responded = status.members.iter().any(|member| member.response.is_ok());
-            // A firewall's REJECT looks like a closed port (iptables-extensions(8)).
-            let unreachable = |member: &MemberStatus| {
-                member.fails_with(NoAnswerKind::TimedOut)
-                    || member.fails_with(NoAnswerKind::NotListening)
-            };
-            if any_responded || self.connector.is_none() || !status.members.iter().any(unreachable)
-            {
-                return status;
-            }
-            let errors =
-                status.members.into_iter().filter_map(|m| Some((m.address, m.response.err()?)));
-            refused.extend(errors.filter(|(_, error)| error.kind != NoAnswerKind::TimedOut));
-        }
-        let status = self.query_all(&|member| {
-            // Monitoring often has no login, and must still see an outage.
-            let direct_error = |error: RequestError| {
-                refused.get(&member.address).cloned().unwrap_or_else(|| error.into())
-            };
-            Ok(self.query_over_ssh(self.take_node(member).map_err(direct_error)?, member)?)
-        });
-        self.tunneled
-            .store(status.members.iter().any(|member| member.response.is_ok()), Ordering::Relaxed);
-        status
-    }
-
-    /// Whether the members last answered over SSH, but not on their client port from this computer.
-    pub fn is_tunneled(&self) -> bool {
-        self.tunneled.load(Ordering::Relaxed)
-    }
-
-    /// Logs in only if the member answers, but its JSON gateway cannot be used.
-    fn query_directly(&self, member: &Member) -> Result<Answer, RequestError> {
-        let endpoint = Endpoint::listed(member, Port::Client, self.vault.listed_members());
-        // On this computer, a loopback address would lead to some other etcd.
-        if endpoint.address.ip() != member.address.ip() {
-            return self.query_over_ssh(self.take_node(member)?, member);
-        }
-        match self.query_one(&mut DirectHost(&self.network), member) {
-            Err(error @ RequestError::Node(HostError::NoRoot(_))) => {
-                self.query_over_ssh(self.take_node(member).map_err(|_| error)?, member)
-            }
-            answer => answer,
-        }
-    }
-
-    /// Queries the members in the cluster file, then any others in etcd's member list.
-    fn query_all(&self, query: &QueryFn<'_>) -> Status {
         let in_file = &self.cluster.members;
-        let mut status = Status { members: query_in_parallel(in_file, query) };
+        let mut status = Status { members: self.query_each(in_file, &[]) };
         status.exclude_strangers();
         let unlisted = status.member_list().iter().filter_map(|known| {
             let address = known.client_urls.iter().find_map(|url| Address::in_url(url))?;
@@ -354,7 +306,9 @@ impl StatusReader {
             Some(Member { name, address, ..first.clone() })
         });
         let unlisted: Vec<_> = unlisted.collect();
-        status.members.extend(query_in_parallel(&unlisted, query));
+        let unlisted = self.query_each(&unlisted, &status.members);
+        status.members.extend(unlisted);
+        status.mark_out_of_reach();
         for member_status in &mut status.members {
             member_status.quota_bytes =
                 self.constants().get(&member_status.address).and_then(|known| known.quota_bytes);
@@ -421,6 +375,10 @@ impl StatusReader {
         self.nodes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn detours(&self) -> MutexGuard<'_, BTreeMap<Address, Detour>> {
+        self.detours.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn causes(&self) -> MutexGuard<'_, Causes> {
         self.causes.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -430,47 +388,9 @@ impl StatusReader {
     }
 }
 
-/// A [`Host`] that dials from this computer, without SSH. It cannot run scripts.
-struct DirectHost<'a>(&'a Network);
-
-impl Host for DirectHost<'_> {
-    fn run(
-        &mut self,
-        _: &[Call<'_>],
-        _: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<ScriptOutput>, HostError> {
-        Err(HostError::NoRoot(
-            "it answers, but has authentication on or its JSON gateway off".to_owned(),
-        ))
-    }
-
-    fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn ByteStream + '_>, HostError> {
-        let connected = self.0.connect(to, TIMEOUT, &Cancel::default()).and_then(|wire| {
-            wire.set_read_timeout(Some(TIMEOUT))?;
-            wire.set_nodelay(true)?;
-            Ok(wire)
-        });
-        match connected {
-            Ok(wire) => Ok(Box::new(wire)),
-            Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {
-                Err(HostError::Unreachable { to, reason: error.to_string() })
-            }
-            Err(_) => Err(HostError::TimedOut { after: TIMEOUT }),
-        }
-    }
-}
-
 type Answer = (MemberSeen, Readings);
-type QueryFn<'a> = dyn Fn(&Member) -> Result<Answer, NoAnswer> + Sync + 'a;
 
-fn query_in_parallel(members: &[Member], query: &QueryFn<'_>) -> Vec<MemberStatus> {
-    let statuses = members.iter().zip(in_parallel(members, query)).map(|(member, answer)| {
-        let panicked = |_| Err(NoAnswer::new(NoAnswerKind::Other, "internal error; report it"));
-        let answer = answer.unwrap_or_else(panicked);
-        let readings = answer.as_ref().map(|(_, readings)| *readings).unwrap_or_default();
-        let response = answer.map(|(seen, _)| seen);
-        let (name, address) = (member.name.to_string(), member.address);
-        MemberStatus { name, address, response, quota_bytes: None, cause: None, readings }
-    });
-    statuses.collect()
+/// The result of a request whose thread has panicked.
+fn internal_error() -> RequestError {
+    RequestError::Unusable("internal error; report it".to_owned())
 }

@@ -57,8 +57,30 @@ impl SshHost {
         cancel: &Cancel,
     ) -> Result<Self, ConnectError> {
         let started_at = Instant::now();
+        let mut ssh = Self::connect_without_root(spec, keys, prompter, cancel)?;
+        if ssh.connection_info.user != "root" {
+            ssh.sudo_runner = Some(ssh.open_sudo(prompter)?);
+            let has_password = ssh.sudo_password.is_some();
+            ssh.connection_info.root =
+                if has_password { RootAccess::SudoPassword } else { RootAccess::Sudo };
+        }
+        ssh.probe()?;
+        ssh.connection_info.duration = started_at.elapsed();
+        Ok(ssh)
+    }
+
+    /// Only logs in, which is enough for tunnels.
+    ///
+    /// # Errors
+    /// As [`Self::connect`].
+    pub fn connect_without_root(
+        spec: &HostSpec,
+        keys: &KeyCache,
+        prompter: &dyn Prompter,
+        cancel: &Cancel,
+    ) -> Result<Self, ConnectError> {
         let logged_in = login::log_in(spec, keys, prompter, cancel)?;
-        let mut ssh = Self {
+        Ok(Self {
             sudo_runner: None,
             user_runner: None,
             session: logged_in.session,
@@ -76,16 +98,7 @@ impl SshHost {
                 root: RootAccess::Login,
                 duration: Duration::ZERO,
             },
-        };
-        if ssh.connection_info.user != "root" {
-            ssh.sudo_runner = Some(ssh.open_sudo(prompter)?);
-            let has_password = ssh.sudo_password.is_some();
-            ssh.connection_info.root =
-                if has_password { RootAccess::SudoPassword } else { RootAccess::Sudo };
-        }
-        ssh.probe()?;
-        ssh.connection_info.duration = started_at.elapsed();
-        Ok(ssh)
+        })
     }
 
     /// Checks that scripts run on the node as root.

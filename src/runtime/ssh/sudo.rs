@@ -33,7 +33,7 @@ pub enum SudoError {
     },
     /// A password is needed, but prompting is unavailable.
     #[error(
-        "sudo needs {user}'s password, and there is no terminal to ask for it; log in as root, or \
+        "sudo needs {user}'s password, and quorate cannot ask for it here; log in as root, or \
          give {user} NOPASSWD"
     )]
     PasswordRequired { user: String },

@@ -170,6 +170,9 @@ impl Services for RunServices {
                 JobResult::Backup(Box::new(report))
             }
             Job::Edit(job) => JobResult::Edit(self.edits.run(job)),
+            Job::CheckApplications => {
+                JobResult::ApplicationsChecked(applications::standing(&self.loaded).ok())
+            }
             Job::ListConnections => JobResult::ConnectionsListed(
                 connections::read(&self.loaded.file).map_err(|error| error.to_string()),
             ),

@@ -80,7 +80,7 @@ impl Metrics<'_> {
         self.gauge(
             "member_up",
             "Whether the member serves a linearizable read.",
-            per_member(|member| (!member.needs_login()).then(|| member.is_up().into())),
+            per_member(|member| (!member.is_unknown()).then(|| member.is_up().into())),
         );
         self.gauge(
             "database_size_bytes",

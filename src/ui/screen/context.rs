@@ -13,7 +13,7 @@ use jiff::tz::Offset;
 use super::{
     Dialog, Effect, Exit, MenuItem, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    backups, live, predictions, replay,
+    applications, backups, live, predictions, replay,
     widgets::scroll::Scroll,
 };
 use crate::{
@@ -197,6 +197,7 @@ pub struct Context {
     /// The current status of the cluster.
     pub live: live::State,
     pub backups: backups::State,
+    pub applications: applications::State,
     pub predicting: predictions::State,
     /// The name to build practice machines for.
     pub student: Option<Student>,

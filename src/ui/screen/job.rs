@@ -21,7 +21,7 @@ use crate::{
     },
     cluster::{Address, Cluster, MemberName},
     logic::{
-        connect::{Client, Connection, outcome::Outcome},
+        connect::{Client, Connection, outcome::Outcome, standing::Standing},
         script::Script,
         status::Status,
         survey::journal::JournalTail,
@@ -86,6 +86,9 @@ pub enum Job {
     Edit(EditJob),
     /// Read which applications have their files; responds with [`JobResult::ConnectionsListed`].
     ListConnections,
+    /// Compare the applications' files with the cluster file; responds with
+    /// [`JobResult::ApplicationsChecked`].
+    CheckApplications,
     /// Test and write an application's files; responds with [`JobResult::Connected`].
     Connect(Client),
     /// Write a report of this run; responds with [`JobResult::ReportWritten`].
@@ -147,6 +150,8 @@ pub enum JobResult {
     Edit(EditReport),
     /// The error is a lower-case clause.
     ConnectionsListed(Result<Vec<Connection>, String>),
+    /// `None` if `cluster.clients` cannot be read.
+    ApplicationsChecked(Option<Vec<Standing>>),
     /// The error is a lower-case clause, and can have more lines.
     Connected(Result<Box<Outcome>, String>),
     /// The path of the saved report.

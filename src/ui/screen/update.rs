@@ -14,7 +14,7 @@ use super::{
     Artifact, Destination, Dialog, Effect, Exit, Job, JobProgress, JobResult, Model, Msg, Overlay,
     PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    backups, dialog,
+    applications, backups, dialog,
     input::keymap::{Command, command_for},
     live, pages, predictions, replay, status_line,
     widgets::scroll::Scroll,
@@ -32,6 +32,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     // Record view changes caused by keys or by a pause, so that a replay can reproduce them.
     let is_pause = matches!(&msg, Msg::Run(record) if matches!(record.detail.as_deref(), Some(Detail::Paused { .. })));
     let view_before = (is_pause || matches!(msg, Msg::Key(_))).then(|| recorded_view(model));
+    model.pages.cluster.pin_selection(&model.cx);
     let effects = dispatch(model, msg);
     let mut effects = open_pages(model, effects);
     if let Some(before) = view_before {
@@ -88,6 +89,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             let mut effects = replay::tick(model);
             effects.extend(live::tick(&mut model.cx));
             effects.extend(backups::tick(&mut model.cx));
+            effects.extend(applications::tick(&mut model.cx));
             effects.extend(model.pages.by_hand.record_if_due(&model.cx));
             return effects;
         }
@@ -182,6 +184,7 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
             return pages.review.on_saved(cx, result);
         }
         JobResult::ConnectionsListed(result) => pages.connect.on_listed(cx, result),
+        JobResult::ApplicationsChecked(standings) => applications::on_checked(cx, standings),
         JobResult::Connected(result) => pages.connect.on_connected(cx, result),
         JobResult::ArtifactSaved { artifact: Artifact::Certificates, result } => {
             return pages::cluster::on_renewed(cx, result);

@@ -55,7 +55,7 @@ pub(super) fn thread_name(job: &Job) -> String {
         Job::CheckRepair => "check-repair",
         Job::Backup(_) => "backup",
         Job::Edit(_) => "edit",
-        Job::ListConnections | Job::Connect(_) => "connect",
+        Job::ListConnections | Job::CheckApplications | Job::Connect(_) => "connect",
         Job::Report => "report",
     };
     name.to_owned()

@@ -10,7 +10,7 @@ use quorate::{
     },
     logic::{
         record::Record,
-        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Readings, Status},
+        status::{DownCause, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         survey::journal::JournalTail,
     },
     ui::screen::{Capabilities, Context, Effect, Job, JobResult, Model, Msg, RunMode, update},
@@ -115,6 +115,7 @@ impl Scene {
                 address: node.address,
                 readings: Readings { revision: response.is_ok().then_some(self.revision), read_us },
                 response,
+                reach: Reach::Direct,
                 quota_bytes: Some(2_147_483_648),
                 cause: (sign == 'x').then_some(DownCause {
                     message,

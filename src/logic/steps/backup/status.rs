@@ -7,9 +7,10 @@ use serde::Serialize;
 use crate::{
     base::units::age,
     cluster::MemberName,
-    event::words::count,
+    event::words::{count, list},
     logic::{
         findings::{Diagnosis, found},
+        script::quote,
         survey::records::TimerState,
     },
 };
@@ -155,6 +156,8 @@ pub struct NodeSchedule {
     pub due_unix: Option<i64>,
     /// The last backup has failed or is damaged, or there is no timer.
     pub has_failed: bool,
+    /// The timer has not run yet.
+    pub is_pending: bool,
 }
 
 impl NodeSchedule {
@@ -166,7 +169,9 @@ impl NodeSchedule {
     ) -> Self {
         let has_failed = timer.is_none_or(|timer| timer.failure.is_some())
             || newest.is_some_and(|backup| backup.damaged);
-        Self { node: node.clone(), due_unix: timer.map(|timer| timer.due_unix), has_failed }
+        let (due_unix, is_pending) =
+            (timer.map(|timer| timer.due_unix), timer.is_some_and(|timer| timer.is_pending));
+        Self { node: node.clone(), due_unix, has_failed, is_pending }
     }
 }
 
@@ -174,6 +179,34 @@ impl BackupStatus {
     #[must_use]
     pub fn last_good(&self) -> Option<&BackupEntry> {
         self.backups.iter().find(|backup| !backup.doubtful)
+    }
+
+    /// When a new schedule makes the first backup; `None` if there is one, or should be by now.
+    #[must_use]
+    pub fn first_due_unix(&self) -> Option<i64> {
+        let is_new = self.backups.is_empty()
+            && self.warnings.is_empty()
+            && self.schedules.iter().all(|schedule| schedule.is_pending);
+        self.schedules.iter().filter_map(|schedule| schedule.due_unix).min().filter(|_| is_new)
+    }
+
+    /// A warning for each reason why nodes could not be asked about their schedule. `cluster` is
+    /// the cluster's argument in a command.
+    #[must_use]
+    pub fn unseen_warnings(&self, cluster: &str) -> Vec<Diagnosis> {
+        let mut reasons: Vec<(&String, Vec<&MemberName>)> = Vec::new();
+        for (node, reason) in &self.unreachable {
+            match reasons.iter_mut().find(|(known, _)| *known == reason) {
+                Some((_, nodes)) => nodes.push(node),
+                None => reasons.push((reason, vec![node])),
+            }
+        }
+        let warning = |(reason, nodes): (&String, Vec<_>)| {
+            let values: [(_, &dyn Display); 3] =
+                [("nodes", &list(&nodes)), ("reason", reason), ("name", &quote(cluster))];
+            found("backups-not-seen", None, &values)
+        };
+        reasons.into_iter().map(warning).collect()
     }
 
     /// The first warning, with a count of the others. They usually have the same cause.
@@ -188,10 +221,14 @@ impl BackupStatus {
     /// One sentence with the age of the last good backup.
     #[must_use]
     pub fn headline(&self, now_unix: i64) -> String {
-        let known = self.last_good().map_or_else(
-            || format!("No {}backup found", if self.backups.is_empty() { "" } else { "good " }),
-            |backup| format!("Last backup: {}", backup.describe(now_unix)),
-        );
+        let known = match (self.last_good(), self.first_due_unix()) {
+            (Some(backup), _) => format!("Last backup: {}", backup.describe(now_unix)),
+            (_, Some(due)) if due > now_unix => {
+                format!("The first backup is due in {}", age(due - now_unix))
+            }
+            (_, Some(_)) => "The first backup is due now".to_owned(),
+            _ => format!("No {}backup found", if self.backups.is_empty() { "" } else { "good " }),
+        };
         match self.unreachable.len() {
             0 => format!("{known}."),
             nodes => format!("{known}; {} could not be asked.", count(nodes, "node")),
@@ -214,6 +251,25 @@ mod tests {
         ] {
             let warning = TimerState::parse(line).unwrap().warning(&node, now);
             assert_eq!(warning.as_ref().map(Diagnosis::id), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn only_a_timer_that_has_not_run_yet_promises_a_first_backup() {
+        let node = "n1".parse().unwrap();
+        for (line, now, expected) in [
+            ("7200 pending", 0, "The first backup is due in 2 h."),
+            ("7200 pending", 7300, "The first backup is due now."),
+            ("7200 pending", 90_000, "No backup found."),
+            ("7200 ok", 0, "No backup found."),
+        ] {
+            let timer = TimerState::parse(line).unwrap();
+            let status = BackupStatus {
+                schedules: vec![NodeSchedule::new(&node, Some(&timer), None)],
+                warnings: timer.warning(&node, now).into_iter().collect(),
+                ..BackupStatus::default()
+            };
+            assert_eq!(status.headline(now), expected);
         }
     }
 

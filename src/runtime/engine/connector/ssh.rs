@@ -2,19 +2,22 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError},
+    sync::{
+        Arc, Condvar, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
     thread::{self, ThreadId},
     time::Duration,
 };
 
-use super::{ConnectFailure, Connection, Connector};
+use super::{ConnectFailure, Connection, Connector, Tunnel, TunnelLogin};
 use crate::{
     cluster::{Login, Member, MemberName, Secret},
     runtime::{
         engine::diagnose::failures,
         ssh::{
-            Cancel,
-            connect::HostSpec,
+            Cancel, Host,
+            connect::{ConnectError, HostSpec},
             etcd_login::{EtcdLogin, LoginHost},
             keys::KeyCache,
             network::Network,
@@ -28,6 +31,8 @@ use crate::{
 const PROMPT_TIMEOUT: Duration = Duration::from_hours(24);
 /// How often a login that waits for another login's password checks for cancellation.
 const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+type LogIn = fn(&HostSpec, &KeyCache, &dyn Prompter, &Cancel) -> Result<SshHost, ConnectError>;
 
 pub struct SshConnector {
     login: Login,
@@ -133,16 +138,28 @@ impl SshConnector {
         }
     }
 
+    /// Whether the user has answered a prompt, so that a login that has failed may work now.
+    #[must_use]
+    pub fn has_prompted(&self) -> bool {
+        self.prompter.has_prompted.load(Ordering::Relaxed)
+    }
+
     /// Opens an interactive shell on the member's node, in a new SSH session.
     ///
     /// # Errors
     /// If the login fails or the shell cannot be opened. The message is a lower-case clause.
     pub fn shell(&self, member: &Member, size: Size, cancel: &Cancel) -> Result<Shell, String> {
-        let ssh = self.log_in(member, cancel).map_err(|failure| failure.reason)?;
+        let ssh =
+            self.log_in(member, cancel, SshHost::connect).map_err(|failure| failure.reason)?;
         ssh.open_shell(size).map_err(|error| error.to_string())
     }
 
-    fn log_in(&self, member: &Member, cancel: &Cancel) -> Result<SshHost, Box<ConnectFailure>> {
+    fn log_in(
+        &self,
+        member: &Member,
+        cancel: &Cancel,
+        log_in: LogIn,
+    ) -> Result<SshHost, Box<ConnectFailure>> {
         let (off, start) = &self.powered_off;
         if off.contains(&member.name) {
             return Err(Box::new(failures::switched_off(&member.name, start)));
@@ -159,26 +176,41 @@ impl SshConnector {
             Box::new(HostSpec { network: self.network.clone(), ..jump })
         });
         let prompter = LoginPrompter { cache: &self.prompter, cancel };
-        let ssh = SshHost::connect(&spec, &self.keys, &prompter, cancel);
+        let ssh = log_in(&spec, &self.keys, &prompter, cancel);
         self.prompter.finish_login(ssh.is_ok());
         ssh.map_err(|error| Box::new(failures::connect_failed(&member.name, &error)))
+    }
+
+    fn with_etcd_login(&self, ssh: SshHost, cancel: &Cancel) -> Box<dyn Host> {
+        let (prompter, cancel) = (Arc::clone(&self.prompter), cancel.clone());
+        let ask = Box::new(move |prompt: &Prompt| prompter.prompt_user(prompt, &cancel));
+        Box::new(LoginHost::new(ssh, Arc::clone(&self.etcd_login), ask))
     }
 }
 
 impl Connector for SshConnector {
     fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
-        let ssh = self.log_in(member, cancel)?;
+        let ssh = self.log_in(member, cancel, SshHost::connect)?;
         let (user, auth_method) =
             (ssh.connection_info.user.clone(), ssh.connection_info.auth_method.clone());
         let root = ssh.connection_info.root;
-        let (prompter, cancel) = (Arc::clone(&self.prompter), cancel.clone());
-        let ask = Box::new(move |prompt: &Prompt| prompter.prompt_user(prompt, &cancel));
-        Ok(Connection {
-            host: Box::new(LoginHost::new(ssh, Arc::clone(&self.etcd_login), ask)),
-            user,
-            auth_method,
-            root,
-        })
+        Ok(Connection { host: self.with_etcd_login(ssh, cancel), user, auth_method, root })
+    }
+
+    fn open_tunnel(
+        &self,
+        member: &Member,
+        login: TunnelLogin,
+    ) -> Result<Tunnel, Box<ConnectFailure>> {
+        let cancel = Cancel::default();
+        let ssh = match login {
+            TunnelLogin::Full => self.log_in(member, &cancel, SshHost::connect),
+            TunnelLogin::Silent => {
+                self.non_interactive().log_in(member, &cancel, SshHost::connect_without_root)
+            }
+        }?;
+        let address = ssh.connection_info.address.map(|address| address.ip());
+        Ok(Tunnel { host: self.with_etcd_login(ssh, &cancel), address })
     }
 }
 
@@ -190,6 +222,10 @@ impl Connector for SilentConnector {
     fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         self.0.non_interactive().connect(member, cancel)
     }
+
+    fn open_tunnel(&self, member: &Member, _: TunnelLogin) -> Result<Tunnel, Box<ConnectFailure>> {
+        self.0.non_interactive().open_tunnel(member, TunnelLogin::Silent)
+    }
 }
 
 /// Prompts for each password once, and tries it on one machine before sharing it. Five simultaneous
@@ -198,6 +234,7 @@ struct PasswordCache {
     prompter: Arc<dyn Prompter>,
     passwords: Mutex<BTreeMap<Account, Password>>,
     settled: Condvar,
+    has_prompted: AtomicBool,
 }
 
 /// The cache key of a password. Nodes share passwords, but each jump host has its own.
@@ -215,7 +252,8 @@ enum Password {
 
 impl PasswordCache {
     fn new(prompter: Arc<dyn Prompter>) -> Self {
-        Self { prompter, passwords: Mutex::default(), settled: Condvar::new() }
+        let has_prompted = AtomicBool::new(false);
+        Self { prompter, passwords: Mutex::default(), settled: Condvar::new(), has_prompted }
     }
 
     fn passwords(&self) -> MutexGuard<'_, BTreeMap<Account, Password>> {
@@ -263,7 +301,10 @@ impl PasswordCache {
     /// Prompts on a separate thread, because a prompt cannot be interrupted.
     fn prompt_user(&self, prompt: &Prompt, cancel: &Cancel) -> Option<Reply> {
         let (prompter, prompt) = (Arc::clone(&self.prompter), prompt.clone());
-        cancel.run_detached("question", PROMPT_TIMEOUT, move || prompter.ask(&prompt)).flatten()
+        let reply =
+            cancel.run_detached("question", PROMPT_TIMEOUT, move || prompter.ask(&prompt))??;
+        self.has_prompted.store(true, Ordering::Relaxed);
+        Some(reply)
     }
 
     fn ask(&self, prompt: &Prompt, cancel: &Cancel) -> Option<Reply> {

@@ -1,10 +1,15 @@
 //! Sends every member a request with an application's certificate, as that application would.
 
-use std::{net::SocketAddr, time::Duration};
+use std::net::SocketAddr;
 
 use serde::de::IgnoredAny;
 
-use super::{DirectHost, StatusReader};
+use super::{
+    StatusReader,
+    direct::DirectHost,
+    internal_error,
+    tunnels::{self, Effort},
+};
 use crate::{
     base::parallel::in_parallel,
     cluster::{EtcdVersion, Member, MemberName},
@@ -32,9 +37,6 @@ use crate::{
     },
 };
 
-/// The timeout for each response through SSH.
-const TUNNEL_TIMEOUT: Duration = Duration::from_secs(5);
-
 /// How an application connects.
 pub struct ClientTest<'a> {
     pub entry: Entry,
@@ -50,7 +52,7 @@ pub enum Entry {
 }
 
 impl StatusReader {
-    /// Asks all members directly, or through SSH if none is reachable from this computer.
+    /// Asks each member directly, or over SSH if this computer cannot reach it.
     ///
     /// # Errors
     /// The members that did not serve the request, each with the reason.
@@ -58,46 +60,47 @@ impl StatusReader {
         &self,
         test: &ClientTest<'_>,
     ) -> Result<Proof, Vec<(MemberName, RequestError)>> {
-        let mut results = self
-            .ask_each(&|member| self.ask(&mut DirectHost(&self.network), member, test).map(Some));
-        let is_unreachable = |result: &Result<_, _>| {
+        let members = &self.cluster.members;
+        let direct = in_parallel(members, |member| {
+            let mut host = DirectHost::new(&self.network);
+            (self.ask(&mut host, member, test), host.is_shut_out())
+        });
+        let direct: Vec<_> = direct
+            .into_iter()
+            .map(|asked| asked.unwrap_or_else(|_| (Err(internal_error()), false)))
+            .collect();
+        let is_silent = direct.iter().all(|(result, _)| {
             matches!(result, Err(RequestError::TimedOut | RequestError::NotListening(_)))
-        };
-        let is_tunneled = self.connector.is_some() && results.iter().all(is_unreachable);
-        if is_tunneled {
-            let tunneled = self.ask_each(&|member| {
-                let node = self.take_node(member).ok();
-                node.map(|mut node| self.ask(node.host(), member, test)).transpose()
-            });
-            // Without a login, the direct error says more.
-            for (direct, tunneled) in results.iter_mut().zip(tunneled) {
-                if tunneled != Ok(None) {
-                    *direct = tunneled;
+        });
+        let results = in_parallel(members.iter().zip(direct), |(member, (direct, is_shut_out))| {
+            let tunnels = self.tunnels.as_ref().filter(|_| is_shut_out || is_silent);
+            let Some(tunnels) = tunnels else { return (direct, false) };
+            // One member that refuses is probably down, which is not worth a prompt.
+            let is_refused = matches!(direct, Err(RequestError::NotListening(_)));
+            let effort = if is_refused && !is_silent { Effort::BRIEF } else { Effort::FULL };
+            match tunnels.ask(member, effort, &|host| self.ask(host, member, test)) {
+                Ok(answer) => (answer.result, true),
+                Err(reason) if is_shut_out && !is_refused => {
+                    let message = format!("this computer cannot reach it; over SSH, {reason}");
+                    (Err(RequestError::Unusable(message)), false)
                 }
+                Err(_) => (direct, false),
             }
-        }
+        });
         let (mut answers, mut failures) = (Vec::new(), Vec::new());
-        for (member, result) in self.cluster.members.iter().zip(results) {
+        let mut route =
+            if self.network == Network::Host { Route::Direct } else { Route::Namespace };
+        for (member, result) in members.iter().zip(results) {
+            let (result, is_tunneled) = result.unwrap_or_else(|_| (Err(internal_error()), false));
+            if is_tunneled {
+                route = Route::Ssh;
+            }
             match result {
-                Ok(answer) => answers.extend(answer),
+                Ok(answer) => answers.push(answer),
                 Err(error) => failures.push((member.name.clone(), error)),
             }
         }
-        let route = match (is_tunneled, &self.network) {
-            (true, _) => Route::Ssh,
-            (_, Network::Host) => Route::Direct,
-            (_, Network::Namespace(_)) => Route::Namespace,
-        };
         if failures.is_empty() { Ok(Proof { answers, route }) } else { Err(failures) }
-    }
-
-    fn ask_each<T: Send>(
-        &self,
-        ask: &(dyn Fn(&Member) -> Result<T, RequestError> + Sync),
-    ) -> Vec<Result<T, RequestError>> {
-        let panicked = |_| Err(RequestError::Unusable("internal error; report it".to_owned()));
-        let results = in_parallel(&self.cluster.members, ask);
-        results.into_iter().map(|result| result.unwrap_or_else(panicked)).collect()
     }
 
     fn ask(
@@ -117,7 +120,7 @@ impl StatusReader {
         let tls = match &test.entry {
             Entry::ClientPort(tls) => tls,
             Entry::MetricsPort(port) => {
-                let wire = host.dial(SocketAddr::new(ip, *port), TUNNEL_TIMEOUT)?;
+                let wire = host.dial(SocketAddr::new(ip, *port), tunnels::TIMEOUT)?;
                 let handshake = PendingHandshake::plain(wire, ip);
                 let metrics = read_metrics(&mut EtcdConnection::from_handshake(handshake)?)?;
                 let version = version_in_metrics(&metrics)
@@ -125,7 +128,7 @@ impl StatusReader {
                 return Ok(answer(version, Authentication::Off));
             }
         };
-        let wire = host.dial(SocketAddr::new(ip, address.port()), TUNNEL_TIMEOUT)?;
+        let wire = host.dial(SocketAddr::new(ip, address.port()), tunnels::TIMEOUT)?;
         let handshake = tls.start_handshake(wire, ip, test.server_name.or(name.as_deref()))?;
         let mut connection = EtcdConnection::from_handshake(handshake)?;
         let VersionResponse { server, .. } = connection.call(&get("/version"))?;

@@ -75,6 +75,7 @@ impl Services for WizardServices {
             | Job::Backup(_)
             | Job::Edit(_)
             | Job::ListConnections
+            | Job::CheckApplications
             | Job::Connect(_)
             | Job::Report => return None,
         })

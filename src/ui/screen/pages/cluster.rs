@@ -29,17 +29,18 @@ use crate::{
         },
         operations::COMPACT,
         predictions::Topic,
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{layout::Parts, menu, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
 pub use self::choices::{ClusterAction, choices};
-use self::choices::{can_drill, should_offer_renewal};
+use self::choices::{can_drill, remedy, should_offer_renewal};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
-    /// Index into [`choices`].
-    pub choice: usize,
+    /// One of [`choices`], unless the menu has lost it: then nothing is selected. `None` is the first
+    /// choice, until [`Self::pin_selection`].
+    pub choice: Option<ClusterAction>,
     /// The pointer is in the member table.
     pub in_table: bool,
     /// Used instead of `choice` while the page shows a failed run.
@@ -53,27 +54,57 @@ pub(crate) fn needs_repair_shell(cx: &Context) -> bool {
 }
 
 impl Cluster {
-    /// Applies a polled status, and selects the first choice if the cluster has become unhealthy.
+    /// The selected choice, if the menu has it.
+    #[must_use]
+    pub fn selected(&self, cx: &Context) -> Option<ClusterAction> {
+        menu::selected(&choices(cx), self.choice)
+    }
+
+    /// Ties the selection to the choice that the user sees, before a message can change the menu.
+    pub(crate) fn pin_selection(&mut self, cx: &Context) {
+        if cx.page != PageId::Cluster {
+            return;
+        }
+        if shows_failure(cx) {
+            self.failure.choice = self.failure.choice.or_else(|| self.failure.selected(cx));
+        } else {
+            self.choice = self.choice.or_else(|| self.selected(cx));
+        }
+    }
+
+    /// Applies a polled status.
     pub(crate) fn on_status(&mut self, cx: &mut Context, status: Status) -> Vec<Effect> {
-        let (before, was_failure) = (choices(cx), shows_failure(cx));
-        let was_unhealthy = live::if_unhealthy(cx).is_some();
-        let (selected, had_fault) = (before.get(self.choice).copied(), cx.live.fault().is_some());
+        // The menu of a run that has not ended is not the one that the user will get.
+        if cx.running() {
+            return live::on_status(cx, status);
+        }
+        let (was_failure, was_unhealthy) = (shows_failure(cx), live::if_unhealthy(cx).is_some());
+        let (had_selection, had_fault) = (self.selected(cx).is_some(), cx.live.fault().is_some());
         let effects = live::on_status(cx, status);
-        let after = choices(cx);
         let is_unhealthy = live::if_unhealthy(cx).is_some();
         let recovered = (was_failure || was_unhealthy) && !shows_failure(cx) && !is_unhealthy;
-        let target = match (is_unhealthy && !was_unhealthy, recovered) {
-            (true, _) => {
-                cx.notice = None;
-                None
-            }
-            (_, true) if had_fault => Some(ClusterAction::Exercises),
-            (_, true) => (!cx.succeeded()).then_some(ClusterAction::CheckAgain),
-            _ => selected.filter(|_| self.choice > 0 || !is_unhealthy),
-        };
-        self.choice = after.iter().position(|action| Some(*action) == target).unwrap_or_default();
+        if is_unhealthy && !was_unhealthy {
+            cx.notice = None;
+            self.follow_fault(cx);
+        }
+        if recovered && had_fault {
+            self.choice = Some(ClusterAction::Exercises).filter(|next| choices(cx).contains(next));
+        } else if was_failure && !shows_failure(cx) && cx.live.fault().is_none() {
+            self.choice =
+                Some(if recovered { ClusterAction::CheckAgain } else { ClusterAction::Repair });
+            self.offer_remedy(cx);
+        } else if !had_selection {
+            self.offer_remedy(cx);
+        }
         self.follow_down_member(cx);
         effects
+    }
+
+    /// Selects what the cluster needs, if nothing is selected. That only leads to a plan or a list.
+    fn offer_remedy(&mut self, cx: &Context) {
+        if self.selected(cx).is_none() {
+            self.choice = remedy(cx).or(self.choice);
+        }
     }
 
     /// Selects a member that is down, unless the user is busy with another.
@@ -86,34 +117,32 @@ impl Cluster {
     /// Selects the first choice during an exercise's fault, which has a menu of its own.
     fn follow_fault(&mut self, cx: &Context) {
         if cx.live.fault().is_some() {
-            self.choice = 0;
+            self.choice = None;
         }
     }
 
-    /// Takes in whether quorate can repair the fault. Repair is selected, unless the user has moved on.
+    /// Takes in whether quorate can repair the fault.
     pub(crate) fn on_repair_checked(&mut self, cx: &mut Context, result: Outlook) {
-        let selected = choices(cx).get(self.choice).copied().filter(|_| self.choice > 0);
+        let had_selection = self.selected(cx).is_some();
         outlook::on_checked(cx, result);
-        self.choice =
-            choices(cx).iter().position(|action| Some(*action) == selected).unwrap_or_default();
+        if !had_selection {
+            self.offer_remedy(cx);
+        }
     }
 
     /// Gives the next help. The answer can add Repair to the choices, which then is the first.
     fn give_help(&mut self, cx: &mut Context) -> Vec<Effect> {
         let effects = help::give(cx);
         if !choices(cx).contains(&ClusterAction::Help) {
-            self.choice = 0;
+            self.choice = None;
         }
         effects
     }
 
     /// Selects the renewal if it is due. The first choice is harmless on real machines.
     pub(crate) fn select_default(&mut self, cx: &mut Context) {
-        if should_offer_renewal(cx) {
-            let index = choices(cx).iter().position(|action| *action == ClusterAction::Renew);
-            self.choice = index.unwrap_or_default();
-        }
-        self.choice = self.choice.min(choices(cx).len().saturating_sub(1));
+        let choice = should_offer_renewal(cx).then_some(ClusterAction::Renew).or(self.choice);
+        self.choice = choice.filter(|action| choices(cx).contains(action));
     }
 }
 
@@ -129,7 +158,8 @@ impl Page for Cluster {
         if let Some(line) = exercise::status_line(cx).filter(|_| live::if_unhealthy(cx).is_none()) {
             return line.to_owned();
         }
-        choices(cx).get(self.choice).map(|action| action.description(cx)).unwrap_or_default()
+        self.selected(cx)
+            .map_or_else(|| menu::NOTHING_SELECTED.to_owned(), |action| action.description(cx))
     }
 
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
@@ -139,7 +169,7 @@ impl Page for Cluster {
         if self.is_on_member(cx) {
             return Self::member_hints(cx);
         }
-        let label = choices(cx).get(self.choice).map_or("leave", |action| action.enter_label());
+        let label = self.selected(cx).map_or("select", ClusterAction::enter_label);
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Left, Command::Right], "menu"),
@@ -171,19 +201,17 @@ impl Page for Cluster {
         if let Some(effects) = self.handle_member_command(cx, command) {
             return effects;
         }
-        let choices = choices(cx);
-        let index = self.choice;
+        let (choices, selected) = (choices(cx), self.selected(cx));
         match command {
-            Command::Left => self.choice = index.saturating_sub(1),
-            Command::Right | Command::Down => {
-                self.choice = (index + 1).min(choices.len().saturating_sub(1));
-            }
+            Command::Left => self.choice = menu::previous(&choices, selected),
+            Command::Right | Command::Down => self.choice = menu::next(&choices, selected),
             Command::Back => return vec![Effect::Exit(Exit::Back)],
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
             Command::Hint => return self.give_help(cx),
             Command::Retry => return vec![Effect::Exit(Exit::Check)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
-            Command::Enter => match choices.get(index) {
+            Command::Enter => match selected {
+                None => self.choice = None,
                 Some(ClusterAction::Renew) => {
                     return vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))];
                 }
@@ -238,7 +266,7 @@ impl Page for Cluster {
                     return vec![Effect::Open(Destination::Page(PageId::Changes))];
                 }
                 Some(ClusterAction::CheckAgain) => return vec![Effect::Exit(Exit::Check)],
-                Some(ClusterAction::Leave) | None => return vec![Effect::Exit(Exit::Quit)],
+                Some(ClusterAction::Leave) => return vec![Effect::Exit(Exit::Quit)],
             },
             _ => {}
         }

@@ -55,6 +55,7 @@ pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<
             | JobResult::RepairChecked(_)
             | JobResult::Observed(_)
             | JobResult::Backup(_)
+            | JobResult::ApplicationsChecked(_)
             | JobResult::Exercise(_),
         )
         | Msg::Shell(_)

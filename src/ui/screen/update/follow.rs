@@ -29,7 +29,7 @@ pub fn follow_replay(model: &mut Model) {
         model.overlay = None;
         drop(model.pages.review.on_open(&mut model.cx));
     }
-    model.pages.cluster.choice = 0;
+    (model.pages.cluster.choice, model.pages.cluster.failure.choice) = (None, None);
     model.pages.cluster.select_default(&mut model.cx);
     if model.replay.as_ref().is_some_and(|replay| replay.manual_selection) {
         return;

@@ -15,11 +15,12 @@ use super::{
     theme::Theme,
 };
 use crate::{
-    base::units,
+    base::units::{self, TimeStyle},
+    event::words::{count, list},
     logic::steps::verify::{self, measurement::nearly_full},
     pki::inspect::SOON,
     ui::screen::{
-        Context, backups, live,
+        Context, applications, backups, live,
         verification::{VerificationLevel, verification_level},
     },
 };
@@ -27,6 +28,8 @@ use crate::{
 pub(crate) const LABEL_WIDTH: usize = 14;
 /// A panel with all facts. Its height is fixed, so that a new fact does not move other panels.
 pub(crate) const PANEL_ROWS: u16 = 8 + FRAME_ROWS;
+
+const SECONDS_PER_DAY: i64 = 86_400;
 
 pub(crate) struct Fact {
     label: &'static str,
@@ -58,13 +61,16 @@ impl Fact {
 
 /// In display order, which is also the order of importance. `width` is that of the panel's content.
 pub(crate) fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
+    let width = width.saturating_sub(LABEL_WIDTH);
     let facts = [
-        database(cx, theme, width.saturating_sub(LABEL_WIDTH)),
+        database(cx, theme, width),
+        connected(cx, theme, width),
         disk(cx, theme),
         version(cx),
         certificates(cx, theme),
         last_backup(cx, theme),
         connections(cx, theme),
+        tunneled(cx, width),
         test_write(cx),
         cluster_id(cx, theme),
     ];
@@ -118,6 +124,28 @@ fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
     Some(fact)
 }
 
+/// The connected applications, or those of them that have a problem. Names are counted, never cut.
+fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
+    let all = Some(applications::standings(cx)).filter(|all| !all.is_empty())?;
+    let or_count = |names: String, width, counted: String| {
+        if text::width(&names) <= width { names } else { counted }
+    };
+    let troubled = all.iter().filter(|known| known.problem.is_some());
+    let troubled = troubled
+        .map(|known| format!("{} {}", known.client, known.label(applications::has_file_cas(cx))));
+    let troubled: Vec<_> = troubled.collect();
+    if troubled.is_empty() {
+        let names: Vec<_> = all.iter().map(|known| known.client.to_string()).collect();
+        let value = or_count(names.join(", "), width, format!("{} connected", all.len()));
+        return Some(Fact::new("applications", value));
+    }
+    let counted = format!("{} of {} to update", troubled.len(), all.len());
+    let value = or_count(troubled.join(", "), width.saturating_sub(2), counted);
+    let others = all.iter().filter(|known| known.problem.is_none());
+    let others: Vec<_> = others.map(|known| format!(", {}", known.client)).collect();
+    Some(Fact::judged("applications", theme.warning(), value, theme).with_note(others.concat()))
+}
+
 fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
     let (us, _) = cx.run.nodes.iter().filter_map(|node| node.fsync).max()?;
     let value = format!("99% within {}", units::millis(us));
@@ -150,10 +178,24 @@ fn certificates(cx: &Context, theme: &Theme) -> Option<Fact> {
 
 fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
     let (status, now) = backups::listing(cx)?;
+    let unasked = status.unreachable.len();
+    if let Some(due) = status.first_due_unix() {
+        let time = jiff::Timestamp::from_second(due).ok()?;
+        let value = match due - now {
+            ..=0 => "due now".to_owned(),
+            1..=SECONDS_PER_DAY => format!("at {}", cx.local_time(time, TimeStyle::Minute)),
+            _ => format!("on {}", cx.local_time(time, TimeStyle::DayAndMinute)),
+        };
+        return Some(Fact::new("first backup", value));
+    }
     Some(match status.last_good() {
         Some(last) => {
             let age = format!("{} ago", units::age(now.saturating_sub(last.taken_unix)));
             Fact::new("last backup", age).with_note(format!(", on {}", last.place()))
+        }
+        None if unasked > 0 => {
+            Fact::judged("last backup", theme.warning(), "unknown".to_owned(), theme)
+                .with_note(format!(", {} not asked", count(unasked, "node")))
         }
         None if cx.practice() => Fact::new("last backup", theme.muted("none yet")),
         None => Fact::judged("last backup", theme.warning(), "none found".to_owned(), theme),
@@ -177,6 +219,16 @@ fn connections(cx: &Context, theme: &Theme) -> Option<Fact> {
         Fact::judged("connections", theme.ok(), format!("all {total} work"), theme)
             .with_note(", member to member")
     })
+}
+
+/// The members that this computer cannot reach. That is no fault of the cluster.
+fn tunneled(cx: &Context, width: usize) -> Option<Fact> {
+    let status = live::status(cx)?;
+    let names = Some(status.tunneled()).filter(|names| !names.is_empty())?;
+    let note = if status.is_firewalled() { ", behind a firewall" } else { "" };
+    let value = Some(list(&names)).filter(|names| text::width(names) + note.len() <= width);
+    let value = value.unwrap_or_else(|| count(names.len(), "member"));
+    Some(Fact::new("asked via SSH", value).with_note(note))
 }
 
 fn test_write(cx: &Context) -> Option<Fact> {

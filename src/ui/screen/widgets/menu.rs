@@ -7,6 +7,26 @@ use super::{text, theme::Theme};
 /// An arrow and its space at each end, for entries that are scrolled out of view.
 const ARROWS_WIDTH: usize = 4;
 
+/// The status line of a menu that has lost its selected entry.
+pub(crate) const NOTHING_SELECTED: &str = "The menu has changed. Choose again with the arrow keys.";
+
+/// The entry that `choice` stands for: the first one by default, and none if the menu has lost it.
+pub(crate) fn selected<T: Copy + PartialEq>(entries: &[T], choice: Option<T>) -> Option<T> {
+    entries.iter().copied().find(|entry| choice.is_none_or(|choice| choice == *entry))
+}
+
+/// The entry after `selected`, which stays at the end. Without a selection, the first one.
+pub(crate) fn next<T: Copy + PartialEq>(entries: &[T], selected: Option<T>) -> Option<T> {
+    let index = entries.iter().position(|entry| Some(*entry) == selected);
+    entries.get(index.map_or(0, |index| index + 1)).copied().or(selected)
+}
+
+/// The entry before `selected`. Without one, the first.
+pub(crate) fn previous<T: Copy + PartialEq>(entries: &[T], selected: Option<T>) -> Option<T> {
+    let index = entries.iter().position(|entry| Some(*entry) == selected);
+    entries.get(index.map_or(0, |index| index.saturating_sub(1))).copied()
+}
+
 /// The entries side by side in `width` cells. If they do not fit, the line scrolls to the selected
 /// one. `selected` is `None` while the focus is elsewhere.
 pub(crate) fn line<S: AsRef<str>>(

@@ -245,6 +245,14 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
 }
 
+/// The choice that helps an unhealthy cluster, if there is one.
+pub(super) fn remedy(cx: &Context) -> Option<ClusterAction> {
+    use ClusterAction::{Backups, Compact, EnableTls, Renew, Repair};
+    live::if_unhealthy(cx)?;
+    let first = choices(cx).first().copied();
+    first.filter(|action| matches!(action, EnableTls | Backups | Renew | Compact | Repair))
+}
+
 /// Whether the cluster needs the move to TLS. Until that is done, `up` is refused.
 pub(super) fn can_enable_tls(cx: &Context) -> bool {
     let advises = |diagnosis: &Diagnosis| diagnosis.fixes().contains(&Fix::EnableTls);

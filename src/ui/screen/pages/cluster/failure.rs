@@ -24,6 +24,7 @@ use crate::{
         operations::COMPACT,
         pages::cluster::choices::{can_compact, can_enable_tls},
         problems::{Problem, problems, replaceable_node},
+        widgets::menu,
     },
 };
 
@@ -32,8 +33,8 @@ use crate::{
 pub struct FailurePanel {
     /// Index into the list of problems.
     pub problem: usize,
-    /// Index into [`FailurePanel::actions`].
-    pub choice: usize,
+    /// One of [`FailurePanel::actions`], as [`Cluster::choice`](super::Cluster::choice) is of its menu.
+    pub choice: Option<FailureAction>,
 }
 
 /// The recovery actions, in display order.
@@ -142,6 +143,11 @@ impl FailurePanel {
         actions
     }
 
+    /// The selected action, if it is still offered.
+    pub(super) fn selected(&self, cx: &Context) -> Option<FailureAction> {
+        menu::selected(&self.actions(cx), self.choice)
+    }
+
     /// Selects the failed node, so that `l` shows its log.
     pub(crate) fn select_node(&mut self, cx: &mut Context) {
         let name = self.problem(cx).and_then(|f| f.node);
@@ -150,7 +156,7 @@ impl FailurePanel {
     }
 
     fn run_selected(&mut self, cx: &mut Context) -> Vec<Effect> {
-        match self.actions(cx).get(self.choice) {
+        match &self.selected(cx) {
             Some(FailureAction::Renew) => {
                 vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))]
             }
@@ -239,7 +245,7 @@ impl FailurePanel {
     }
 
     pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let label = match self.actions(cx).get(self.choice) {
+        let label = match &self.selected(cx) {
             Some(FailureAction::Renew) => "renew",
             Some(
                 FailureAction::Repair
@@ -259,7 +265,9 @@ impl FailurePanel {
             Some(FailureAction::Shell) => "shell",
             Some(FailureAction::Watch(_)) => "watch",
             Some(FailureAction::UndoAll) => "undo all",
-            _ => "leave",
+            Some(FailureAction::Restore) => "backups",
+            Some(FailureAction::Leave) => "leave",
+            None => "select",
         };
         let mut key_hints =
             vec![KeyHint::new(&[Command::Enter], label), KeyHint::arrows_up_down("choose")];
@@ -285,14 +293,13 @@ impl FailurePanel {
     pub(super) fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let last = |count: usize| count.saturating_sub(1);
         match command {
-            Command::Up => self.choice = self.choice.saturating_sub(1),
-            Command::Down => {
-                self.choice = (self.choice + 1).min(last(self.actions(cx).len()));
-            }
+            Command::Up => self.choice = menu::previous(&self.actions(cx), self.selected(cx)),
+            Command::Down => self.choice = menu::next(&self.actions(cx), self.selected(cx)),
             Command::Left => self.problem = self.problem.saturating_sub(1),
             Command::Right => {
                 self.problem = (self.problem + 1).min(last(problems(cx).len()));
             }
+            Command::Enter if self.selected(cx).is_none() => self.choice = None,
             Command::Enter => return self.run_selected(cx),
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
             Command::Bundle => return vec![Effect::Job(Job::SaveArtifact(Artifact::Bundle))],
@@ -300,6 +307,8 @@ impl FailurePanel {
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             _ => {}
         }
+        // Another problem can have other actions.
+        self.choice = self.selected(cx);
         self.select_node(cx);
         Vec::new()
     }

@@ -15,7 +15,7 @@ use super::{
 use crate::{
     logic::{connect::Client, run_view::cluster::ClusterHealth, spec::Application},
     ui::screen::{
-        Context, backups,
+        Context, applications, backups,
         live::{self, journal::MIN_ROWS_FOR_PANEL},
         widgets::{
             cluster_panel, facts,
@@ -88,9 +88,10 @@ impl Dashboard<'_> {
     }
 
     fn menu(&mut self, area: Rect) {
-        let titles: Vec<_> =
-            choices(self.cx).into_iter().map(|action| action.title(self.cx)).collect();
-        let selected = (!self.page.is_on_member(self.cx)).then_some(self.page.choice);
+        let choices = choices(self.cx);
+        let titles: Vec<_> = choices.iter().map(|action| action.title(self.cx)).collect();
+        let selected = self.page.selected(self.cx).filter(|_| !self.page.is_on_member(self.cx));
+        let selected = choices.iter().position(|action| Some(*action) == selected);
         let line =
             menu::line(self.theme, &titles, selected, usize::from(area.width).saturating_sub(2));
         RowWriter::new(area, self.buf).put(1, line);
@@ -277,12 +278,15 @@ impl Dashboard<'_> {
     }
 }
 
-/// The run's findings while they still apply, and a failed backup.
+/// The applications' problems, the run's findings while they still apply, and a failed backup.
 fn current_warnings(cx: &Context) -> Vec<String> {
     if !cx.succeeded() || live::if_unhealthy(cx).is_some() {
         return Vec::new();
     }
-    let mut warnings: Vec<_> = cx.run.findings.iter().map(|finding| finding.says.clone()).collect();
+    let problems = applications::findings(cx).into_iter();
+    let problems = problems.map(|problem| format!("{} {}", problem.says, problem.remedy));
+    let others = applications::other_findings(cx).into_iter().map(|finding| finding.says);
+    let mut warnings: Vec<_> = problems.chain(others).collect();
     // A check reports failed backups, too.
     let backup = backups::listing(cx).filter(|(status, _)| {
         !status.warnings.iter().any(|warning| warnings.contains(&warning.finding().says))
@@ -312,7 +316,10 @@ pub(super) fn draw_sidebar(cx: &Context, theme: &Theme, writer: &mut RowWriter<'
     let problem = problem::lines(cx, theme, writer.width());
     let mut lines: Vec<_> = problem.iter().map(ToString::to_string).collect();
     lines.extend((!problem.is_empty()).then(String::new));
-    lines.extend(warnings::paragraphs(&cx.run.findings));
+    lines.extend(warnings::paragraphs(&applications::findings(cx)));
+    lines.extend(warnings::paragraphs(&applications::other_findings(cx)));
+    let note = live::status(cx).and_then(live::Status::tunnel_note);
+    lines.extend(note.into_iter().flat_map(|note| [note, String::new()]));
     for (purpose, command) in commands(cx) {
         lines.extend([purpose.to_owned(), format!("  {command}"), String::new()]);
     }

@@ -73,10 +73,11 @@ pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer:
     for (label, row) in rows {
         panel.line(vec![theme.muted(label), row.into()]);
     }
-    for (index, action) in actions.into_iter().enumerate() {
+    let selected = page.selected(cx);
+    for action in actions {
         let (area, buf) = writer.take(1);
         let mut row = RowWriter::new(split_left(area, 1).1, buf);
-        choice(&mut row, theme, index == page.choice, describe_action(page, action, cx), 34);
+        choice(&mut row, theme, selected == Some(action), describe_action(page, action, cx), 34);
     }
     writer.blank();
     cluster_overview::draw(cx, theme, &mut writer);

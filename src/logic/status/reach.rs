@@ -1,0 +1,121 @@
+//! How this computer reaches the members. What it cannot reach is not therefore down.
+
+use serde::{Deserialize, Serialize};
+
+use super::{MemberStatus, NoAnswer, NoAnswerKind, Status};
+use crate::{cluster::quorum, event::words::list};
+
+/// The way by which a member was asked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Reach {
+    /// Over SSH, because this computer cannot reach the client port.
+    Ssh,
+    /// The same, although SSH reaches the same address: a firewall is in the way.
+    Firewalled,
+    /// Neither the client port nor SSH has worked.
+    Unreachable,
+    /// Nothing is known to be in the way.
+    #[default]
+    #[serde(other)]
+    Direct,
+}
+
+impl Status {
+    /// The members that were asked over SSH.
+    #[must_use]
+    pub fn tunneled(&self) -> Vec<&str> {
+        self.names_with(&[Reach::Ssh, Reach::Firewalled])
+    }
+
+    /// Whether a firewall is proved for every member that was asked over SSH.
+    #[must_use]
+    pub fn is_firewalled(&self) -> bool {
+        !self.names_with(&[Reach::Firewalled]).is_empty()
+            && self.names_with(&[Reach::Ssh]).is_empty()
+    }
+
+    /// Sentences about the members that were asked over SSH.
+    #[must_use]
+    pub fn tunnel_note(&self) -> Option<String> {
+        let names = self.tunneled();
+        let of = match names.len() {
+            0 => return None,
+            count if count == self.members.len() => String::new(),
+            _ => format!(" of {}", list(&names)),
+        };
+        let cause = if self.is_firewalled() {
+            "A firewall does not admit this computer."
+        } else {
+            "`quorate check` tests that port between the nodes."
+        };
+        Some(format!(
+            "Port 2379{of} cannot be reached from this computer, so quorate asked over SSH. {cause}"
+        ))
+    }
+
+    /// Whether a member serves reads although too few have answered for a quorum. Then some of the
+    /// others are up.
+    pub(crate) fn has_unseen_voters(&self) -> bool {
+        self.members.iter().any(MemberStatus::is_up)
+            && self.count_voters(|_| true) < quorum(self.voters())
+    }
+
+    /// Stops counting unreachable members as down if they cannot all be.
+    pub(crate) fn mark_out_of_reach(&mut self) {
+        if !self.has_unseen_voters() {
+            return;
+        }
+        for member in self.members.iter_mut().filter(|member| member.reach == Reach::Unreachable) {
+            if let Err(NoAnswer { kind, .. }) = &mut member.response {
+                *kind = NoAnswerKind::OutOfReach;
+            }
+        }
+    }
+
+    fn names_with(&self, reaches: &[Reach]) -> Vec<&str> {
+        let members = self.members.iter().filter(|member| reaches.contains(&member.reach));
+        members.map(|member| member.name.as_str()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Reach::*, *};
+    use crate::logic::status::tests::{no_answer, status};
+
+    fn with_reaches(reaches: [Reach; 3]) -> Status {
+        let refused = || no_answer(NoAnswerKind::NotListening);
+        let mut status =
+            status(&reaches.map(|reach| if reach == Unreachable { refused() } else { Ok(true) }));
+        for (member, reach) in status.members.iter_mut().zip(reaches) {
+            member.reach = reach;
+        }
+        status.mark_out_of_reach();
+        status
+    }
+
+    #[test]
+    fn a_firewall_is_named_only_with_evidence() {
+        assert_eq!(with_reaches([Direct; 3]).tunnel_note(), None);
+        for (reaches, port, is_named) in [
+            ([Firewalled, Firewalled, Direct], "Port 2379 of n1 and n2 cannot", true),
+            ([Firewalled; 3], "Port 2379 cannot", true),
+            ([Ssh, Firewalled, Direct], "Port 2379 of n1 and n2 cannot", false),
+        ] {
+            let note = with_reaches(reaches).tunnel_note().unwrap();
+            assert!(note.starts_with(port), "{note}");
+            assert_eq!(note.contains("firewall"), is_named, "{note}");
+        }
+    }
+
+    #[test]
+    fn members_that_the_quorum_needs_are_not_called_down() {
+        assert_eq!(
+            with_reaches([Unreachable, Unreachable, Direct]).headline(),
+            "n1 and n2 cannot be reached from this computer. Writes still work."
+        );
+        let one = with_reaches([Unreachable, Direct, Direct]).headline();
+        assert!(one.starts_with("n1 is down."), "{one}");
+    }
+}

@@ -1,0 +1,175 @@
+//! Chooses for each member whether a poll asks it directly, or over SSH.
+
+use std::{
+    net::SocketAddr,
+    time::{Duration, Instant},
+};
+
+use super::{Answer, StatusReader, direct::DirectHost, internal_error, tunnels::Effort};
+use crate::{
+    base::parallel::in_parallel,
+    cluster::Member,
+    logic::{
+        status::{MemberStatus, NoAnswer, NoAnswerKind, Reach, Status},
+        survey::endpoint::{Endpoint, Port},
+    },
+    runtime::{
+        engine::etcd::RequestError,
+        ssh::{Cancel, Host, HostError},
+    },
+};
+
+/// How often a poll tests whether a member that needed SSH can be reached again.
+const RETEST_INTERVAL: Duration = Duration::from_mins(1);
+const RETEST_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// A member that polls ask over SSH at once.
+#[derive(Clone, Copy)]
+pub(super) struct Detour {
+    reach: Reach,
+    tested_at: Instant,
+}
+
+impl StatusReader {
+    /// Asks each of `members` the way that has worked last, and then over SSH if that has failed.
+    /// `earlier` has the answers that this poll has got already.
+    pub(super) fn query_each(
+        &self,
+        members: &[Member],
+        earlier: &[MemberStatus],
+    ) -> Vec<MemberStatus> {
+        let first = members.iter().zip(in_parallel(members, |member| self.query_as_before(member)));
+        let first = first.map(|(member, status)| {
+            status.unwrap_or_else(|_| member_status(member, Err(internal_error()), Reach::Direct))
+        });
+        let first: Vec<_> = first.collect();
+        let so_far = Status { members: first.iter().chain(earlier).cloned().collect() };
+        let is_silent = so_far.members.iter().all(|member| member.response.is_err());
+        // A poll that has answers is not worth a prompt, or the wait for a machine that is off.
+        let effort = match (is_silent, so_far.has_unseen_voters()) {
+            (true, _) => Effort::FULL,
+            (_, true) => Effort::PATIENT,
+            _ => Effort::BRIEF,
+        };
+        let needs_ssh = |direct: &&MemberStatus| {
+            direct.reach == Reach::Unreachable
+                || is_silent
+                    && direct.reach == Reach::Direct
+                    && direct.fails_with(NoAnswerKind::TimedOut)
+        };
+        if !first.iter().any(|direct| needs_ssh(&direct)) {
+            return first;
+        }
+        let second = in_parallel(members.iter().zip(&first), |(member, direct)| {
+            needs_ssh(&direct).then(|| self.query_after(direct, member, effort))
+        });
+        first
+            .into_iter()
+            .zip(second)
+            .map(|(first, second)| second.ok().flatten().unwrap_or(first))
+            .collect()
+    }
+
+    fn query_as_before(&self, member: &Member) -> MemberStatus {
+        if let Some(Detour { reach, .. }) = self.detour(member) {
+            if let Ok((answer, _)) = self.query_through_tunnel(member, Effort::BRIEF) {
+                return member_status(member, answer, reach);
+            }
+            self.detours().remove(&member.address);
+        }
+        // On this computer, a loopback address would lead to some other etcd.
+        if self.client_address(member).ip() != member.address.ip() {
+            let answer = self.take_node(member).and_then(|node| self.query_over_ssh(node, member));
+            return member_status(member, answer, Reach::Direct);
+        }
+        let mut host = DirectHost::new(&self.network);
+        let answer = self.or_as_root(member, self.query_one(&mut host, member));
+        let reach = if host.is_shut_out() { Reach::Unreachable } else { Reach::Direct };
+        member_status(member, answer, reach)
+    }
+
+    /// Asks over SSH after `direct` has failed. Monitoring often has no login, and must still see
+    /// an outage.
+    fn query_after(&self, direct: &MemberStatus, member: &Member, effort: Effort) -> MemberStatus {
+        let is_refused = direct.fails_with(NoAnswerKind::NotListening);
+        let (answer, is_same_route) = match self.query_through_tunnel(member, effort) {
+            Ok(asked) => asked,
+            Err(Some(reason)) if !is_refused && direct.reach == Reach::Unreachable => {
+                let port = self.client_address(member).port();
+                let message = format!("this computer cannot reach port {port}; over SSH, {reason}");
+                let response = Err(NoAnswer::new(NoAnswerKind::TimedOut, message));
+                return MemberStatus { response, ..direct.clone() };
+            }
+            Err(_) => return direct.clone(),
+        };
+        // The member may have started since the refusal.
+        let is_shut_out = answer.is_ok() && !(is_refused && self.can_connect(member));
+        if !is_shut_out {
+            return member_status(member, answer, Reach::Direct);
+        }
+        let has_firewall = is_same_route && direct.reach == Reach::Unreachable;
+        let reach = if has_firewall { Reach::Firewalled } else { Reach::Ssh };
+        self.detours().insert(member.address, Detour { reach, tested_at: Instant::now() });
+        member_status(member, answer, reach)
+    }
+
+    /// Also returns whether SSH goes straight to the address at which the member serves clients.
+    /// The error is why SSH has failed, or `None` if this reader uses none.
+    fn query_through_tunnel(
+        &self,
+        member: &Member,
+        effort: Effort,
+    ) -> Result<(Result<Answer, RequestError>, bool), Option<String>> {
+        let query = |host: &mut dyn Host| self.query_one(host, member);
+        let asked = self.tunnels.as_ref().ok_or(None)?.ask(member, effort, &query)?;
+        let is_same_route = asked.node_address == Some(self.client_address(member).ip());
+        Ok((self.or_as_root(member, asked.result), is_same_route))
+    }
+
+    /// Logs in as root if the member answers, but its JSON gateway cannot be used.
+    fn or_as_root(
+        &self,
+        member: &Member,
+        answer: Result<Answer, RequestError>,
+    ) -> Result<Answer, RequestError> {
+        match answer {
+            Err(error @ RequestError::Node(HostError::NoRoot(_))) => {
+                self.query_over_ssh(self.take_node(member).map_err(|_| error)?, member)
+            }
+            answer => answer,
+        }
+    }
+
+    fn detour(&self, member: &Member) -> Option<Detour> {
+        let mut detour = self.detours().remove(&member.address)?;
+        if detour.tested_at.elapsed() >= RETEST_INTERVAL {
+            if self.can_connect(member) {
+                return None;
+            }
+            detour.tested_at = Instant::now();
+        }
+        self.detours().insert(member.address, detour);
+        Some(detour)
+    }
+
+    fn can_connect(&self, member: &Member) -> bool {
+        self.network
+            .connect(self.client_address(member), RETEST_TIMEOUT, &Cancel::default())
+            .is_ok()
+    }
+
+    fn client_address(&self, member: &Member) -> SocketAddr {
+        Endpoint::listed(member, Port::Client, self.vault.listed_members()).address
+    }
+}
+
+fn member_status(
+    member: &Member,
+    answer: Result<Answer, RequestError>,
+    reach: Reach,
+) -> MemberStatus {
+    let readings = answer.as_ref().map(|(_, readings)| *readings).unwrap_or_default();
+    let response = answer.map(|(seen, _)| seen).map_err(NoAnswer::from);
+    let (name, address) = (member.name.to_string(), member.address);
+    MemberStatus { name, address, response, quota_bytes: None, cause: None, readings, reach }
+}

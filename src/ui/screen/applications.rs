@@ -1,0 +1,59 @@
+//! The connected applications, as the Cluster page shows them.
+
+use std::time::Duration;
+
+use super::{Context, Effect, Job, PageId};
+use crate::{event::Finding, logic::connect::standing::Standing};
+
+/// `connect` may run in another terminal.
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Debug, Default)]
+pub struct State {
+    /// `None` until the first check has ended, and if `cluster.clients` cannot be read.
+    standings: Option<Vec<Standing>>,
+    checked_at: Option<Duration>,
+}
+
+/// Starts a check whenever the Cluster page opens, and then from time to time.
+pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
+    let can_check = cx.capabilities.save && cx.capabilities.refresh && cx.replay.is_none();
+    if !can_check || cx.page != PageId::Cluster {
+        cx.applications.checked_at = None;
+        return None;
+    }
+    cx.applications.checked_at.is_none_or(|last| cx.now >= last + CHECK_INTERVAL).then(|| {
+        cx.applications.checked_at = Some(cx.now);
+        Effect::Job(Job::CheckApplications)
+    })
+}
+
+pub(crate) fn on_checked(cx: &mut Context, standings: Option<Vec<Standing>>) {
+    cx.applications.standings = standings;
+}
+
+pub(crate) fn standings(cx: &Context) -> &[Standing] {
+    cx.applications.standings.as_deref().unwrap_or_default()
+}
+
+/// Whether the members use the CAs of the cluster file. Only then can a poll get an answer.
+pub(crate) fn has_file_cas(cx: &Context) -> bool {
+    match &cx.run.status {
+        Some((_, status)) => status.members.iter().any(|member| member.response.is_ok()),
+        None => cx.succeeded(),
+    }
+}
+
+/// The applications' current problems.
+pub(crate) fn findings(cx: &Context) -> Vec<Finding> {
+    let problems = standings(cx).iter().filter_map(|known| known.finding(has_file_cas(cx)));
+    problems.map(|problem| problem.finding()).collect()
+}
+
+/// The run's findings, without those about applications once [`findings`] has newer ones.
+pub(crate) fn other_findings(cx: &Context) -> Vec<Finding> {
+    let is_replaced = |finding: &&Finding| {
+        cx.applications.standings.is_some() && Standing::has_found(&cx.run.diagnosis(finding))
+    };
+    cx.run.findings.iter().filter(|finding| !is_replaced(finding)).cloned().collect()
+}

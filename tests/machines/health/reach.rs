@@ -1,0 +1,139 @@
+//! Members that this computer cannot reach, and nodes whose sudo needs a password.
+
+use std::fs;
+
+use crate::{
+    machines::support::{
+        application::{Files, install_packages_on},
+        firewall::Firewall,
+        lab::{Lab, program, wait_until},
+        run::RunOutput,
+        scenario::{N1, N2, N3, Scenario},
+    },
+    support::session::Session,
+};
+
+const RIGHT: &str = "\x1b[C";
+const PASSWORD: &str = "correct-horse";
+
+/// Creates the user `ops`, whose sudo needs [`PASSWORD`].
+fn add_operator(lab: &Lab) {
+    lab.run_on_all(&format!(
+        "set -e; useradd --create-home --groups sudo ops; echo ops:{PASSWORD} | chpasswd\n\
+         cp -r /root/.ssh /home/ops; chown -R ops /home/ops/.ssh\n"
+    ));
+}
+
+fn in_terminal(lab: &Lab, arguments: &[&str]) -> Session {
+    Session::start_with_env(&program(), arguments, (120, 40), &[("QUORATE_STATE", lab.state())])
+}
+
+fn status_without_login(lab: &Lab, cluster: &Scenario<'_>) -> RunOutput {
+    let [known, aside] = ["known_hosts", "aside"].map(|name| lab.dir().join(name));
+    fs::rename(&known, &aside).expect("the host keys");
+    let status = cluster.run(&["status"]);
+    fs::rename(&aside, &known).expect("the host keys");
+    status
+}
+
+fn install_firewalld(lab: &Lab, node: &str) {
+    install_packages_on(lab, node, &["firewalld", "nftables"]);
+    lab.run_on(node, "systemctl start firewalld\n");
+    wait_until("firewalld runs", || {
+        lab.try_run_on(node, "firewall-cmd --state\n").status.success()
+    });
+}
+
+pub(crate) fn ufw_firewalld_and_no_firewall_make_a_healthy_cluster(lab: &Lab) {
+    lab.run_on(N1, "ufw allow 22/tcp && ufw --force enable\n");
+    install_firewalld(lab, N2);
+    add_operator(lab);
+    let mut cluster = Scenario::file_only(lab, 3);
+    cluster.run(&["up"]).assert_exit(0);
+
+    // A tunnel needs no sudo.
+    for user in ["ops", "root"] {
+        cluster.ssh_user = user;
+        cluster
+            .run(&["status"])
+            .assert_exit(0)
+            .assert_prints("All three members are up")
+            .assert_prints("Port 2379 of icc-etcd-1 and icc-etcd-2 cannot be reached")
+            .assert_prints("A firewall does not admit this computer");
+    }
+    status_without_login(lab, &cluster)
+        .assert_exit(4)
+        .assert_prints("icc-etcd-1 and icc-etcd-2 cannot be reached from this computer")
+        .assert_prints("host key");
+    Files::new("patroni")
+        .connect(&cluster, &[])
+        .assert_prints("all three members served a read")
+        .assert_prints("over SSH")
+        .assert_exit(0);
+
+    let mut page = in_terminal(lab, &[]);
+    page.wait_longer("Enter open", 3);
+    page.press("\r");
+    page.wait_longer("behind a firewall", 6);
+    page.wait_for("applications  Patroni");
+    page.choose(RIGHT, "▸ Make changes");
+    let logins = || lab.run_on(N2, "journalctl -u ssh | grep -c Accepted\n").parse::<u32>();
+    let before = logins().expect("a number");
+    for _ in 0..3 {
+        let header = |screen: &str| screen.lines().next().map(str::to_owned);
+        let last = header(&page.text());
+        page.wait_until("the next poll", 3, |screen| header(screen) != last);
+        assert!(page.text().contains(" HEALTHY "), "{}", page.text());
+    }
+    assert_eq!(logins(), Ok(before + 1), "only the test has logged in");
+
+    lab.run_on(N2, "systemctl stop etcd\n");
+    page.wait_longer("icc-etcd-2 is down", 3);
+    assert!(page.text().contains("▸ Make changes"), "{}", page.text());
+    drop(page);
+    cluster
+        .run(&["status"])
+        .assert_exit(4)
+        .assert_prints("icc-etcd-2 is down")
+        .assert_prints("etcd is stopped");
+    Files::new("etcdctl").connect(&cluster, &[]).assert_exit(3).assert_prints("1 of 3 members");
+}
+
+pub(crate) fn a_machine_that_answers_nothing_is_reported_before_ssh_gives_up(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let _silence = Firewall::new(lab, N3, &["drop"]);
+    cluster.await_serving(&[N1, N2]);
+    let status = cluster.run(&["status"]);
+    status.assert_exit(4).assert_prints("icc-etcd-3 does not answer");
+    status.assert_prints("over SSH, the login gets no answer");
+}
+
+pub(crate) fn a_schedule_behind_a_sudo_password_is_seen_or_reported(lab: &Lab) {
+    add_operator(lab);
+    let mut cluster = Scenario::prepared(lab);
+    cluster.backup = Some("schedule = 'yearly'".to_owned());
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.run(&["status"]).assert_exit(0).assert_prints("The first backup is due in");
+    lab.run_on_all("systemctl start quorate-backup\n");
+
+    // Nothing else needs a login, so nothing is asked.
+    cluster.ssh_user = "ops";
+    let (code, screen) = in_terminal(lab, &["status", cluster.save()]).wait_for_exit();
+    assert_eq!(code, 4, "{screen}");
+    assert!(screen.contains("could not be checked: sudo"), "{screen}");
+
+    let mut check = in_terminal(lab, &["check", cluster.save(), "--plain"]);
+    check.wait_longer("sudo password for ops", 3);
+    check.press(&format!("{PASSWORD}\r"));
+    check.wait_longer("healthy", 3);
+    assert_eq!(check.wait_for_exit().0, 0);
+
+    let rule = format!("ip saddr {} tcp dport 2379 drop", lab.own_address());
+    let _firewalls = [N1, N2, N3].map(|node| Firewall::new(lab, node, &[&rule]));
+    let mut status = in_terminal(lab, &["status", cluster.save()]);
+    status.wait_longer("sudo password for ops", 3);
+    status.press(&format!("{PASSWORD}\r"));
+    let (code, screen) = status.wait_for_exit();
+    assert_eq!(code, 0, "{screen}");
+    assert!(screen.contains("Last backup:") && !screen.contains("could not be"), "{screen}");
+}

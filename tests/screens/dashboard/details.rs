@@ -1,0 +1,106 @@
+//! The rows about applications, firewalls and the first backup.
+
+use std::collections::BTreeSet;
+
+use quorate::{
+    logic::{
+        connect::{
+            Connection, WayIn,
+            standing::{Requirements, Standing},
+        },
+        record::Record,
+        spec::Application,
+        status::Reach,
+        steps::backup::status::{BackupStatus, NodeSchedule},
+        survey::records::TimerState,
+    },
+    ui::screen::{Effect, Job, JobResult, PageId, backups::BackupReport},
+};
+
+use super::{
+    assert_shows,
+    scene::{SHORT, Scene},
+};
+use crate::{draw, snapshot};
+
+/// An application whose files have `ca` and `host`, where the cluster file has `new` and `a`.
+fn standing(kind: Application, ca: &str, host: &str) -> Standing {
+    let set = |item: &str| BTreeSet::from([item.to_owned()]);
+    let way_in = WayIn { hosts: set(host), trusted_cas: set(ca), ..WayIn::default() };
+    let (client, folder) = (kind.into(), "app".into());
+    let known = Connection { client, folder, install_dir: None, expires_unix: Some(1), way_in };
+    let required =
+        Requirements { hosts: set("a"), member_cas: set("new"), ..Requirements::default() };
+    Standing::new(&known, &required, "pg", 0)
+}
+
+fn with_patroni(scene: &mut Scene, ca: &str, host: &str) {
+    let all =
+        vec![standing(Application::Patroni, ca, host), standing(Application::Etcdctl, "new", "a")];
+    scene.finish(JobResult::ApplicationsChecked(Some(all)));
+}
+
+#[track_caller]
+fn assert_has_row(scene: &Scene, row: &str) {
+    let screen = draw(&scene.model, 120, 40).backend().to_string();
+    assert!(screen.contains(row) && screen.contains(" HEALTHY "), "{row}\n{screen}");
+}
+
+#[test]
+fn applications_get_one_row_and_a_problem_gets_its_command() {
+    let mut scene = Scene::new(3, SHORT);
+    scene.poll("+++");
+    assert_shows(&scene.model, &[], &["applications"]);
+    with_patroni(&mut scene, "new", "a");
+    assert_shows(&scene.model, &["applications  Patroni, etcdctl"], &["quorate connect"]);
+    with_patroni(&mut scene, "new", "b");
+    assert_shows(&scene.model, &["! Patroni out of date"], &[]);
+    with_patroni(&mut scene, "old", "a");
+    assert_shows(&scene.model, &["! Patroni locked out", "Patroni is locked out"], &[]);
+    snapshot("dashboard-locked-out", scene.model);
+}
+
+#[test]
+fn the_runs_warning_about_an_application_goes_once_that_is_connected_again() {
+    let mut scene = Scene::new(3, SHORT);
+    let problem = standing(Application::Patroni, "old", "a").finding(true).expect("a problem");
+    scene.model.run.apply(&Record::new(0, problem));
+    let checks = |scene: &mut Scene| {
+        scene.wait(1).iter().any(|effect| matches!(effect, Effect::Job(Job::CheckApplications)))
+    };
+    assert!(checks(&mut scene) && !checks(&mut scene));
+    assert_shows(&scene.model, &["Patroni is locked out"], &[]);
+    scene.model.page = PageId::Connect;
+    assert!(!checks(&mut scene));
+    scene.model.page = PageId::Cluster;
+    assert!(checks(&mut scene));
+    with_patroni(&mut scene, "new", "a");
+    assert_shows(&scene.model, &[], &["locked out"]);
+}
+
+#[test]
+fn members_behind_a_firewall_are_healthy() {
+    let mut scene = Scene::new(3, "db");
+    let mut status = scene.status("+++");
+    status.members[..2].iter_mut().for_each(|member| member.reach = Reach::Firewalled);
+    scene.finish(JobResult::Refreshed(Box::new(status)));
+    assert_has_row(&scene, "asked via SSH db1 and db2, behind a firewall");
+}
+
+#[test]
+fn a_new_schedule_shows_its_first_backup_and_an_unseen_one_is_unknown() {
+    const MIDNIGHT: i64 = 20_000 * 86_400;
+    let mut scene = Scene::new(3, SHORT);
+    let node = scene.model.run.nodes[0].plan.name.clone();
+    let timer = TimerState::parse(&format!("{MIDNIGHT} pending"));
+    let schedules = vec![NodeSchedule::new(&node, timer.as_ref(), None)];
+    let unreachable = vec![(node, "no key".to_owned())];
+    for (status, row) in [
+        (BackupStatus { schedules, ..BackupStatus::default() }, "first backup  at 00:00"),
+        (BackupStatus { unreachable, ..BackupStatus::default() }, "! unknown, 1 node not asked"),
+    ] {
+        let report = BackupReport::Listed { status, now_unix: MIDNIGHT - 3_600 };
+        scene.finish(JobResult::Backup(Box::new(report)));
+        assert_has_row(&scene, row);
+    }
+}

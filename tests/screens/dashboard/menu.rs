@@ -1,0 +1,87 @@
+//! The selection follows its entry when the menu changes.
+
+use crossterm::event::KeyCode;
+use quorate::{
+    logic::spec::Application,
+    ui::screen::{
+        Effect, Exit, JobResult, Msg, PageId, RunMode,
+        live::outlook::Outlook,
+        pages::cluster::{ClusterAction, choices},
+        update,
+    },
+};
+
+use super::{
+    CAN_REPAIR, assert_shows,
+    scene::{SHORT, Scene},
+};
+
+/// Real machines, with *Connect Patroni* as the first entry.
+fn for_patroni() -> Scene {
+    let mut scene = Scene::new(3, SHORT);
+    (scene.model.mode, scene.model.used_for) = (RunMode::default(), Some(Application::Patroni));
+    scene.model.pages.cluster.choice = None;
+    assert_shows(&scene.model, &["▸ Connect Patroni"], &[]);
+    scene
+}
+
+fn press(scene: &mut Scene, key: KeyCode) -> Vec<Effect> {
+    update(&mut scene.model, Msg::Key(key.into()))
+}
+
+#[test]
+fn enter_starts_nothing_once_its_entry_is_gone() {
+    let mut scene = for_patroni();
+    scene.poll("++t");
+    scene.finish(JobResult::RepairChecked(Outlook::default()));
+    scene.poll("++t");
+    assert_shows(&scene.model, &["The menu has changed.", "Shell"], &["▸ Shell", "Connect"]);
+    assert!(press(&mut scene, KeyCode::Enter).is_empty());
+    assert_eq!(scene.model.page, PageId::Cluster);
+    assert_shows(&scene.model, &["▸ Shell"], &[]);
+}
+
+#[test]
+fn an_entry_that_comes_back_is_selected_again() {
+    let mut scene = for_patroni();
+    scene.poll("++t");
+    scene.poll("+++");
+    assert_shows(&scene.model, &["▸ Connect Patroni"], &[]);
+}
+
+#[test]
+fn an_entry_that_stays_keeps_the_selection() {
+    let mut scene = for_patroni();
+    press(&mut scene, KeyCode::Right);
+    for signs in ["+++", "++x", "++x", "+++"] {
+        scene.poll(signs);
+        scene.finish(JobResult::RepairChecked(CAN_REPAIR));
+        assert_shows(&scene.model, &["▸ Make changes"], &[]);
+    }
+}
+
+#[test]
+fn repair_is_selected_only_after_the_menu_has_shown_no_selection() {
+    let mut scene = for_patroni();
+    scene.poll("++x");
+    assert_eq!(scene.model.pages.cluster.selected(&scene.model), None);
+    scene.finish(JobResult::RepairChecked(CAN_REPAIR));
+    assert!(matches!(press(&mut scene, KeyCode::Enter)[..], [Effect::Exit(Exit::Repair)]));
+    scene.poll("+++");
+    assert!(press(&mut scene, KeyCode::Enter).is_empty());
+    assert_eq!(scene.model.page, PageId::Cluster);
+}
+
+/// A guided change polls while it waits, and its menu has no *Connect* yet.
+#[test]
+fn a_poll_during_a_run_selects_nothing() {
+    let mut scene = for_patroni();
+    let ended = scene.model.run.state.ended.take();
+    scene.model.page = PageId::Guided;
+    assert!(scene.model.running() && !choices(&scene.model).contains(&ClusterAction::Connect));
+    for signs in ["++x", "+++"] {
+        scene.finish(JobResult::Refreshed(Box::new(scene.status(signs))));
+    }
+    (scene.model.run.state.ended, scene.model.page) = (ended, PageId::Cluster);
+    assert_shows(&scene.model, &["▸ Connect Patroni"], &[]);
+}
