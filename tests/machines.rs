@@ -132,6 +132,7 @@ mod machines {
     pub(crate) mod tui {
         pub(crate) mod by_hand;
         pub(crate) mod checklist;
+        pub(crate) mod clients;
         pub(crate) mod common_mistakes;
         pub(crate) mod dashboard;
         pub(crate) mod drill;

@@ -4,6 +4,8 @@
 
 #[path = "screens/access.rs"]
 mod access;
+#[path = "screens/address_lists.rs"]
+mod address_lists;
 #[path = "screens/backups.rs"]
 mod backups;
 #[path = "screens/by_hand.rs"]
@@ -12,6 +14,8 @@ mod by_hand;
 mod certificates;
 #[path = "screens/changes.rs"]
 mod changes;
+#[path = "screens/clients.rs"]
+mod clients;
 #[path = "screens/connect.rs"]
 mod connect;
 #[path = "screens/damage.rs"]

@@ -25,7 +25,7 @@ use super::{
 };
 use crate::{
     base::atomic_file,
-    cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths},
+    cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, firewall::FirewallPolicy},
     event::words::capitalize,
     logic::spec::{Application, Spec},
     pki::{IssueError, Need, Pairs, Set, gitignore, issue_for, request::request_for},
@@ -51,6 +51,7 @@ pub struct Answers {
     /// The etcd version and its source; a source folder is as typed.
     pub etcd: Etcd,
     pub used_for: Option<Application>,
+    pub firewall: Option<FirewallPolicy>,
     /// The folder for the cluster file, as typed.
     pub folder: String,
     pub source: Source,
@@ -203,7 +204,8 @@ fn save(
     if let Source::InPlace(_) = answers.source {
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
-    let spec = Spec { used_for: answers.used_for, ..Spec::new(cluster, etcd) };
+    let (used_for, firewall) = (answers.used_for, answers.firewall.clone());
+    let spec = Spec { used_for, firewall, ..Spec::new(cluster, etcd) };
     let (path, text) = (folder.join(CLUSTER_FILE), spec.to_toml());
     let is_draft = |existing: &str| {
         own_file.as_ref().is_some_and(|(own, content)| *own == path && content == existing)
@@ -280,6 +282,7 @@ mod tests {
             cluster,
             etcd: Etcd::default(),
             used_for: None,
+            firewall: None,
             folder: folder.display().to_string(),
             source,
         }

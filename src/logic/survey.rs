@@ -1,5 +1,6 @@
 //! The read-only script that collects a node's current state.
 
+pub mod admission;
 mod data_dir;
 pub mod endpoint;
 pub mod facts;

@@ -152,6 +152,7 @@ fn run_once(
     let zone = jiff::tz::TimeZone::system();
     let model = Model::from(Context {
         signer,
+        spec: Some(loaded.spec.clone()),
         used_for: loaded.used_for,
         opens_drill,
         is_approved,

@@ -10,6 +10,7 @@ pub mod backups;
 pub mod context;
 mod dialog;
 pub mod edits;
+pub mod firewalls;
 pub mod health;
 pub mod importing;
 pub mod input;

@@ -239,6 +239,7 @@ fn tui() -> Vec<Test> {
         guided::a_guided_restart_takes_one_member_and_checks_the_next_after_the_wait => cluster(3),
         guided::a_restore_is_done_by_typing_what_the_screen_shows => cluster(3),
         guided::a_package_that_started_etcd_gets_no_tick_and_the_next_visit_resumes_there => bare(3),
+        clients::patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_alone => with_both_firewalls(5),
         operator::a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard => bare(5),
         operator::promise_3_the_files_are_written_at_go_and_not_by_a_killed_wizard => installed(3),
         operator::a_changed_host_key_is_shown_as_a_failed_login_with_its_replacement => cluster(3),

@@ -66,7 +66,7 @@ pub(super) fn naming() -> Model {
 }
 
 /// Presses Enter, and returns the client that the page asks for.
-fn submit(model: &mut Model) -> Client {
+pub(super) fn submit(model: &mut Model) -> Client {
     let effects = press(model, KeyCode::Enter);
     let client = effects.into_iter().find_map(|effect| match effect {
         Effect::Job(Job::Connect(client)) => Some(client),
@@ -75,7 +75,7 @@ fn submit(model: &mut Model) -> Client {
     client.expect("a job")
 }
 
-fn succeed(model: &mut Model, client: &Client) {
+pub(super) fn succeed(model: &mut Model, client: &Client) {
     let (connection, version) =
         (connection(model, client.clone(), 365), EtcdVersion::new(3, 6, 17));
     let members: Vec<MemberName> =

@@ -29,7 +29,7 @@ pub(super) fn type_text(model: &mut Model, text: &str) {
     }
 }
 
-fn read_file(model: &mut Model, text: &str) {
+pub(super) fn read_file(model: &mut Model, text: &str) {
     let spec = Spec::parse(text, Path::new("/lab"), None).expect("a cluster file");
     let file = ClusterFile { text: text.to_owned(), spec };
     update(model, Msg::Done(JobResult::Edit(EditReport::Read(Box::new(file)))));

@@ -14,10 +14,11 @@ use quorate::{
 use super::{
     AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES,
     access::{access, password},
+    address_lists,
     backups::backups,
     certificates,
     changes::changes,
-    connect, draw,
+    clients, connect, draw,
     drill::{DRILL, drill},
     edits, exercises,
     failure::failure,
@@ -35,7 +36,8 @@ fn next(page: PageId) -> Option<PageId> {
         PageId::Nodes => Some(PageId::Access),
         PageId::Access => Some(PageId::Certificates),
         PageId::Certificates => Some(PageId::Etcd),
-        PageId::Etcd => Some(PageId::Review),
+        PageId::Etcd => Some(PageId::Clients),
+        PageId::Clients => Some(PageId::Review),
         PageId::Review => Some(PageId::Run),
         PageId::Run => Some(PageId::Guided),
         PageId::Guided => Some(PageId::ByHand),
@@ -63,7 +65,7 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
     match page {
         PageId::Welcome => vec![welcome()],
         PageId::Building => building().into(),
-        PageId::Nodes => vec![nodes()],
+        PageId::Nodes => vec![nodes(), address_lists::long_error()],
         PageId::Access => vec![access(), password()],
         PageId::Certificates => {
             vec![
@@ -72,8 +74,9 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
                 certificates::page_after_signing(),
             ]
         }
-        PageId::Etcd => vec![etcd()],
-        PageId::Backups => vec![backups()],
+        PageId::Etcd => vec![etcd(), clients::machines()],
+        PageId::Clients => vec![clients::mistyped(), clients::question(), clients::answered()],
+        PageId::Backups => vec![backups(), clients::backups_page()],
         PageId::Review => {
             vec![
                 review_diffs(),
@@ -104,8 +107,8 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
         ],
         PageId::Exercises => vec![exercises::page()],
         PageId::Changes => vec![changes()],
-        PageId::Connect => vec![connect::page(), connect::naming()],
-        PageId::Edit => vec![edits::adding()],
+        PageId::Connect => vec![connect::page(), connect::naming(), clients::connect_page("")],
+        PageId::Edit => vec![edits::adding(), clients::monitoring()],
         PageId::Import => vec![import::found(), import::asking()],
         PageId::Unreadable => vec![edits::unreadable()],
         PageId::Drill => [10_900, 8_000, 12_000, 40_000, 157_000].map(drill).into(),

@@ -97,7 +97,14 @@ pub(super) fn logged_in(root: RootAccess, took_ms: u64, facts: Option<Box<Facts>
     let file = Some("/home/ops/.ssh/id_ed25519".into());
     let with = AuthMethod::Agent { file, comment: "ops@desk".to_owned() };
     let user = "ops".to_owned();
-    LoginResult::LoggedIn { user, auth_method: with, root, took_ms: Some(took_ms), facts }
+    LoginResult::LoggedIn {
+        user,
+        auth_method: with,
+        root,
+        took_ms: Some(took_ms),
+        facts,
+        caller: None,
+    }
 }
 
 /// The Nodes page with the lab's list pasted, and login results for four rows.

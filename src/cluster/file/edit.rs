@@ -56,6 +56,7 @@ impl Edit<'_> {
             Self::Release { version, source } => set_release(root, version, source),
             Self::Setting { flag, value } => set_setting(root, flag, value),
             Self::Clients(list) => set_sources(root, "clients", list),
+            Self::Metrics(list) if list.is_empty() && !has_metrics(root) => None,
             Self::Metrics(list) => set_sources(root, "metrics", list),
             Self::Backup { schedule, keep } => set_backup(root, schedule, keep),
         };
@@ -159,12 +160,15 @@ fn set_setting(root: &mut Table, flag: &str, value: &str) -> Option<()> {
     Some(())
 }
 
+fn has_metrics(root: &Table) -> bool {
+    root.get("firewall").is_some_and(|firewall| firewall.get("metrics").is_some())
+}
+
 /// Items that stay keep their place and their comments.
 fn set_sources(root: &mut Table, key: &str, list: &str) -> Option<()> {
     let wanted: Vec<_> = list_items(list).collect();
     let firewall = child_table(root, "firewall")?;
     if !firewall.contains_key(key) {
-        wanted.first()?;
         set(firewall, key, Array::new().into());
     }
     let sources = firewall.get_mut(key)?.as_array_mut()?;
@@ -359,8 +363,10 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_list_adds_no_firewall_table() {
-        assert_eq!(edited(SAMPLE, Edit::Clients(" , ")), SAMPLE);
+    fn only_an_empty_list_of_clients_is_written() {
+        let closed = format!("{SAMPLE}\n[firewall]\nclients = []\n");
+        assert_eq!(edited(SAMPLE, Edit::Clients(" , ")), closed);
+        assert_eq!(edited(SAMPLE, Edit::Metrics("")), SAMPLE);
         let added = Edit::Metrics("10.0.5.0/24").apply(SAMPLE).unwrap();
         assert_eq!(added, format!("{SAMPLE}\n[firewall]\nmetrics = [\"10.0.5.0/24\"]\n"));
     }

@@ -52,6 +52,12 @@ pub fn survey(
     Ok(facts)
 }
 
+/// The address that the node's SSH connection comes from, if the node can tell.
+pub fn caller(host: &mut dyn Host) -> Option<std::net::IpAddr> {
+    let output = run_one(host, &survey::admission::caller_script()).ok()?;
+    survey::admission::Admission::parse(&output).caller
+}
+
 /// Surveys a node that is in no cluster file. The error is a clause.
 pub(crate) fn survey_alone(host: &mut dyn Host) -> Result<Facts, String> {
     let output = run_one(host, &survey::script_alone()).map_err(|error| error.to_string())?;

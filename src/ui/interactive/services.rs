@@ -16,11 +16,12 @@ use crate::{
         launch::run_config,
         recordings,
     },
-    base::sanitize,
+    base::{parallel::in_parallel, sanitize},
     event::Intent,
     logic::{
         connect::{Client, outcome::Outcome},
         run_view::RunView,
+        survey::admission::{self, Admission},
     },
     runtime::{
         engine::{
@@ -95,6 +96,16 @@ impl RunServices {
         run.events.iter().for_each(|record| view.apply(&record));
         run.join();
         Ok(Outlook::of(&view))
+    }
+
+    fn read_firewalls(&self) -> Vec<Result<Admission, String>> {
+        let status = &self.status;
+        let answers = in_parallel(&self.loaded.cluster.members, |member| {
+            let output = status.read(&member.name, &admission::script(member));
+            output.map(|output| Admission::parse(&output)).map_err(|why| sanitize::text(&why))
+        });
+        let failed = |_| Err("internal error; please report it".to_owned());
+        answers.into_iter().map(|answer| answer.unwrap_or_else(failed)).collect()
     }
 
     /// A new client's folder goes into the cluster's own.
@@ -173,6 +184,7 @@ impl Services for RunServices {
             Job::CheckApplications => {
                 JobResult::ApplicationsChecked(applications::standing(&self.loaded).ok())
             }
+            Job::ReadFirewalls => JobResult::FirewallsRead(self.read_firewalls()),
             Job::ListConnections => JobResult::ConnectionsListed(
                 connections::read(&self.loaded.file).map_err(|error| error.to_string()),
             ),

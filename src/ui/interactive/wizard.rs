@@ -125,7 +125,8 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
 fn reopen(mut model: Model, is_up: bool) -> Model {
     if is_up {
         model.page = PageId::Welcome;
-        (model.nodes, model.access, model.certificates, model.etcd) = Default::default();
+        let cx = &mut model.cx;
+        (cx.nodes, cx.access, cx.certificates, cx.etcd, cx.clients) = Default::default();
     }
     (model.run, model.engine_exited, model.pages.building) = Default::default();
     model.dialogs.clear();

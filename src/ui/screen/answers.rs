@@ -2,6 +2,7 @@
 
 pub mod access;
 pub mod certificates;
+pub mod clients;
 pub mod draft;
 pub mod etcd;
 pub mod nodes;

@@ -68,3 +68,8 @@ pub fn listing(cx: &Context) -> Option<(&BackupStatus, i64)> {
     let Listing { status, epoch_unix } = cx.backups.listing.as_ref()?;
     Some((status, epoch_unix + cx.now.as_secs().cast_signed()))
 }
+
+/// The schedule in this run's cluster file.
+pub(crate) fn policy(cx: &Context) -> Option<&crate::cluster::backup::BackupPolicy> {
+    cx.spec.as_ref()?.etcd.backup.as_ref()
+}

@@ -12,8 +12,8 @@ use jiff::tz::Offset;
 
 use super::{
     Dialog, Effect, Exit, MenuItem, PageId, RunCommand,
-    answers::{access, certificates, etcd, nodes},
-    applications, backups, live, predictions, replay,
+    answers::{access, certificates, clients, etcd, nodes},
+    applications, backups, firewalls, live, predictions, replay,
     widgets::scroll::Scroll,
 };
 use crate::{
@@ -22,7 +22,7 @@ use crate::{
     event::{Ended, Intent, Step, state::NodeState},
     logic::{
         run_view::{RunView, cluster::ClusterState},
-        spec::Application,
+        spec::{Application, Spec},
         steps::Request,
         student::Student,
     },
@@ -188,6 +188,8 @@ pub struct Context {
     pub certificates: certificates::State,
     /// Name, token and data directory.
     pub etcd: etcd::State,
+    /// Whom the new cluster's firewalls admit.
+    pub clients: clients::State,
     /// `None` unless this is a replay.
     pub replay: Option<replay::State>,
     /// The screen is drawn into a file.
@@ -205,6 +207,9 @@ pub struct Context {
     pub opens_drill: bool,
     /// The run starts without waiting at its plan.
     pub is_approved: bool,
+    /// The cluster file of this run; `None` in a replay.
+    pub spec: Option<Spec>,
+    pub firewalls: firewalls::State,
     /// The application that the cluster file names.
     pub used_for: Option<Application>,
     /// The issuer of the members' certificates.

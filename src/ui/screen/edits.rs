@@ -2,6 +2,7 @@
 
 use crate::{
     event::observation::KnownMember,
+    logic::spec::Application,
     ui::screen::{Context, widgets::member_table},
 };
 
@@ -13,12 +14,25 @@ pub enum EditKind {
     Upgrade,
     Setting,
     Renew,
+    /// The addresses that may reach the client port, for this application if one is named.
+    Clients(Option<Application>),
+    /// The metrics port, and the addresses that may reach it.
+    Monitoring,
+    Schedule,
 }
 
 impl EditKind {
     /// In menu order.
-    pub const ALL: [Self; 5] =
-        [Self::AddMember, Self::RemoveMember, Self::Upgrade, Self::Setting, Self::Renew];
+    pub const ALL: [Self; 8] = [
+        Self::AddMember,
+        Self::RemoveMember,
+        Self::Upgrade,
+        Self::Setting,
+        Self::Renew,
+        Self::Clients(None),
+        Self::Monitoring,
+        Self::Schedule,
+    ];
 
     #[must_use]
     pub fn title(self) -> &'static str {
@@ -28,6 +42,9 @@ impl EditKind {
             Self::Upgrade => "Upgrade etcd",
             Self::Setting => "Change a setting",
             Self::Renew => "Renew certificates",
+            Self::Clients(_) => "Admit clients",
+            Self::Monitoring => "Set up monitoring",
+            Self::Schedule => "Schedule backups",
         }
     }
 
@@ -38,6 +55,9 @@ impl EditKind {
             Self::Upgrade => "one member at a time, after a backup",
             Self::Setting => "restarts one member at a time",
             Self::Renew => "from the same CA, without a restart",
+            Self::Clients(_) => "through the nodes' firewalls",
+            Self::Monitoring => "a metrics port, and who may reach it",
+            Self::Schedule => "each node saves its own, without a restart",
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Key bindings, their hints, and text fields.
 
+pub(crate) mod addresses;
 pub mod form;
 pub mod key_hints;
 pub mod keymap;

@@ -24,7 +24,7 @@ use crate::{
         connect::{Client, Connection, outcome::Outcome, standing::Standing},
         script::Script,
         status::Status,
-        survey::journal::JournalTail,
+        survey::{admission::Admission, journal::JournalTail},
     },
     runtime::practice::Check,
 };
@@ -84,6 +84,8 @@ pub enum Job {
     Backup(BackupJob),
     /// Read or change local files; responds with [`JobResult::Edit`].
     Edit(EditJob),
+    /// Read each node's firewall; responds with [`JobResult::FirewallsRead`].
+    ReadFirewalls,
     /// Read which applications have their files; responds with [`JobResult::ConnectionsListed`].
     ListConnections,
     /// Compare the applications' files with the cluster file; responds with
@@ -148,6 +150,8 @@ pub enum JobResult {
     RepairChecked(Outlook),
     Backup(Box<BackupReport>),
     Edit(EditReport),
+    /// One entry per member. The errors are lower-case clauses.
+    FirewallsRead(Vec<Result<Admission, String>>),
     /// The error is a lower-case clause.
     ConnectionsListed(Result<Vec<Connection>, String>),
     /// `None` if `cluster.clients` cannot be read.

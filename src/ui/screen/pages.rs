@@ -6,6 +6,7 @@ pub mod building;
 pub mod by_hand;
 pub mod certificates;
 pub mod changes;
+pub mod clients;
 pub mod cluster;
 pub mod connect;
 pub mod drill;
@@ -56,6 +57,8 @@ pages! {
     Certificates in certificates,
     /// The cluster's name, token, data directory and etcd version.
     Etcd in etcd,
+    /// The machines that the nodes' firewalls admit, if they have any.
+    Clients in clients,
     /// The plan, for approval before any change.
     Review in review,
     /// The progress of all nodes.

@@ -1,9 +1,10 @@
 //! The one-sentence status line: the current activity, or a notice such as an unbound key.
 
 use super::{
-    Dialog, DialogKind, Model, Overlay, PageId,
+    Context, Dialog, DialogKind, Model, Overlay, PageId,
     input::keymap::{Command, key_of},
     live, replay,
+    widgets::text,
 };
 use crate::runtime::ssh::prompt::HostKeyStatus;
 
@@ -39,6 +40,12 @@ pub fn status_line(model: &Model) -> String {
         return replay::status_line(model, replay);
     }
     model.current_page().status_line(model)
+}
+
+/// Whether the status line can show all of `message`. An unknown window counts as 80 columns wide.
+pub(crate) fn fits(cx: &Context, message: &str) -> bool {
+    let (columns, _) = cx.window;
+    text::width(message) + 2 <= usize::from(if columns == 0 { 80 } else { columns })
 }
 
 /// The status line below a dialog.

@@ -14,7 +14,7 @@ use super::{
     Artifact, Destination, Dialog, Effect, Exit, Job, JobProgress, JobResult, Model, Msg, Overlay,
     PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    applications, backups, dialog,
+    applications, backups, dialog, firewalls,
     input::keymap::{Command, command_for},
     live, pages, predictions, replay, status_line,
     widgets::scroll::Scroll,
@@ -159,6 +159,7 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
         JobResult::Exercise(report) => return live::exercise::on_report(cx, report),
         JobResult::Backup(report) => return pages.backups.on_report(cx, *report),
         JobResult::Edit(report) => return pages.edit.on_report(cx, report),
+        JobResult::FirewallsRead(nodes) => cx.firewalls = firewalls::State::new(nodes),
         JobResult::Import(report) => return pages.import.on_report(cx, report),
         JobResult::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
         JobResult::LoginFinished { address, login } => {
@@ -427,7 +428,17 @@ fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     }
     if model.typing() {
         // Strip the trailing newline that often comes with a copied passphrase.
-        for ch in text.trim_end_matches(['\r', '\n']).chars().filter(|c| !c.is_control()) {
+        let mut typed = text.trim_end_matches('\n').to_owned();
+        let takes_lists = matches!(model.page, PageId::Nodes | PageId::Clients | PageId::Edit);
+        if takes_lists && model.dialogs.is_empty() {
+            let (page, cx) = model.current_page_mut();
+            if let Some(effects) = page.on_paste(cx, text) {
+                return effects;
+            }
+            // Addresses on separate lines must not run together.
+            typed = typed.replace(['\n', '\t'], " ");
+        }
+        for ch in typed.chars().filter(|c| !c.is_control()) {
             type_in(model, InputRequest::InsertChar(ch));
         }
         return Vec::new();

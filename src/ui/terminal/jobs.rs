@@ -55,6 +55,7 @@ pub(super) fn thread_name(job: &Job) -> String {
         Job::CheckRepair => "check-repair",
         Job::Backup(_) => "backup",
         Job::Edit(_) => "edit",
+        Job::ReadFirewalls => "firewalls",
         Job::ListConnections | Job::CheckApplications | Job::Connect(_) => "connect",
         Job::Report => "report",
     };

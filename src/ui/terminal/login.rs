@@ -67,8 +67,10 @@ fn log_in_and_survey(
                 &Arc::default(),
             );
             let facts = survey.ok().and_then(Result::ok).map(Box::new);
+            let has_firewall = facts.as_ref().is_some_and(|facts| facts.firewall.is_some());
+            let caller = has_firewall.then(|| observe::caller(connection.host.as_mut())).flatten();
             let Connection { user, auth_method, root, .. } = connection;
-            LoginResult::LoggedIn { user, auth_method, root, took_ms, facts }
+            LoginResult::LoggedIn { user, auth_method, root, took_ms, facts, caller }
         }
         Err(failure) => {
             LoginResult::Failed { stage: failed_login_stage(&failure), reason: failure.reason }

@@ -11,10 +11,10 @@ use crate::machines::support::{
     scenario::{N1, Scenario},
 };
 
-const UNIT: &str = "test-patroni";
+pub(crate) const UNIT: &str = "test-patroni";
 
 /// Everything but etcd. The timeouts are Patroni's defaults.
-const START: &str = r"cat >/etc/patroni/conf/own.yml <<'EOF'
+pub(crate) const START: &str = r"cat >/etc/patroni/conf/own.yml <<'EOF'
 scope: demo
 name: db1
 restapi: {listen: '127.0.0.1:8008', connect_address: 'db1:8008'}
@@ -33,7 +33,7 @@ systemd-run --unit test-patroni --uid postgres patroni /etc/patroni/conf
 const PSQL: &str = "psql -h 127.0.0.1 -p 5433 -U postgres -At -v ON_ERROR_STOP=1";
 
 /// The lock's value, lease and revision. The last two change if it is lost and taken again.
-fn lock(lab: &Lab) -> Value {
+pub(crate) fn lock(lab: &Lab) -> Value {
     let json = lab.run_on(N1, "etcdctl get /service/demo/leader -w json\n");
     let response: Value = serde_json::from_str(&json).expect("JSON");
     response["kvs"][0].clone()

@@ -49,7 +49,7 @@ pub(super) fn wizard(home: &Path) -> Session {
 }
 
 /// Selects Continue, and waits for the text `page`.
-fn continue_to(session: &mut Session, page: &str) {
+pub(super) fn continue_to(session: &mut Session, page: &str) {
     // The selection stops at the last item.
     for _ in 0..8 {
         session.press(DOWN);

@@ -74,6 +74,7 @@ impl Services for WizardServices {
             | Job::CheckRepair
             | Job::Backup(_)
             | Job::Edit(_)
+            | Job::ReadFirewalls
             | Job::ListConnections
             | Job::CheckApplications
             | Job::Connect(_)

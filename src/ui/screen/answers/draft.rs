@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     certificates,
+    clients::ADDRESSES_FIELD,
     etcd::{PURPOSE_FIELD, VERSION_FIELD, purpose, version},
     nodes::COLUMNS,
 };
@@ -48,6 +49,11 @@ pub struct Draft {
     pub certificates: String,
     /// The etcd page's fields: name, folder, token, `data_dir`, `used_for`, purpose, source, backups.
     pub etcd: BTreeMap<String, String>,
+    /// The addresses that the firewalls admit, as typed.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub clients: String,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub admits_this_computer: bool,
 }
 
 impl Draft {
@@ -80,6 +86,8 @@ impl Draft {
             aliases: cx.nodes.aliases.clone(),
             user: cx.access.user().to_owned(),
             certificates: cx.certificates.form.text(0).to_owned(),
+            clients: cx.clients.form.text(ADDRESSES_FIELD).to_owned(),
+            admits_this_computer: cx.clients.admits_this_computer,
             etcd: etcd
                 .map(|((key, _), (_, field))| ((*key).to_owned(), field.text().to_owned()))
                 .collect(),
@@ -117,10 +125,16 @@ impl Draft {
         cx.nodes.aliases = self.aliases;
         cx.access.form.set(0, &self.user);
         cx.certificates.form.set(0, &self.certificates);
-        // No login has been tried yet, so Access may have nothing to ask: start one page earlier.
+        cx.clients.form.set(ADDRESSES_FIELD, &self.clients);
+        cx.clients.admits_this_computer = self.admits_this_computer;
+        // No login has been tried yet, so Access and Clients may have nothing to ask: start one page earlier.
         let page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
         let mut effects = page
-            .map(|page| if page == PageId::Access { PageId::Nodes } else { page })
+            .map(|page| match page {
+                PageId::Access => PageId::Nodes,
+                PageId::Clients => PageId::Etcd,
+                page => page,
+            })
             .map(|page| go_to(cx, page))
             .unwrap_or_default();
         // Read the certificate folder whichever page opens, or it would be treated as unset.

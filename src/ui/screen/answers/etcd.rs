@@ -11,7 +11,7 @@ pub use self::{
     machines::{Machine, SurveyState, SurveySummary, machines, notes},
     version::VersionChoice,
 };
-use super::{certificates, nodes};
+use super::{certificates, clients, nodes};
 use crate::{
     app::new_cluster::{Answers, SaveError, Source},
     cluster::{
@@ -21,7 +21,7 @@ use crate::{
     },
     logic::{side_ports, spec::Application, steps::verify::history::AUTO_COMPACTION},
     ui::screen::{
-        Context, Dialog, Effect, Exit, Job, MenuItem,
+        Choice, Context, Dialog, Effect, Exit, Job, MenuItem, PageId,
         input::form::{Field, Form},
     },
 };
@@ -194,10 +194,10 @@ pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
     let folder = cx.etcd.folder().to_owned();
     let answers = cluster(cx)
         .and_then(|cluster| Ok((section(cx, &cluster)?, cluster, certificates::source(cx)?)));
-    match answers {
-        Ok((etcd, cluster, source)) => {
+    match answers.and_then(|answers| Ok((answers, clients::policy(cx)?))) {
+        Ok(((etcd, cluster, source), firewall)) => {
             let used_for = purpose::current(&cx.etcd);
-            let answers = Box::new(Answers { cluster, etcd, used_for, folder, source });
+            let answers = Box::new(Answers { cluster, etcd, used_for, firewall, folder, source });
             vec![Effect::Job(Job::Save { answers, move_aside: false })]
         }
         Err(message) => {
@@ -207,8 +207,18 @@ pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
     }
 }
 
-/// Saves the cluster, and moves an existing file aside.
-pub(crate) fn save_moving_aside(cx: &mut Context) -> Vec<Effect> {
+/// What Enter does on the wizard's last page.
+pub(crate) fn describe_saving(cx: &Context) -> String {
+    let folder = cx.etcd.folder().trim_end_matches('/');
+    format!("Enter saves {folder}/cluster.toml, then checks the machines.")
+}
+
+/// Saves the cluster and moves the existing file aside, or else asks for another folder.
+pub(crate) fn on_file_exists(cx: &mut Context, choice: Choice) -> Vec<Effect> {
+    if choice != Choice::MoveAside {
+        (cx.page, cx.etcd.form.focus) = (PageId::Etcd, FOLDER_FIELD);
+        return Vec::new();
+    }
     let mut effects = save(cx);
     for effect in &mut effects {
         if let Effect::Job(Job::Save { move_aside, .. }) = effect {

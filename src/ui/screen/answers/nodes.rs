@@ -1,6 +1,7 @@
 //! Page 2: the members. Logins are tried while you type. If an address has an obvious typo, Enter
 //! corrects it.
 
+mod address_list;
 mod login;
 mod paste;
 mod rows;
@@ -8,15 +9,16 @@ mod rows;
 use std::collections::BTreeMap;
 
 use self::rows::default_name;
+pub(crate) use self::{
+    address_list::{address_list, fill_rows},
+    login::{on_route_resolved, retry_logins, start_logins},
+    paste::{check_paste_size, parse_lists, split_user},
+    rows::row,
+};
 pub use self::{
     login::{LoginResult, LoginStage, SshRoute},
     paste::{PastedMembers, parse_paste},
     rows::{COLUMNS, RowError, describe_tolerance, member, members, rows},
-};
-pub(crate) use self::{
-    login::{on_route_resolved, retry_logins, start_logins},
-    paste::{check_paste_size, parse_lists, split_user},
-    rows::row,
 };
 use crate::{
     cluster::{Address, MemberName},

@@ -73,6 +73,7 @@ pub fn key_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(overlay) = model.overlay {
         key_hints.retain(|hint| {
             hint.commands.iter().any(|c| matches!(c, Command::Quit | Command::Play))
+                || overlay == Overlay::Connection && hint.commands == [Command::Add]
         });
         key_hints.splice(0..0, overlay_hints(model, overlay));
     }

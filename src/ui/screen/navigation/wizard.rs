@@ -6,7 +6,7 @@ use super::breadcrumbs::StepStatus;
 use crate::ui::screen::{
     Context, Effect, OpenedFrom, PageId,
     answers::{
-        access, certificates, etcd,
+        access, certificates, clients, etcd,
         nodes::{self, LoginResult},
     },
 };
@@ -17,6 +17,7 @@ pub(crate) const PAGES: &[(PageId, &str)] = &[
     (PageId::Access, "Access"),
     (PageId::Certificates, "Certificates"),
     (PageId::Etcd, "etcd"),
+    (PageId::Clients, "Clients"),
 ];
 
 /// Whether the current page belongs to the wizard, including its final review.
@@ -27,7 +28,11 @@ pub(crate) fn is_open(cx: &Context) -> bool {
 
 /// The wizard skips pages that need no input.
 fn needs_input(cx: &Context, page: PageId) -> bool {
-    page != PageId::Access || access::has_prompts(cx)
+    match page {
+        PageId::Access => access::has_prompts(cx),
+        PageId::Clients => clients::is_asked(cx),
+        _ => true,
+    }
 }
 
 /// The page's index in `PAGES`.
@@ -73,7 +78,8 @@ pub(crate) fn go_back(cx: &mut Context) -> Vec<Effect> {
 /// The wizard's steps and their status. Pages with nothing to ask count as done.
 pub(crate) fn breadcrumbs(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let after = [(PageId::Review, "Review"), (PageId::Run, "Run")];
-    let pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
+    let mut pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
+    pages.retain(|(page, _)| *page != PageId::Clients || cx.page == *page || clients::is_asked(cx));
     let current = pages.iter().position(|(page, _)| *page == cx.page).unwrap_or_default();
     // Whether the Access page needs input is unknown until one login has succeeded.
     let any_logged_in = cx.nodes.logins.values().any(|t| matches!(t, LoginResult::LoggedIn { .. }));

@@ -17,6 +17,7 @@ use crate::{
     ui::screen::{
         Context, Destination, Effect, Exit, Job, Page, PageId,
         backups::{self, BackupJob, BackupReport},
+        edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command},
         live::outlook,
         widgets::{self, layout::Parts, row_writer::RowWriter, theme::Theme},
@@ -111,7 +112,7 @@ impl Backups {
 }
 
 impl Page for Backups {
-    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let mut key_hints = Vec::new();
         if self.job.is_none() {
             let label = match (&self.selected, self.action) {
@@ -123,6 +124,9 @@ impl Page for Backups {
             key_hints.push(KeyHint::arrows_up_down("choose"));
             if self.selected.is_some() {
                 key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "action"));
+            }
+            if cx.capabilities.edit {
+                key_hints.push(KeyHint::new(&[Command::Add], "schedule"));
             }
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
@@ -155,6 +159,7 @@ impl Page for Backups {
             Command::Left => self.action = BackupAction::Rehearse,
             Command::Right => self.action = BackupAction::Restore,
             Command::Enter => return self.start_job(),
+            Command::Add => return vec![Effect::Open(Destination::Edit(EditKind::Schedule))],
             Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             _ => {}

@@ -1,10 +1,12 @@
 //! Connects an application: the choice, an optional name, and the result.
 
+mod offer;
 pub(crate) mod view;
 
 use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
+use self::offer::Offer;
 use crate::{
     logic::{
         connect::{Client, Connection, outcome::Outcome},
@@ -24,6 +26,8 @@ pub struct Connect {
     connections: Vec<Connection>,
     /// Index into [`Connect::clients`].
     choice: usize,
+    /// Only the first visit selects the application that the cluster is for.
+    was_open: bool,
     /// The question for a further application's name, while it is open.
     naming: Option<Questions>,
     /// The client that the front end is connecting.
@@ -48,6 +52,12 @@ impl Connect {
             .into_iter()
             .nth(self.choice)
             .unwrap_or_else(|| Application::Kubernetes.into())
+    }
+
+    /// The change that the selected application may need first.
+    fn offer(&self, cx: &Context) -> Option<Offer> {
+        let shown = self.result.as_ref().filter(|_| cx.overlay == Some(Overlay::Connection));
+        Offer::find(cx, shown.map_or_else(|| self.selected().kind, |(client, _)| client.kind))
     }
 
     fn select(&mut self, client: &Client) {
@@ -98,10 +108,10 @@ impl Connect {
 }
 
 impl Page for Connect {
-    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
-        match (&self.busy_with, &self.naming) {
-            (Some(_), _) => vec![KeyHint::new(&[Command::Quit], "quit")],
-            (_, Some(naming)) => naming.key_hints("connect"),
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let mut key_hints = match (&self.busy_with, &self.naming) {
+            (Some(_), _) => return vec![KeyHint::new(&[Command::Quit], "quit")],
+            (_, Some(naming)) => return naming.key_hints("connect"),
             _ => vec![
                 KeyHint::new(&[Command::Enter], "connect"),
                 KeyHint::arrows_up_down("choose"),
@@ -110,13 +120,17 @@ impl Page for Connect {
                 KeyHint::new(&[Command::Back], "back"),
                 KeyHint::new(&[Command::Quit], "quit"),
             ],
+        };
+        if let Some(offer) = self.offer(cx) {
+            key_hints.insert(1, KeyHint::new(&[Command::Add], offer.label));
         }
+        key_hints
     }
 
     fn status_line(&self, cx: &Context) -> String {
         let client = self.selected();
         if let Some(client) = &self.busy_with {
-            return format!("Testing the certificate of {client} on every member.");
+            return format!("Testing the connection of {client} to every member.");
         }
         if let Some(naming) = &self.naming {
             let error = self.named(naming).err().filter(|_| !naming.answer(0).is_empty());
@@ -134,6 +148,9 @@ impl Page for Connect {
                 "Enter tests and updates its files, and renews a certificate that is due."
                     .to_owned()
             }
+            (_, None) if client.kind == Application::Prometheus && offer::has_metrics_port(cx) => {
+                format!("Enter writes the settings for {client}. No member changes.")
+            }
             (_, None) => {
                 format!("Enter writes a certificate and settings for {client}. No member changes.")
             }
@@ -150,6 +167,10 @@ impl Page for Connect {
             (Command::Back, Some(_)) => self.naming = None,
             (Command::Enter, None) => return self.start(self.selected()),
             (Command::Back, None) => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            (Command::Add, None) => {
+                let edit = self.offer(cx).map(|offer| Destination::Edit(offer.edit));
+                return edit.map(Effect::Open).into_iter().collect();
+            }
             (Command::Up, None) => self.choice = self.choice.saturating_sub(1),
             (Command::Down, None) => self.choice = (self.choice + 1).min(self.clients().len() - 1),
             (Command::Right, None) => self.naming = Some(Questions::new([("Name", "")])),
@@ -159,10 +180,12 @@ impl Page for Connect {
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        if let Some(application) = cx.used_for.filter(|_| self.result.is_none()) {
+        if let Some(application) = cx.used_for.filter(|_| !self.was_open) {
             self.select(&application.into());
         }
-        vec![Effect::Job(Job::ListConnections)]
+        self.was_open = true;
+        let firewalls = cx.capabilities.edit.then_some(Job::ReadFirewalls);
+        [Job::ListConnections].into_iter().chain(firewalls).map(Effect::Job).collect()
     }
 
     fn letter_keys(&self, _: &Context) -> LetterKeys {

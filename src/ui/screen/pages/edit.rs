@@ -1,5 +1,6 @@
 //! Asks the questions of a change, and shows its edit to the cluster file. The plan comes next.
 
+mod admission;
 mod proposal;
 mod view;
 
@@ -23,6 +24,8 @@ use crate::{
 #[derive(Debug, Default)]
 pub struct Edit {
     kind: EditKind,
+    /// The page that Esc returns to, unless that is the menu of changes.
+    origin: Option<PageId>,
     /// `None` until the file has been read.
     file: Option<Box<ClusterFile>>,
     questions: Questions,
@@ -37,8 +40,9 @@ pub struct Edit {
 }
 
 impl Edit {
-    pub(crate) fn new(kind: EditKind) -> Self {
-        Self { kind, ..Self::default() }
+    pub(crate) fn new(kind: EditKind, origin: PageId) -> Self {
+        let origin = Some(origin).filter(|page| matches!(page, PageId::Connect | PageId::Backups));
+        Self { kind, origin, ..Self::default() }
     }
 
     pub(crate) fn on_report(&mut self, cx: &mut Context, report: EditReport) -> Vec<Effect> {
@@ -142,7 +146,11 @@ impl Page for Edit {
         match command {
             Command::Enter if refusal(cx).is_some() => {}
             Command::Enter if self.questions.is_at_last() => return self.submit(cx),
-            Command::Back => return vec![Effect::Open(Destination::Page(PageId::Changes))],
+            Command::Back => {
+                return vec![Effect::Open(Destination::Page(
+                    self.origin.unwrap_or(PageId::Changes),
+                ))];
+            }
             Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             _ => self.questions.move_focus(command),
         }
@@ -154,7 +162,11 @@ impl Page for Edit {
         if self.error.is_some() {
             return Vec::new();
         }
-        vec![Effect::Job(Job::Edit(EditJob::Read))]
+        let mut jobs = vec![Job::Edit(EditJob::Read)];
+        if matches!(self.kind, EditKind::Clients(_) | EditKind::Monitoring) {
+            jobs.push(Job::ReadFirewalls);
+        }
+        jobs.into_iter().map(Effect::Job).collect()
     }
 
     fn letter_keys(&self, _: &Context) -> LetterKeys {
@@ -184,7 +196,11 @@ impl Page for Edit {
         let lines = match self.kind {
             EditKind::AddMember => vec![edit, renew, up],
             EditKind::RemoveMember => vec![edit, up + " --remove NAME"],
-            EditKind::Upgrade | EditKind::Setting => vec![edit, up],
+            EditKind::Upgrade
+            | EditKind::Setting
+            | EditKind::Clients(_)
+            | EditKind::Monitoring
+            | EditKind::Schedule => vec![edit, up],
             EditKind::Renew => vec!["Run".to_owned(), renew, up],
         };
         sidebar::paragraphs(writer, &lines);

@@ -10,9 +10,10 @@ use crate::{
     ui::screen::{
         BottomPane, Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
+            clients,
             etcd::{
-                BACKUPS_FIELD, FOLDER_FIELD, PURPOSE_FIELD, VERSION_FIELD, VersionChoice, cluster,
-                on_field_edited, purpose, save_moving_aside, version,
+                BACKUPS_FIELD, PURPOSE_FIELD, VERSION_FIELD, VersionChoice, cluster,
+                describe_saving, on_field_edited, on_file_exists, purpose, version,
             },
             nodes,
         },
@@ -73,10 +74,10 @@ impl Page for Etcd {
         }
         let answers = cluster(cx).and_then(|cluster| Ok((cluster, cx.etcd.etcd()?)));
         match answers {
-            Ok(_) if form.on_button() => {
-                let folder = form.text(FOLDER_FIELD).trim_end_matches('/');
-                format!("Enter saves {folder}/cluster.toml, then checks the machines.")
+            Ok(_) if form.on_button() && clients::is_asked(cx) => {
+                "Next: which machines the firewalls admit.".to_owned()
             }
+            Ok(_) if form.on_button() => describe_saving(cx),
             Ok((_, etcd)) if form.focus == BACKUPS_FIELD => etcd.backup.map_or_else(
                 || "No scheduled backups. `quorate backup` saves one on request.".to_owned(),
                 |policy| format!("Each node keeps its last {} in {}.", policy.keep, policy.dir),
@@ -111,7 +112,10 @@ impl Page for Etcd {
             Command::Back => return vec![Effect::Open(Destination::Previous)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Retry => return nodes::retry_logins(cx),
-            Command::Enter if form.on_button() => return vec![Effect::Open(Destination::Next)],
+            Command::Enter if form.on_button() => match cluster(cx).and(cx.etcd.etcd()) {
+                Ok(_) => return vec![Effect::Open(Destination::Next)],
+                Err(message) => cx.notice = Some(message),
+            },
             Command::Enter if choosing => drop(form.move_focus(Command::Down)),
             Command::Enter => form.begin(),
             _ => {}
@@ -157,10 +161,6 @@ impl Page for Etcd {
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
-        if choice == Choice::MoveAside {
-            return save_moving_aside(cx);
-        }
-        cx.etcd.form.focus = FOLDER_FIELD;
-        Vec::new()
+        on_file_exists(cx, choice)
     }
 }

@@ -10,16 +10,20 @@ use crate::ui::screen::{
     answers::{
         access,
         nodes::{
-            COLUMNS, LoginResult, PastedMembers, RowError, describe_tolerance, member, members,
-            parse_lists, parse_paste, retry_logins, row, rows, split_user, start_logins,
+            COLUMNS, LoginResult, PastedMembers, RowError, address_list, describe_tolerance,
+            fill_rows, member, members, parse_lists, parse_paste, retry_logins, row, rows,
+            split_user, start_logins,
         },
     },
     input::{
         form::{Field, Form, LetterKeys},
         keymap::Command,
     },
+    status_line,
     widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
+
+const SEE_BELOW: &str = "See the error below the table.";
 
 /// Has no state of its own: the wizard's answers are in [`Context`].
 #[derive(Debug, Default)]
@@ -67,24 +71,20 @@ impl Page for Nodes {
         if form.editing() {
             return "Enter keeps it, Tab goes to the next field, Esc undoes it.".to_owned();
         }
+        if let Some(problem) = problem(cx) {
+            return in_status_line(cx, problem);
+        }
         match member(form, form.row()) {
-            _ if form.on_button() => members(form).map_or_else(
-                |message| message,
-                |all| format!("{} members: {}.", all.len(), describe_tolerance(all.len())),
-            ),
+            _ if form.on_button() => {
+                format!("{} members: {}.", rows(form), describe_tolerance(rows(form)))
+            }
             Err(RowError::Typo(corrected, _)) => {
                 format!("Press Enter to change row {} to {corrected}.", form.row() + 1)
             }
-            Err(RowError::Invalid(message)) => format!("Row {}: {message}.", form.row() + 1),
-            Err(RowError::Empty) => {
-                "Type an address, or paste a list. Each row is checked as you go.".to_owned()
+            Err(_) => "Type an address, or paste a list. Each row is checked as you go.".to_owned(),
+            Ok((name, address)) => {
+                format!("The other members reach {name} at {address}. Checking changes nothing.")
             }
-            Ok((name, address)) => match cx.nodes.logins.get(&address) {
-                Some(LoginResult::Failed { reason, .. }) => format!("{name}: {reason}"),
-                _ => format!(
-                    "The other members reach {name} at {address}. Checking changes nothing."
-                ),
-            },
         }
     }
 
@@ -117,7 +117,7 @@ impl Page for Nodes {
                     // Go to the first row with a mistake.
                     let invalid = (0..rows(form)).find(|row| member(form, *row).is_err());
                     form.focus = invalid.map_or(form.focus, |row| row * COLUMNS + 1);
-                    cx.notice = Some(message);
+                    cx.notice = Some(in_status_line(cx, message));
                 }
             },
             Command::Enter => {
@@ -165,12 +165,24 @@ impl Page for Nodes {
         cx.nodes.form.begin_with(request)
     }
 
-    fn on_edit(&mut self, cx: &mut Context, field: usize, _: &str) -> Vec<Effect> {
-        on_row_edited(cx, field)
+    fn on_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
+        let text = cx.nodes.form.text(field).to_owned();
+        if !is_list(field, &text) {
+            return on_row_edited(cx, field);
+        }
+        cx.nodes.form.set(field, before);
+        take_list(cx, field, &text)
     }
 
     fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        Some(paste(cx, text))
+        let form = &mut cx.nodes.form;
+        if !form.editing() {
+            return Some(paste(cx, text));
+        }
+        // A single address belongs at the cursor.
+        let field = Some(form.focus).filter(|field| is_list(*field, text))?;
+        form.undo();
+        Some(take_list(cx, field, text))
     }
 
     fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
@@ -179,6 +191,55 @@ impl Page for Nodes {
         };
         lists.into_iter().nth(index).map_or_else(Vec::new, |(_, list)| replace_rows(cx, list))
     }
+}
+
+/// What is wrong with the selected row, or with all rows if Continue is selected.
+fn problem(cx: &Context) -> Option<String> {
+    let form = &cx.nodes.form;
+    match member(form, form.row()) {
+        _ if form.editing() => None,
+        _ if form.on_button() => members(form).err(),
+        Err(RowError::Invalid(message)) => Some(format!("Row {}: {message}.", form.row() + 1)),
+        Err(RowError::Empty | RowError::Typo(..)) => None,
+        Ok((name, address)) => match cx.nodes.logins.get(&address)? {
+            LoginResult::Failed { reason, .. } => Some(format!("{name}: {reason}")),
+            _ => None,
+        },
+    }
+}
+
+/// The problem that the status line refers to, because it has no room for it.
+fn long_problem(cx: &Context) -> Option<String> {
+    // Continue has just been refused, and has selected the row with the mistake.
+    if cx.notice.as_deref() == Some(SEE_BELOW) {
+        return members(&cx.nodes.form).err();
+    }
+    problem(cx).filter(|problem| !status_line::fits(cx, problem))
+}
+
+fn in_status_line(cx: &Context, problem: String) -> String {
+    if status_line::fits(cx, &problem) { problem } else { SEE_BELOW.to_owned() }
+}
+
+/// Whether `text`, in this field, has the addresses of several machines.
+fn is_list(field: usize, text: &str) -> bool {
+    let addresses = || parse_paste(text).rows.into_iter().filter(|(_, ip)| !ip.is_empty()).count();
+    !field.is_multiple_of(COLUMNS) && (address_list(text).is_some() || addresses() > 1)
+}
+
+/// A list with names replaces all rows, as it does anywhere on the page.
+fn take_list(cx: &mut Context, field: usize, text: &str) -> Vec<Effect> {
+    let Some(list) = address_list(text) else { return paste(cx, text) };
+    let form = &mut cx.nodes.form;
+    if let Err(message) = fill_rows(form, field / COLUMNS, &list) {
+        (form.focus, cx.notice) = (field, Some(message));
+        return Vec::new();
+    }
+    form.focus = 0;
+    form.focus = next_missing(form);
+    cx.nodes.paste_summary = Some(format!("Read a list of {} addresses", list.len()));
+    cx.nodes.paste_notes.clear();
+    start_logins(cx)
 }
 
 /// Where Tab goes: to the next incomplete row, or to Continue if there is none.
@@ -217,6 +278,7 @@ fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
 
 /// Takes the machines in pasted text, or asks which of its lists is meant.
 fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
+    let text = &address_list(text).map_or_else(|| text.to_owned(), |list| list.join("\n"));
     let (all, mut lists) = (parse_paste(text).with_valid_names(), parse_lists(text));
     if lists.is_empty() {
         return replace_rows(cx, all);

@@ -35,7 +35,7 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
                 .unwrap_or_default();
         }
         Destination::Edit(kind) => {
-            model.pages.edit = Edit::new(kind);
+            model.pages.edit = Edit::new(kind, cx.page);
             PageId::Edit
         }
         Destination::Drill { breaks_quorum } => {

@@ -46,3 +46,17 @@ pub(crate) fn choice(
     line.extend((spare >= 2).then(|| Span::styled(pad + &description, style)));
     writer.line(line);
 }
+
+/// One choice of a row; the current one is in brackets.
+pub(crate) fn inline_choice(
+    title: String,
+    is_current: bool,
+    is_row_selected: bool,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
+    if !is_current {
+        return vec![theme.muted(format!(" {title}   "))];
+    }
+    let style = if is_row_selected { theme.selected } else { theme.strong };
+    vec!["[".into(), Span::styled(title, style), "]  ".into()]
+}

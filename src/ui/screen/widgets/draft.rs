@@ -3,7 +3,10 @@
 use super::{cluster_file, overview, row_writer::RowWriter, theme::Theme};
 use crate::{
     logic::spec::Spec,
-    ui::screen::{Context, answers::etcd},
+    ui::screen::{
+        Context,
+        answers::{clients, etcd},
+    },
 };
 
 /// Until the answers are complete, shows the steps that follow instead.
@@ -12,7 +15,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
     let Ok((settings, cluster)) = answers else {
         return overview::draw(cx, theme, writer);
     };
-    let file = Spec { used_for: etcd::purpose::current(&cx.etcd), ..Spec::new(cluster, settings) }
-        .to_toml();
+    let (used_for, firewall) =
+        (etcd::purpose::current(&cx.etcd), clients::policy(cx).ok().flatten());
+    let file = Spec { used_for, firewall, ..Spec::new(cluster, settings) }.to_toml();
     cluster_file::draw(&file, "from your answers", "not saved yet", theme, writer);
 }

@@ -110,6 +110,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
     for n in 1..=3 {
         let (user, root) = ("ops".to_owned(), RootAccess::Sudo);
         let login = LoginResult::LoggedIn {
+            caller: None,
             user,
             auth_method: AuthMethod::Password,
             root,

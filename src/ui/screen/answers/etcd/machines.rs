@@ -50,6 +50,8 @@ pub struct SurveySummary {
     pub clock: String,
     /// The clock is off by more than 1 s, which makes etcd log warnings.
     pub skewed: bool,
+    /// For example `ufw`.
+    pub firewall: Option<String>,
     /// Any etcd already on the machine, for example `packages`.
     pub existing: String,
     /// Whether the machine has an etcd or data that does not belong to this member.
@@ -130,6 +132,7 @@ fn summarize(
         free: facts.disk.as_ref().map_or_else(|| "?".to_owned(), |(kib, _)| room(kib << 10)),
         clock: format!("{}.{} s", offset_ms.abs() / 1000, offset_ms.abs() % 1000 / 100),
         skewed: offset_ms.abs() > 1000,
+        firewall: facts.firewall.as_ref().map(|firewall| firewall.tool.clone()),
         existing,
         foreign,
     }

@@ -1,5 +1,7 @@
 //! Trying to log in to each row's machine: the SSH route and the result.
 
+use std::net::IpAddr;
+
 use super::{
     State,
     rows::{COLUMNS, RowError, member, rows},
@@ -38,6 +40,8 @@ pub enum LoginResult {
         took_ms: Option<u64>,
         /// The survey, if it worked.
         facts: Option<Box<Facts>>,
+        /// Where the node sees the login come from. Only a node with a firewall is asked.
+        caller: Option<IpAddr>,
     },
 
     Failed {

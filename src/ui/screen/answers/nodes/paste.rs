@@ -62,7 +62,7 @@ impl PastedMembers {
 }
 
 /// The maximum number of rows, since each one starts a login.
-const MAX_ROWS: usize = 15;
+pub(super) const MAX_ROWS: usize = 15;
 /// Pastes are handled between two frames, so a huge one would freeze the screen.
 const MAX_PASTE_KIB: usize = 64;
 

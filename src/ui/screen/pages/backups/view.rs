@@ -48,7 +48,15 @@ fn draw_list(
 ) {
     let entry = ("Back up now".to_owned(), "saves a verified snapshot on this computer".to_owned());
     choice(&mut writer, theme, page.selected.is_none(), entry, 19);
-    writer.take(1);
+    if cx.capabilities.edit {
+        let schedule = backups::policy(cx).map_or_else(
+            || "none; press a to add one".to_owned(),
+            |policy| format!("{}, keeps {}; press a to change it", policy.schedule, policy.keep),
+        );
+        writer.line(theme.muted(format!("  {:<19}{schedule}", "Schedule")));
+    } else {
+        writer.take(1);
+    }
     if let Some((_, now)) = backups::listing(cx).filter(|_| !entries(cx).is_empty()) {
         let widest = entries(cx).iter().map(|entry| text::width(entry.place())).max();
         let place_width =

@@ -8,6 +8,7 @@ use crate::{
         Client, Expiry,
         outcome::{Level, Outcome},
         profile,
+        remark::Remark,
     },
     pki::inspect::SOON,
     ui::screen::{
@@ -49,8 +50,24 @@ pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowW
     if let Some(naming) = &page.naming {
         let panel = Panel::new(format!("Another {}", page.selected().kind)).active(true);
         questions::draw(naming, theme, &mut panel.around(theme, &mut writer, 1));
+    } else {
+        let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
+        let lines = offer_lines(page, cx, theme, width);
+        if !lines.is_empty() {
+            Panel::new("Access").joined(true).around(theme, &mut writer, lines.len()).lines(lines);
+        }
     }
     cluster_overview::draw(cx, theme, &mut writer);
+}
+
+fn offer_lines(page: &Connect, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    page.offer(cx).map_or_else(Vec::new, |offer| {
+        marked(
+            if offer.is_advised { theme.warning() } else { theme.muted("·") },
+            &offer.text,
+            width,
+        )
+    })
 }
 
 /// When the client's certificate expires, or else what the application is.
@@ -73,12 +90,14 @@ pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut write
     let Some((client, result)) = &page.result else { return };
     let panel = Panel::new(format!("Connect {client}")).active(true);
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
+    let offer = offer_lines(page, cx, theme, width);
     let lines = match result {
-        Ok(outcome) => outcome_lines(outcome, cx, theme, width),
+        Ok(outcome) => outcome_lines(outcome, offer, cx, theme, width),
         Err(error) => {
             let (headline, details) = error.split_once('\n').unwrap_or((error, ""));
             let mut lines = marked(theme.error(), &format!("{}.", capitalize(headline)), width);
             lines.extend(prose(details, width));
+            lines.extend(offer);
             lines
         }
     };
@@ -93,15 +112,22 @@ pub(crate) fn draw_result(page: &Connect, cx: &Context, theme: &Theme, mut write
 
 fn outcome_lines(
     outcome: &Outcome,
+    offer: Vec<Line<'static>>,
     cx: &Context,
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let mut lines = Vec::new();
+    let (mut lines, mut outcome) = (Vec::new(), outcome.clone());
+    // These remarks ask for an edit of the file, which the offer makes instead.
+    let is_edit = |remark: &Remark| {
+        matches!(remark, Remark::NotAdmitted { .. } | Remark::NoMetricsPort { .. })
+    };
+    outcome.remarks.retain(|remark| offer.is_empty() || !is_edit(remark));
     for (level, note) in outcome.notes() {
         let symbol = if level == Level::Done { theme.ok() } else { theme.warning() };
         lines.extend(marked(symbol, &note, width));
     }
+    lines.extend(offer);
     let folder = cx.path(&outcome.connection.folder);
     lines.extend(prose(
         &format!("\nThe files are in this folder:\n  {folder}\n\n{}", outcome.instructions),

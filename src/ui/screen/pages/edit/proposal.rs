@@ -1,14 +1,17 @@
 //! The questions of each change, and the edit that their answers lead to.
 
-use std::path::Path;
+use std::{num::NonZeroU32, path::Path};
 
 use jiff::SignedDuration;
 
+use super::admission::{self, Port};
 use crate::{
     app::edits::{ClusterFile, EditJob},
     base::units::TimeStyle,
     cluster::{
-        EtcdVersion, MemberName, etcd,
+        EtcdVersion, MemberName,
+        backup::DEFAULT_DIR,
+        etcd,
         file::edit::{Edit, written_source},
         kubeadm,
     },
@@ -72,6 +75,15 @@ pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Que
             let days = cx.certificate_expiry().map_or(0, |(_, days_left)| days_left + 1).max(365);
             Questions::new([("Days valid", days.to_string().as_str())])
         }
+        // In one list of all addresses, the first key would replace those that are admitted now.
+        EditKind::Clients(_) | EditKind::Monitoring => {
+            Questions::new([("Add", ""), ("Remove", "")])
+        }
+        EditKind::Schedule => {
+            let policy = file.spec.etcd.backup.clone().unwrap_or_default();
+            let keep = policy.keep.to_string();
+            Questions::new([("Schedule", policy.schedule.as_str()), ("Keep", keep.as_str())])
+        }
     }
 }
 
@@ -108,6 +120,13 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
                 .map(|(day, _)| format!("The current ones expire {day}. "))
                 .unwrap_or_default()
         ),
+        EditKind::Clients(application) => admission::clients_help(application, cx, file),
+        EditKind::Monitoring => admission::monitoring_help(cx, file),
+        EditKind::Schedule => format!(
+            "Such as hourly, daily or 03:30; an empty schedule ends the backups. Each node keeps its \
+             newest ones in {}.",
+            file.spec.etcd.backup.as_ref().map_or(DEFAULT_DIR, |policy| &policy.dir)
+        ),
     }
 }
 
@@ -133,6 +152,17 @@ pub(super) fn propose(
         }
         EditKind::Setting if first.is_empty() => return Err("Type the setting's name.".to_owned()),
         EditKind::Setting => Edit::Setting { flag: first, value: second },
+        EditKind::Clients(_) | EditKind::Monitoring => {
+            let port = if kind == EditKind::Monitoring { Port::Metrics } else { Port::Client };
+            return rewrite(file, admission::edit(port, [first, second], cx, file)?, request);
+        }
+        EditKind::Schedule if first.is_empty() && file.spec.etcd.backup.is_none() => {
+            return Err("Type a schedule, such as daily.".to_owned());
+        }
+        EditKind::Schedule if !first.is_empty() && second.parse::<NonZeroU32>().is_err() => {
+            return Err("Type how many backups to keep: 1 or more.".to_owned());
+        }
+        EditKind::Schedule => Edit::Backup { schedule: first, keep: second },
         EditKind::Renew => {
             let days = first.parse().ok().filter(|days| (1..=MAX_DAYS).contains(days));
             let days = days.ok_or(format!("Type a number of days from 1 to {MAX_DAYS}."))?;
@@ -147,6 +177,10 @@ pub(super) fn propose(
     if kind == EditKind::Setting && second.is_empty() && after == file.text {
         return Err(format!("Type a value: the file does not set {first}, so it has its default."));
     }
+    rewrite(file, after, request)
+}
+
+fn rewrite(file: &ClusterFile, after: String, request: Request) -> Result<Proposal, String> {
     let warnings = new_warnings(&file.text, &after)?;
     let jobs = vec![EditJob::Write { before: file.text.clone(), after, new_member: None }];
     Ok(Proposal { jobs, request, warnings })
@@ -190,7 +224,7 @@ fn warnings(text: &str) -> Result<Vec<String>, String> {
     spec.map(|spec| spec.warnings()).map_err(|error| sentence(&error.problem))
 }
 
-fn sentence(clause: &dyn ToString) -> String {
+pub(super) fn sentence(clause: &dyn ToString) -> String {
     let text = capitalize(&clause.to_string());
     if text.ends_with('?') { text } else { text + "." }
 }

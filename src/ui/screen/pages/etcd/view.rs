@@ -11,13 +11,18 @@ use crate::{
         Context,
         answers::{
             etcd::{
-                Machine, PURPOSE_FIELD, SOURCE_FIELD, SurveyState, VERSION_FIELD, VersionChoice,
-                machines, notes, predict_ids, purpose, version,
+                Machine, PURPOSE_FIELD, SOURCE_FIELD, SurveyState, SurveySummary, VERSION_FIELD,
+                VersionChoice, machines, notes, predict_ids, purpose, version,
             },
             nodes,
         },
         widgets::{
-            buttons::buttons, field, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+            buttons::{buttons, inline_choice},
+            field,
+            panel::Panel,
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
         },
     },
 };
@@ -91,7 +96,7 @@ fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     let spans = purpose::choices().into_iter().flat_map(|choice| {
         let title =
             choice.map_or_else(|| "Other".to_owned(), |application| application.to_string());
-        choice_spans(title, choice == chosen, is_selected, theme)
+        inline_choice(title, choice == chosen, is_selected, theme)
     });
     spans.collect()
 }
@@ -113,24 +118,10 @@ fn version_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
             spans.extend(field::spans(form, VERSION_FIELD, VERSION_WIDTH, theme));
             spans.push("]".into());
         } else {
-            spans.extend(choice_spans(choice.title(), is_current, selected, theme));
+            spans.extend(inline_choice(choice.title(), is_current, selected, theme));
         }
     }
     spans
-}
-
-/// One choice of a row; the current one is in brackets.
-fn choice_spans(
-    title: String,
-    is_current: bool,
-    is_row_selected: bool,
-    theme: &Theme,
-) -> Vec<Span<'static>> {
-    if !is_current {
-        return vec![theme.muted(format!(" {title}   "))];
-    }
-    let style = if is_row_selected { theme.selected } else { theme.strong };
-    vec!["[".into(), Span::styled(title, style), "]  ".into()]
 }
 
 /// Draws each machine's survey, and any error that prevents predicting the IDs.
@@ -138,19 +129,16 @@ fn draw_machines(cx: &Context, theme: &Theme, below: usize, writer: &mut RowWrit
     let machines = machines(cx);
     let longest = machines.iter().map(|m| text::width(m.name.as_str())).max().unwrap_or_default();
     let name_width = longest.clamp(10, 12 + writer.width().saturating_sub(76)) + 2;
-    let head = format!(
-        "{}{:<11}{:<14}{:<9}{:<10}ALREADY THERE",
-        text::pad_to_width("NODE", name_width),
-        "SYSTEM",
-        "APT OFFERS",
-        "FREE",
-        "CLOCK"
-    );
+    let columns = Columns::new(&machines, name_width);
+    let head = ["NODE", "SYSTEM", "APT OFFERS", "FREE", "CLOCK", "FIREWALL"].into_iter();
+    let head = head.zip(columns.0).filter(|(_, width)| *width > 0);
+    let head = head.map(|(title, width)| text::pad_to_width(title, width)).collect::<String>()
+        + "ALREADY THERE";
     writer.line(theme.muted(head));
     let available = writer.rows_left().saturating_sub(below);
     let shown = if machines.len() > available { available.saturating_sub(1) } else { available };
     for machine in machines.iter().take(shown) {
-        writer.line(machine_line(machine, name_width, theme));
+        writer.line(machine_line(machine, columns, theme));
     }
     if machines.len() > shown {
         writer.line(
@@ -165,7 +153,36 @@ fn draw_machines(cx: &Context, theme: &Theme, below: usize, writer: &mut RowWrit
     }
 }
 
-fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
+/// The widths of name, system, etcd, free space, clock and firewall, in cells.
+#[derive(Clone, Copy)]
+struct Columns([usize; 6]);
+
+impl Columns {
+    /// Only a firewall gets a column for it. The others then shrink to their content.
+    fn new(machines: &[Machine<'_>], name: usize) -> Self {
+        let widest = |cell: fn(&SurveySummary) -> &str| {
+            let widths = machines.iter().map(|machine| match &machine.survey {
+                SurveyState::Done(summary) => text::width(cell(summary)),
+                _ => 0,
+            });
+            widths.max().unwrap_or_default()
+        };
+        Self(match widest(|summary| summary.firewall.as_deref().unwrap_or_default()) {
+            0 => [name, 11, 14, 9, 10, 0],
+            firewall => [
+                name,
+                11,
+                widest(|summary| &summary.etcd).max("APT OFFERS".len()) + 1,
+                widest(|summary| &summary.free).max("FREE".len()) + 2,
+                widest(|summary| &summary.clock) + 4,
+                firewall.max("FIREWALL".len()) + 1,
+            ],
+        })
+    }
+}
+
+fn machine_line(machine: &Machine<'_>, columns: Columns, theme: &Theme) -> Line<'static> {
+    let Columns([name_width, system, etcd, free, clock, firewall]) = columns;
     let name = text::fit_end(machine.name.as_str(), name_width - 2);
     let mut line = Line::from(text::pad_to_width(&name, name_width));
     let summary = match &machine.survey {
@@ -181,11 +198,14 @@ fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line
         }
     };
     let symbol = |ok: bool| if ok { theme.ok() } else { theme.warning() };
-    line.push_span(text::pad_to_width(&summary.system, 11));
-    line.push_span(text::pad_to_width(&summary.etcd, 14));
-    line.push_span(text::pad_to_width(&summary.free, 9));
+    line.push_span(text::pad_to_width(&summary.system, system));
+    line.push_span(text::pad_to_width(&summary.etcd, etcd));
+    line.push_span(text::pad_to_width(&summary.free, free));
     line.push_span(symbol(!summary.skewed));
-    line.push_span(format!(" {}", text::pad_to_width(&summary.clock, 8)));
+    line.push_span(format!(" {}", text::pad_to_width(&summary.clock, clock - 2)));
+    if firewall > 0 {
+        line.push_span(text::pad_to_width(summary.firewall.as_deref().unwrap_or("none"), firewall));
+    }
     let style = if summary.foreign { theme.warn } else { Style::new() };
     line.push_span(Span::styled(summary.existing.clone(), style));
     line

@@ -2,8 +2,9 @@
 
 use ratatui::text::{Line, Span};
 
+use super::long_problem;
 use crate::{
-    cluster::address::stray_loopback,
+    cluster::{Address, address::stray_loopback},
     event::words::{count, number},
     runtime::ssh::connect::RootAccess,
     ui::screen::{
@@ -32,9 +33,10 @@ const MAX_NOTE_LINES: usize = 3;
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let form = &cx.nodes.form;
     let total = rows(form);
+    let error = long_problem(cx);
     let below = if writer.rows_left() >= 18 { ROWS_BELOW } else { 1 };
     let panel = Panel::new("Nodes").active(!form.on_button()).summary(count(total, "row"));
-    draw_table(cx, theme, &mut panel.fill(theme, &mut writer, below));
+    draw_table(cx, error.as_deref(), theme, &mut panel.fill(theme, &mut writer, below));
     if below > 1 {
         draw_network(cx, theme, &mut Panel::new("The cluster").fill(theme, &mut writer, 1));
     }
@@ -50,7 +52,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     buttons(&mut writer, theme, form.on_button(), &text);
 }
 
-fn draw_table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut RowWriter<'_>) {
     let form = &cx.nodes.form;
     let name_width = NAME_WIDTH + writer.width().saturating_sub(76) / 3;
     writer.line(theme.muted(format!(
@@ -61,6 +63,8 @@ fn draw_table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let notes = note_lines(&cx.nodes.paste_notes, writer.width());
     let has_typo = matches!(member(form, form.row()), Err(RowError::Typo(..)));
     let result_rows = usize::from(cx.nodes.paste_summary.is_some()) + 2 * usize::from(has_typo);
+    let error_rows = error.map(|error| text::wrap(error, writer.width(), "  ", "  ").len());
+    let result_rows = result_rows + error_rows.unwrap_or_default();
     let shown = writer.visible(total, form.row(), 1 + result_rows + notes.len());
     let hidden = total - shown.len();
     for row in shown {
@@ -77,6 +81,9 @@ fn draw_table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.line(theme.muted(format!("  +  {hint}{more}")));
     if writer.rows_left() > result_rows + notes.len() {
         writer.blank();
+    }
+    if let Some(error) = error {
+        writer.message(theme.error(), error);
     }
     draw_paste_result(cx, notes, theme, writer);
 }
@@ -112,6 +119,11 @@ fn describe_route(cx: &Context) -> String {
 /// The row's status: the mistake in it, or how far the login got.
 fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.nodes.form;
+    // Selecting the row shows the whole message.
+    let failure = |message: &str, summary: &str| {
+        let shown = if text::width(message) + 2 <= available { message } else { summary };
+        vec![theme.error(), format!(" {shown}").into()]
+    };
     let address = match member(form, row) {
         Err(RowError::Empty) => {
             let looked_up = form.text(row * COLUMNS).parse().ok();
@@ -124,10 +136,11 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
         }
         Err(RowError::Typo(..)) => return vec![theme.error(), " not an address".into()],
         Err(RowError::Invalid(message)) => {
-            return vec![
-                theme.error(),
-                format!(" {}", text::fit(&message, available.saturating_sub(2))).into(),
-            ];
+            let has_address = form.text(row * COLUMNS + 1).parse::<Address>().is_ok();
+            return failure(
+                &message,
+                if has_address { "not a valid name" } else { "not an address" },
+            );
         }
         Ok((_, address)) => address,
     };
@@ -166,10 +179,7 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
             .concat()
         }
         Some(LoginResult::Failed { stage: LoginStage::Connect, reason }) => {
-            vec![
-                theme.error(),
-                format!(" {}", text::fit(reason, available.saturating_sub(2))).into(),
-            ]
+            failure(reason, "cannot connect")
         }
         Some(LoginResult::Failed { stage: failed_at, .. }) => {
             let stage_cell = |stage: LoginStage, text: &str, width: usize| {

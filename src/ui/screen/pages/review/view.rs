@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     base::units,
-    cluster::{MemberName, kubeadm},
+    cluster::{MemberName, backup::BackupPolicy, kubeadm},
     event::{Intent, Step, words::number},
     logic::{
         record::change::{Cost, Subject},
@@ -12,7 +12,7 @@ use crate::{
         steps::OperationKind,
     },
     ui::screen::{
-        Context, Overlay, kubernetes,
+        Context, Overlay, backups, kubernetes,
         pages::review::{Review, preflight_warnings},
         problems::{Problem, unchecked_nodes},
         widgets::{
@@ -242,6 +242,10 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
     if let Some(tool) = rules.as_ref().and_then(|found| found.value("tool")) {
         changes.insert(3, ("Firewall", format!("opens etcd's ports in {tool}")));
     }
+    changes.extend(backups::policy(cx).map(|policy| {
+        let BackupPolicy { schedule, keep, dir, .. } = policy;
+        ("Backups", format!("a timer ({schedule}); keeps the last {keep} in {dir}"))
+    }));
     let accepted =
         version.filter(|version| kubeadm::accepts(*version) && kubernetes::may_be_for_kubeadm(cx));
     changes.extend(accepted.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));

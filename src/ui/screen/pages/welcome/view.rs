@@ -176,7 +176,8 @@ fn menu_line(
 
 fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>> {
     let Some(draft) = &page.unfinished else { return Vec::new() };
-    let pages = wizard::PAGES.len();
+    // Only nodes with a firewall lead to the last page.
+    let pages = wizard::PAGES.len() - usize::from(draft.done < wizard::PAGES.len() - 1);
     let message = format!("{} of {pages} pages answered", draft.done.min(pages));
     let title = text::fit(&format!("Continue {}", draft.name()), 21);
     let pad = " ".repeat(22_usize.saturating_sub(text::width(&title)));

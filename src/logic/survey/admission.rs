@@ -1,0 +1,61 @@
+//! Whom a node's firewall admits, and the address under which the node sees this computer.
+
+use std::net::IpAddr;
+
+use super::firewall::{Firewall, READ_FIREWALL};
+use crate::{cluster::Member, logic::script::Script};
+
+const PRINT_CALLER: &str = include_str!("admission.sh");
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Admission {
+    pub firewall: Option<Firewall>,
+    /// The source of the SSH connection. Behind a jump host, that is the jump host.
+    pub caller: Option<IpAddr>,
+}
+
+impl Admission {
+    /// Parses the output of [`script`] or [`caller_script`].
+    #[must_use]
+    pub fn parse(output: &str) -> Self {
+        let caller = output.lines().find_map(|line| line.strip_prefix("caller ")?.parse().ok());
+        let caller = caller.map(|ip: IpAddr| ip.to_canonical()).filter(|ip| !ip.is_loopback());
+        Self { firewall: Firewall::parse(output), caller }
+    }
+}
+
+#[must_use]
+pub fn script(member: &Member) -> Script {
+    Script::builder()
+        .var("own_address", member.address)
+        .include(READ_FIREWALL)
+        .include(PRINT_CALLER)
+        .include("(read_firewall \"$own_address\")\n")
+        .build()
+}
+
+/// For a node whose survey has already read the firewall.
+#[must_use]
+pub fn caller_script() -> Script {
+    Script::new(PRINT_CALLER.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_address_that_a_rule_can_name_is_a_caller() {
+        for (output, caller) in [
+            ("caller 10.0.0.7", Some("10.0.0.7")),
+            ("caller ::ffff:10.0.0.7", Some("10.0.0.7")),
+            ("caller 127.0.0.1", None),
+            ("caller fe80::1%eth0", None),
+            ("caller UNKNOWN", None),
+            ("", None),
+        ] {
+            let parsed = Admission::parse(output).caller.map(|ip| ip.to_string());
+            assert_eq!(parsed.as_deref(), caller, "{output}");
+        }
+    }
+}

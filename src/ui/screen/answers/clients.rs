@@ -1,0 +1,91 @@
+//! State of the wizard's Clients page: whom the nodes' firewalls admit besides the members.
+
+use std::{collections::BTreeSet, net::IpAddr};
+
+use super::{
+    etcd::purpose,
+    nodes::{self, LoginResult},
+};
+use crate::{
+    cluster::{
+        MemberName,
+        firewall::{FirewallPolicy, Network},
+    },
+    logic::survey::firewall::Firewall,
+    ui::screen::{
+        Context,
+        input::{
+            addresses,
+            form::{Field, Form},
+        },
+    },
+};
+
+/// The application's addresses and subnets, as a list.
+pub const ADDRESSES_FIELD: usize = 0;
+/// The row of [`State::admits_this_computer`]. Its field has no text.
+pub const THIS_COMPUTER_FIELD: usize = 1;
+
+#[derive(Clone, Debug)]
+pub struct State {
+    pub form: Form,
+    pub admits_this_computer: bool,
+}
+
+impl Default for State {
+    fn default() -> Self {
+        let fields = vec![Field::new("Addresses", ""), Field::new("This computer", "")];
+        Self { form: Form::new(1, fields), admits_this_computer: false }
+    }
+}
+
+/// A node on which the survey has found a firewall.
+pub(crate) struct FilteredNode<'a> {
+    pub(crate) name: MemberName,
+    pub(crate) firewall: &'a Firewall,
+    /// This computer's address as the node sees it. A jump host hides it.
+    own_address: Option<IpAddr>,
+}
+
+pub(crate) fn filtered_nodes(cx: &Context) -> Vec<FilteredNode<'_>> {
+    let members = nodes::members(&cx.nodes.form).unwrap_or_default().into_iter();
+    let filtered = members.filter_map(|(name, address)| {
+        let LoginResult::LoggedIn { facts, caller, .. } = cx.nodes.logins.get(&address)? else {
+            return None;
+        };
+        let is_direct = cx.nodes.routes.get(&name).is_none_or(|route| route.via.is_empty());
+        let firewall = facts.as_ref()?.firewall.as_ref()?;
+        Some(FilteredNode { name, firewall, own_address: caller.filter(|_| is_direct) })
+    });
+    filtered.collect()
+}
+
+/// The addresses under which the nodes with a firewall see this computer.
+pub(crate) fn own_addresses(cx: &Context) -> BTreeSet<IpAddr> {
+    filtered_nodes(cx).iter().filter_map(|node| node.own_address).collect()
+}
+
+/// Whether the wizard has the page. An answer from a draft stays visible before any login.
+pub(crate) fn is_asked(cx: &Context) -> bool {
+    let State { form, admits_this_computer } = &cx.clients;
+    *admits_this_computer
+        || !form.text(ADDRESSES_FIELD).is_empty()
+        || !filtered_nodes(cx).is_empty()
+}
+
+/// What the cluster is for, as the subject or object of a sentence.
+pub(crate) fn application(cx: &Context) -> String {
+    purpose::current(&cx.etcd).map_or_else(|| "your application".to_owned(), |app| app.to_string())
+}
+
+/// The new file's `[firewall]`. Without clients, it has none, so a node that needs no rule gets none.
+///
+/// # Errors
+/// A sentence about the first entry that is no address.
+pub fn policy(cx: &Context) -> Result<Option<FirewallPolicy>, String> {
+    let mut clients = addresses::networks(cx.clients.form.text(ADDRESSES_FIELD))?;
+    if cx.clients.admits_this_computer {
+        clients.extend(own_addresses(cx).into_iter().map(Network::from));
+    }
+    Ok((!clients.is_empty()).then(|| FirewallPolicy { clients, ..FirewallPolicy::default() }))
+}

@@ -1,0 +1,43 @@
+//! Several addresses, or a range of them, in one address field.
+
+use super::{
+    paste::MAX_ROWS,
+    rows::{COLUMNS, default_name, row, rows},
+};
+use crate::ui::screen::input::{addresses, form::Form};
+
+/// The addresses in `text`, if it has several and nothing else. Their rows report any typo.
+pub(crate) fn address_list(text: &str) -> Option<Vec<String>> {
+    let resembles_address = |item: &String| {
+        item.chars().all(|c| c.is_ascii_digit() || ".:".contains(c)) && item.contains('.')
+            || item.parse::<std::net::Ipv6Addr>().is_ok()
+    };
+    Some(addresses::expand(text)).filter(|all| all.len() > 1 && all.iter().all(resembles_address))
+}
+
+/// Puts the addresses into row `first`, the empty rows after it, and new ones. Names stay, and
+/// suggested rows that are left over go. The error is a sentence.
+pub(crate) fn fill_rows(form: &mut Form, first: usize, list: &[String]) -> Result<(), String> {
+    let has_address = |row: usize| row != first && !form.text(row * COLUMNS + 1).is_empty();
+    if (0..rows(form)).filter(|row| has_address(*row)).count() + list.len() > MAX_ROWS {
+        return Err(format!(
+            "{} addresses are too many; the limit is {MAX_ROWS} rows.",
+            list.len()
+        ));
+    }
+    let free: Vec<_> = (first..rows(form)).filter(|row| !has_address(*row)).collect();
+    for (row, address) in free.iter().zip(list) {
+        form.set(row * COLUMNS + 1, address);
+    }
+    for address in list.iter().skip(free.len()) {
+        let is_new = |name: &String| (0..rows(form)).all(|row| form.text(row * COLUMNS) != name);
+        let name = (rows(form) + 1..=2 * rows(form) + 1).map(default_name).find(is_new);
+        form.fields.extend(row(&name.unwrap_or_default(), address));
+    }
+    for row in free.into_iter().skip(list.len()).rev() {
+        if form.text(row * COLUMNS) == default_name(row + 1) {
+            form.fields.drain(row * COLUMNS..(row + 1) * COLUMNS);
+        }
+    }
+    Ok(())
+}

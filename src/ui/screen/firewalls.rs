@@ -1,0 +1,87 @@
+//! The firewalls of a running cluster's nodes, for the pages that admit clients.
+
+use std::{collections::BTreeSet, net::IpAddr};
+
+use crate::{
+    cluster::firewall::FirewallPolicy,
+    event::words::list,
+    logic::survey::{
+        admission::Admission,
+        firewall::{Firewall, Rule},
+    },
+};
+
+#[derive(Clone, Debug, Default)]
+pub enum State {
+    #[default]
+    Pending,
+    /// No node has answered. The reason is a clause.
+    Unknown(String),
+    /// The nodes that have answered.
+    Known { nodes: Vec<Admission>, is_complete: bool },
+}
+
+impl State {
+    pub(crate) fn new(answers: Vec<Result<Admission, String>>) -> Self {
+        let error = answers.iter().find_map(|answer| answer.as_ref().err().cloned());
+        let nodes: Vec<_> = answers.into_iter().flatten().collect();
+        match error {
+            Some(error) if nodes.is_empty() => Self::Unknown(error),
+            _ => Self::Known { nodes, is_complete: error.is_none() },
+        }
+    }
+
+    fn nodes(&self) -> &[Admission] {
+        if let Self::Known { nodes, .. } = self { nodes } else { &[] }
+    }
+
+    fn firewalls(&self) -> impl Iterator<Item = &Firewall> {
+        self.nodes().iter().filter_map(|node| node.firewall.as_ref())
+    }
+
+    /// Such as "firewalld and ufw". `None` if no firewall is known.
+    pub(crate) fn tools(&self) -> Option<String> {
+        tools(self.firewalls())
+    }
+
+    /// Whether every node has answered, and none has a firewall.
+    pub(crate) fn are_absent(&self) -> bool {
+        matches!(self, Self::Known { is_complete: true, .. }) && self.tools().is_none()
+    }
+
+    /// The addresses that the nodes see quorate's SSH connections come from.
+    pub(crate) fn callers(&self) -> BTreeSet<IpAddr> {
+        self.nodes().iter().filter_map(|node| node.caller).collect()
+    }
+
+    /// Who is admitted besides the members. A file without `[firewall]` keeps the nodes' rules, so
+    /// its first table has to name them. The error is a sentence.
+    pub(crate) fn policy(
+        &self,
+        in_file: Option<&FirewallPolicy>,
+    ) -> Result<FirewallPolicy, String> {
+        match (in_file, self) {
+            (Some(policy), _) => return Ok(policy.clone()),
+            (None, Self::Pending) => {
+                return Err("The nodes' firewalls are still being read.".into());
+            }
+            (None, Self::Unknown(why)) => return Err(format!("Cannot read the firewalls: {why}.")),
+            (None, Self::Known { .. }) => {}
+        }
+        let mut policy = FirewallPolicy::default();
+        for rule in self.firewalls().flat_map(Firewall::rules) {
+            match rule {
+                Rule::Client(source) => drop(policy.clients.insert(source)),
+                Rule::Metrics(source, _) => drop(policy.metrics.insert(source)),
+                Rule::Member(_) => {}
+            }
+        }
+        Ok(policy)
+    }
+}
+
+/// Names the programs of these firewalls, each once. `None` if there are none.
+pub(crate) fn tools<'a>(firewalls: impl Iterator<Item = &'a Firewall>) -> Option<String> {
+    let tools: BTreeSet<_> = firewalls.flat_map(|own| own.tool.split(" and ")).collect();
+    (!tools.is_empty()).then(|| list(&Vec::from_iter(tools)))
+}

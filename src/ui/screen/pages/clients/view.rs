@@ -1,0 +1,82 @@
+//! Draws the question, and the rules that its answer leads to.
+
+use ratatui::text::Line;
+
+use crate::{
+    cluster::{CLIENT_PORT, PEER_PORT},
+    ui::screen::{
+        Context,
+        answers::clients::{self, ADDRESSES_FIELD, THIS_COMPUTER_FIELD},
+        input::addresses,
+        widgets::{
+            buttons::{buttons, inline_choice},
+            field,
+            panel::Panel,
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
+        },
+    },
+};
+
+const LABEL_WIDTH: usize = 16;
+
+pub(super) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let form = &cx.clients.form;
+    let question = format!("Which machines run {}?", clients::application(cx));
+    let rows = Panel::measure(&mut writer, |writer| draw_question(cx, theme, writer));
+    let panel = Panel::new(question).active(!form.on_button());
+    draw_question(cx, theme, &mut panel.around(theme, &mut writer, rows));
+    draw_rules(cx, theme, &mut Panel::new("Firewalls").fill(theme, &mut writer, 1));
+    buttons(&mut writer, theme, form.on_button(), "Continue");
+}
+
+fn draw_question(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let form = &cx.clients.form;
+    let labeled = |index: usize| {
+        let label = form.fields.get(index).map(|field| field.label).unwrap_or_default();
+        let (pointer, _) = theme.pointer(form.focus == index);
+        Line::from(vec![pointer, text::pad_to_width(label, LABEL_WIDTH).into()])
+    };
+    let mut line = labeled(ADDRESSES_FIELD);
+    let cells = writer.width().saturating_sub(line.width());
+    line.extend(field::spans(form, ADDRESSES_FIELD, cells, theme));
+    writer.line(line);
+
+    let (mut line, own) = (labeled(THIS_COMPUTER_FIELD), clients::own_addresses(cx));
+    if own.is_empty() {
+        line.push_span(theme.muted("its address is not known; type it above"));
+    } else {
+        let (admits, is_selected) =
+            (cx.clients.admits_this_computer, form.focus == THIS_COMPUTER_FIELD);
+        line.extend(inline_choice("No".to_owned(), !admits, is_selected, theme));
+        line.extend(inline_choice("Yes".to_owned(), admits, is_selected, theme));
+        line.push_span(theme.muted(format!("the nodes see it as {}", addresses::join(&own))));
+    }
+    writer.line(line);
+    if let Some(error) = clients::policy(cx).err().filter(|_| !form.editing()) {
+        writer.message(theme.error(), &error);
+    }
+}
+
+fn draw_rules(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let members = format!("The members may connect to ports {CLIENT_PORT} and {PEER_PORT}.");
+    writer.message(theme.ok(), &members);
+    if let Ok(policy) = clients::policy(cx) {
+        if let Some(policy) = policy {
+            let clients = addresses::join(&policy.clients);
+            writer.message(theme.ok(), &format!("{clients} may connect to port {CLIENT_PORT}."));
+        }
+        if cx.clients.form.text(ADDRESSES_FIELD).is_empty() {
+            let application = clients::application(cx);
+            let warning = format!("On any other machine, {application} needs a rule of your own.");
+            writer.message(theme.warning(), &warning);
+        }
+    }
+    writer.blank();
+    let nodes = clients::filtered_nodes(cx);
+    let width = nodes.iter().map(|node| text::width(node.name.as_str())).max().unwrap_or_default();
+    for node in nodes {
+        writer.line(theme.labeled(node.name.as_str(), width + 2, node.firewall.tool.clone()));
+    }
+}

@@ -1,0 +1,57 @@
+//! The change to the cluster that an application may need: a firewall rule, or a metrics port.
+
+use crate::{
+    logic::{
+        side_ports::{METRICS_PORT, metrics_port},
+        spec::Application,
+    },
+    ui::screen::{Context, edits::EditKind, input::addresses},
+};
+
+pub(super) struct Offer {
+    pub(super) edit: EditKind,
+    /// For the key hint.
+    pub(super) label: &'static str,
+    /// The current state and the key that changes it, in sentences.
+    pub(super) text: String,
+    /// Without the change, the application is shut out or gets more access than it needs.
+    pub(super) is_advised: bool,
+}
+
+pub(super) fn has_metrics_port(cx: &Context) -> bool {
+    cx.spec.as_ref().is_some_and(|spec| metrics_port(&spec.etcd).is_some())
+}
+
+impl Offer {
+    pub(super) fn find(cx: &Context, application: Application) -> Option<Self> {
+        let spec = cx.spec.as_ref().filter(|_| cx.capabilities.edit)?;
+        let reads_metrics = application == Application::Prometheus;
+        if reads_metrics && !has_metrics_port(cx) {
+            let text = format!(
+                "A certificate lets {application} read and delete keys too. Press a to serve \
+                 metrics on port {METRICS_PORT}, where it needs none."
+            );
+            return Some(Self {
+                edit: EditKind::Monitoring,
+                label: "metrics port",
+                text,
+                is_advised: true,
+            });
+        }
+        let (tools, policy) =
+            (cx.firewalls.tools()?, cx.firewalls.policy(spec.firewall.as_ref()).ok()?);
+        let (edit, sources) = if reads_metrics {
+            (EditKind::Monitoring, policy.metrics)
+        } else {
+            (EditKind::Clients(Some(application)), policy.clients)
+        };
+        let is_advised = sources.is_empty();
+        let admitted = if is_advised { "no client".to_owned() } else { addresses::join(&sources) };
+        let port = if reads_metrics { " to the metrics port" } else { "" };
+        let text = format!(
+            "quorate's rules in {tools} admit {admitted}{port}. Press a to add the machines that run \
+             {application}."
+        );
+        Some(Self { edit, label: "admit", text, is_advised })
+    }
+}

@@ -1,0 +1,117 @@
+//! The edits that let other machines in: clients, and monitoring with its metrics port.
+
+use std::collections::BTreeSet;
+
+use super::proposal::sentence;
+use crate::{
+    app::edits::ClusterFile,
+    cluster::{
+        CLIENT_PORT,
+        file::edit::{Edit, list_items},
+        firewall::Network,
+    },
+    logic::{
+        side_ports::{METRICS_FLAG, METRICS_PORT, metrics_port, metrics_urls},
+        spec::{Application, Spec},
+        survey::endpoint::Url,
+    },
+    ui::screen::{Context, input::addresses},
+};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Port {
+    Client,
+    Metrics,
+}
+
+/// The file's text after the edit, with lists as typed. The error is a sentence.
+pub(super) fn edit(
+    port: Port,
+    [add, remove]: [&str; 2],
+    cx: &Context,
+    file: &ClusterFile,
+) -> Result<String, String> {
+    let (add, remove) = (addresses::networks(add)?, addresses::networks(remove)?);
+    let apply = |edit: Edit<'_>, text: &str| edit.apply(text).map_err(|e| sentence(&e.problem));
+    let mut text = file.text.clone();
+    if port == Port::Metrics && metrics_port(&file.spec.etcd).is_none() {
+        let value = &urls_with_metrics_port(&file.spec)?;
+        text = apply(Edit::Setting { flag: METRICS_FLAG, value }, &text)?;
+    }
+    if add.is_empty() && remove.is_empty() {
+        let has_changed = text != file.text;
+        return has_changed.then_some(text).ok_or("Type an address to add or to remove.".into());
+    }
+    let in_file = file.spec.firewall.as_ref();
+    let mut policy = cx.firewalls.policy(in_file)?;
+    let sources = if port == Port::Client { &mut policy.clients } else { &mut policy.metrics };
+    if let Some(unknown) = remove.difference(sources).next() {
+        return Err(format!("{unknown} is not in the list, so it cannot be removed."));
+    }
+    *sources = &(&*sources | &add) - &remove;
+    if port == Port::Client || in_file.is_none() {
+        text = apply(Edit::Clients(&addresses::join(&policy.clients)), &text)?;
+    }
+    if port == Port::Metrics || in_file.is_none() {
+        text = apply(Edit::Metrics(&addresses::join(&policy.metrics)), &text)?;
+    }
+    Ok(text)
+}
+
+/// Keeps the file's URLs, except those on loopback that the new one covers.
+fn urls_with_metrics_port(spec: &Spec) -> Result<String, String> {
+    let mut urls = Vec::new();
+    for text in spec.etcd.settings.get(METRICS_FLAG).into_iter().flat_map(|all| list_items(all)) {
+        match Url::parse(text).filter(|url| url.port == METRICS_PORT) {
+            Some(url) if url.has_tls => {
+                return Err(format!(
+                    "Port {METRICS_PORT} already serves metrics with TLS. Under Change a setting, \
+                     add an http URL with another port to {METRICS_FLAG}."
+                ));
+            }
+            Some(_) => {}
+            None => urls.push(text.to_owned()),
+        }
+    }
+    urls.push(metrics_urls(&spec.cluster));
+    Ok(urls.join(","))
+}
+
+pub(super) fn clients_help(
+    application: Option<Application>,
+    cx: &Context,
+    file: &ClusterFile,
+) -> String {
+    let application = application.map_or_else(|| "your applications".into(), |app| app.to_string());
+    let policy = cx.firewalls.policy(file.spec.firewall.as_ref());
+    let admitted = describe(CLIENT_PORT, policy.map(|policy| policy.clients), cx);
+    format!("Which machines run {application}? {admitted}")
+}
+
+pub(super) fn monitoring_help(cx: &Context, file: &ClusterFile) -> String {
+    let port = metrics_port(&file.spec.etcd);
+    let policy = cx.firewalls.policy(file.spec.firewall.as_ref());
+    let admitted = describe(port.unwrap_or(METRICS_PORT), policy.map(|policy| policy.metrics), cx);
+    if port.is_some() {
+        return format!("Which machines run Prometheus? {admitted}");
+    }
+    format!(
+        "Each member restarts, one at a time, and then serves its metrics on port {METRICS_PORT}, \
+         without a certificate. Existing certificates keep working. Which machines run Prometheus? \
+         {admitted}"
+    )
+}
+
+fn describe(port: u16, sources: Result<BTreeSet<Network>, String>, cx: &Context) -> String {
+    let admitted = match sources {
+        _ if cx.firewalls.are_absent() => {
+            return format!("No node has firewalld or ufw, so port {port} needs no rule.");
+        }
+        Err(why) => why,
+        Ok(sources) if sources.is_empty() => format!("quorate opens port {port} to none so far."),
+        Ok(sources) => format!("quorate opens port {port} to {}.", addresses::join(&sources)),
+    };
+    let callers = Some(cx.firewalls.callers()).filter(|callers| !callers.is_empty());
+    let own = callers.map(|all| format!(" Your SSH login comes from {}.", addresses::join(&all)));
+    format!("Separate addresses and subnets with commas. {admitted}{}", own.unwrap_or_default())
+}

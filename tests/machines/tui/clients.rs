@@ -1,0 +1,147 @@
+//! An operator sets up a cluster behind firewalls for Patroni, and never opens its file.
+
+use std::{fs, path::Path};
+
+use quorate::logic::script::here_doc;
+
+use super::review::{continue_to, home, wizard};
+use crate::{
+    machines::{
+        connect::patroni::{START, UNIT, lock},
+        support::{
+            application::{SPARE, await_script, install_packages},
+            lab::{Lab, wait_until},
+            releases::{VERSION, releases},
+            scenario::{N1, N2, N3, Scenario},
+        },
+    },
+    support::session::Session,
+};
+
+const DOWN: &str = "\x1b[B";
+const RIGHT: &str = "\x1b[C";
+const ESC: &str = "\x1b";
+const MONITOR: &str = "icc-etcd-5";
+const FILTERED: [&str; 2] = [N1, N2];
+
+/// sudo hides the address of the SSH client, so the login is not root's.
+const ADD_USER: &str = "set -e; useradd --create-home --password '*' jo\n\
+                        cp -r /root/.ssh /home/jo; chown -R jo /home/jo/.ssh\n\
+                        echo 'jo ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/jo\n";
+
+/// Whether `from` can connect to this port, on each member with a firewall.
+fn reaches(lab: &Lab, from: &str, port: u16) -> [bool; 2] {
+    FILTERED.map(|node| {
+        let script = format!("timeout 3 bash -c ': </dev/tcp/{}/{port}'\n", lab.address(node));
+        lab.try_run_on(from, &script).status.success()
+    })
+}
+
+/// Starts the plan on the screen, and waits for the cluster page.
+fn run(session: &mut Session) {
+    session.wait_longer("▸ Run all steps", 6);
+    session.press("\r");
+    session.wait_for("Change these machines now?");
+    session.press(&format!("{DOWN}\r"));
+    session.wait_longer("Your cluster is up.", 18);
+}
+
+fn set_up(lab: &Lab, session: &mut Session) {
+    session.wait_for("Enter practice");
+    session.choose(DOWN, "▸ Set up your own servers");
+    session.press("\r");
+    session.wait_for(&lab.address(MONITOR));
+    session.press(&format!("\x1b[200~{N1}\r{N2}\r{N3}\x1b[201~"));
+    session.wait_until("three logins", 6, |screen| {
+        screen.contains("3 rows") && screen.matches("✓ sudo").count() == 3
+    });
+    continue_to(session, "Without a folder, quorate creates");
+    continue_to(session, "Data directory");
+    for text in ["FIREWALL", " ufw ", " firewalld ", " none "] {
+        session.wait_for(text);
+    }
+    session.choose(DOWN, "▸ Used for");
+    session.press(&RIGHT.repeat(2));
+    session.choose(DOWN, "▸ Release from");
+    session.press(&format!("{}\r", releases().join(format!("v{VERSION}")).display()));
+    continue_to(session, "Which machines run Patroni?");
+    session.wait_for(&format!("the nodes see it as {}", lab.own_address()));
+    session.press(&format!("{}\r{RIGHT}", lab.address(SPARE)));
+    session.wait_for(&format!("{}, {} may connect", lab.own_address(), lab.address(SPARE)));
+    session.choose(DOWN, "▸ Continue");
+    session.press("\r");
+    session.wait_longer("a timer (daily)", 6);
+    run(session);
+}
+
+/// Copies the settings, and each file to the path that they name.
+fn install_script(folder: &Path) -> String {
+    let read = |name: &str| fs::read_to_string(folder.join(name)).expect("a written file");
+    let settings = read("patroni-etcd.yml");
+    let paths = settings.split_whitespace().map(|word| word.trim_matches(['"', '\'']));
+    let paths = paths.filter(|word| word.starts_with('/'));
+    let copies = paths.chain(["/etc/patroni/conf/patroni-etcd.yml"]).map(|path| {
+        let content = here_doc(&read(path.rsplit('/').next().expect("a name")));
+        format!("install -D -o postgres -m 600 /dev/stdin {path} {content}\n")
+    });
+    ["set -e\n".to_owned()].into_iter().chain(copies).collect()
+}
+
+fn open_connect(session: &mut Session) {
+    session.choose(RIGHT, "▸ Connect Patroni");
+    session.press("\r");
+    session.wait_longer("Press a to add the machines that run Patroni.", 3);
+}
+
+pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_alone(lab: &Lab) {
+    lab.run_on_all(ADD_USER);
+    lab.run_on(N1, "ufw allow 22/tcp && ufw --force enable\n");
+    lab.run_on(N2, "systemctl enable --now firewalld\n");
+    wait_until("firewalld runs", || lab.try_run_on(N2, "firewall-cmd --state\n").status.success());
+    let home = home(lab);
+    let config = home.path().join(".ssh/config");
+    let as_user = fs::read_to_string(&config).expect("a file").replace("User root", "User jo");
+    fs::write(config, as_user).expect("a file");
+
+    let mut session = wizard(home.path());
+    set_up(lab, &mut session);
+    open_connect(&mut session);
+    session.press("\r");
+    session.wait_longer("all three members served a read", 3);
+    session.press(ESC);
+    session.wait_for("Connect an application");
+
+    install_packages(lab, &["patroni", "python3-etcd", "postgresql"]);
+    lab.run_on(SPARE, &(install_script(&home.path().join("icc-etcd/patroni")) + START));
+    let has_lock = format!("journalctl -u {UNIT} | grep -q 'the leader with the lock'\n");
+    await_script(&Scenario::file_only(lab, 3), UNIT, &has_lock);
+    let held = lock(lab);
+    assert_eq!(held["value"], "ZGIx", "db1 in Base64: {held}");
+    assert_eq!(reaches(lab, SPARE, 2379), [true; 2]);
+    assert_eq!(reaches(lab, MONITOR, 2381), [false; 2]);
+
+    session.choose(DOWN, "▸ Prometheus");
+    session.press("a");
+    session.wait_for("The plan comes first.");
+    session.press(&format!("{}\r", lab.address(MONITOR)));
+    session.wait_for(&format!("+ metrics = [\"{}\"]", lab.address(MONITOR)));
+    session.press("\r");
+    run(&mut session);
+    assert_eq!(reaches(lab, MONITOR, 2381), [true; 2]);
+    assert_eq!(reaches(lab, MONITOR, 2379), [false; 2]);
+
+    open_connect(&mut session);
+    session.press("a");
+    session.wait_for("The plan comes first.");
+    session.press(&format!("{}\r", lab.address(MONITOR)));
+    session.wait_for("+ clients = ");
+    session.press("\r");
+    run(&mut session);
+    for machine in [SPARE, MONITOR] {
+        assert_eq!(reaches(lab, machine, 2379), [true; 2], "{machine}");
+    }
+    assert_eq!(lock(lab), held);
+    session.press("q");
+    session.wait_for_exit();
+    session.assert_terminal_restored();
+}

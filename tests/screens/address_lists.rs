@@ -1,0 +1,83 @@
+//! Lists and mistakes in the address fields of the Nodes page.
+
+use crossterm::event::KeyCode;
+use quorate::ui::screen::{Model, Msg, answers::nodes, update};
+
+use super::{draw, edits::type_text, key, snapshot, ui_text, wizard::welcome, words};
+
+/// The Nodes page, with the first address being edited.
+fn editing() -> Model {
+    let mut model = welcome();
+    for code in [KeyCode::Down, KeyCode::Enter, KeyCode::Right, KeyCode::Enter] {
+        key(&mut model, code);
+    }
+    assert!(model.typing() && model.nodes.form.focus == 1);
+    model
+}
+
+fn rows(model: &Model) -> String {
+    let members = nodes::members(&model.nodes.form).expect("valid rows");
+    members.iter().map(|(name, ip)| format!("{name} {ip}")).collect::<Vec<_>>().join(", ")
+}
+
+#[test]
+fn a_list_in_an_address_field_fills_the_rows_and_keeps_their_names() {
+    let expected = "db 10.0.0.9, icc-etcd-2 10.0.0.10, icc-etcd-3 10.0.0.11";
+    for list in ["10.0.0.9-11", "10.0.0.9, 10.0.0.10 10.0.0.11", "10.0.0.9\r10.0.0.10-10.0.0.11\r"]
+    {
+        let (mut pasted, mut typed) = (editing(), editing());
+        for model in [&mut pasted, &mut typed] {
+            model.nodes.form.set(0, "db");
+        }
+        update(&mut pasted, Msg::Paste(list.to_owned()));
+        type_text(&mut typed, &(list.replace('\r', " ") + "\n"));
+        for model in [pasted, typed] {
+            assert_eq!(rows(&model), expected, "{list}");
+            assert!(model.nodes.form.on_button() && model.nodes.logins.len() == 3, "{list}");
+        }
+    }
+}
+
+#[test]
+fn a_list_overwrites_no_other_address_and_adds_rows_up_to_the_limit() {
+    let mut model = editing();
+    model.nodes.form.set(3, "10.0.0.99");
+    type_text(&mut model, "10.0.0.1-15\n");
+    assert!(ui_text(&model).contains("15 addresses are too many"), "{}", ui_text(&model));
+    type_text(&mut model, "10.0.0.1-6\n");
+    let rows = rows(&model);
+    assert!(rows.starts_with("icc-etcd-1 10.0.0.1, icc-etcd-2 10.0.0.99, icc-etcd-3 10.0.0.2,"));
+    assert!(rows.ends_with("icc-etcd-7 10.0.0.6"), "{rows}");
+}
+
+#[test]
+fn named_lists_and_ranges_can_be_pasted_anywhere_and_one_address_at_the_cursor() {
+    let mut model = editing();
+    update(&mut model, Msg::Paste("10.0.0.1\n".to_owned()));
+    assert_eq!((model.typing(), model.nodes.form.text(1)), (true, "10.0.0.1"));
+    update(&mut model, Msg::Paste("n1 10.0.0.1\nn2 10.0.0.2\n".to_owned()));
+    assert_eq!(rows(&model), "n1 10.0.0.1, n2 10.0.0.2");
+    update(&mut model, Msg::Paste("10.0.0.7-8".to_owned()));
+    assert_eq!(rows(&model), "icc-etcd-1 10.0.0.7, icc-etcd-2 10.0.0.8");
+}
+
+pub(super) fn long_error() -> Model {
+    let mut model = editing();
+    type_text(&mut model, "198.19.30.134-132\n");
+    model
+}
+
+#[test]
+fn an_error_is_never_cut_off() {
+    snapshot("nodes-long-error", long_error());
+    let mut model = long_error();
+    let error = nodes::members(&model.nodes.form).expect_err("a bad address");
+    for (width, height) in [(60, 16), (80, 24), (120, 40), (200, 50)] {
+        for focus in [1, model.nodes.form.fields.len()] {
+            model.nodes.form.focus = focus;
+            update(&mut model, Msg::Resized(width, height));
+            let screen = draw(&model, width, height).backend().to_string();
+            assert!(words(&screen).contains(&words(&error)), "{screen}");
+        }
+    }
+}
