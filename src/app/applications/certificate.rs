@@ -49,11 +49,11 @@ pub(super) fn get(
     let needs_new_ca = standing.is_some_and(Standing::needs_new_ca);
     let is_moving = standing.is_some_and(|standing| standing.problem == Some(Problem::Moving));
     let is_own_folder = before.is_some_and(|before| before.folder == folder);
-    let tested = obtain(loaded, request, folder, is_own_folder, now_unix).and_then(|new| {
+    let attempt = obtain(loaded, request, folder, is_own_folder, now_unix).and_then(|new| {
         let proof = tester.test_certificate(&new.ca, &new.pair)?;
         Ok((new, proof))
     });
-    let error = match tested {
+    let error = match attempt {
         Ok((new, proof)) => {
             let remark = match proof {
                 None if needs_new_ca || is_moving => Some(Remark::UntestedNewCa),
@@ -67,7 +67,10 @@ pub(super) fn get(
     let may_keep_old_ca = match &error {
         _ if tester.is_offline() || request.renews => false,
         Error::Application(ApplicationError::NotServed { failures, .. }) => {
-            let is_refusal = |error: &_| matches!(error, RequestError::Certificate { .. });
+            // In TLS 1.3, a member's reset can overtake its alert, and then no reason arrives.
+            let is_refusal = |error: &_| {
+                matches!(error, RequestError::Certificate { .. } | RequestError::Unusable(_))
+            };
             (needs_new_ca || is_moving) && failures.iter().any(|(_, error)| is_refusal(error))
         }
         // Trusting the new CA needs no key of it.
