@@ -343,6 +343,7 @@ fn safety() -> Vec<Test> {
 fn connect() -> Vec<Test> {
     tests! { connect:
         patroni::it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_a_restore => cluster(3).machines(5),
+        patroni::it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement => with_both_firewalls(5),
         prometheus::it_scrapes_all_members_and_alerts_when_one_stops => cluster(3).machines(5),
         prometheus::every_alert_fires_on_its_condition_and_not_before => nothing(),
         clients::etcdctl_works_from_its_file_and_a_down_member_leaves_no_folder => cluster(3).gate(),
@@ -380,7 +381,7 @@ fn health() -> Vec<Test> {
         diagnosis::an_old_unit_a_linked_folder_and_automatic_reboots_are_handled => bare(3),
         latency::a_check_from_far_away_costs_few_round_trips => cluster(5).alone(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(3),
-        reach::ufw_firewalld_and_no_firewall_make_a_healthy_cluster => with_ufw(3),
+        reach::ufw_firewalld_and_no_firewall_make_a_healthy_cluster => with_both_firewalls(3),
         reach::a_machine_that_answers_nothing_is_reported_before_ssh_gives_up => cluster(3),
         reach::a_schedule_behind_a_sudo_password_is_seen_or_reported => cluster(3),
         status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => bare(3),

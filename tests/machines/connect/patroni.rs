@@ -2,13 +2,17 @@
 
 use serde_json::Value;
 
-use crate::machines::support::{
-    application::{Files, SPARE, await_script, install_packages},
-    backup::Backup,
-    lab::Lab,
-    releases::{PREVIOUS, VERSION},
-    run::RunOutput,
-    scenario::{N1, Scenario},
+use crate::machines::{
+    setup::ways_in::{move_and_follow_advice, set_up_at_other_addresses},
+    support::{
+        application::{Files, SPARE, await_script, install_packages},
+        backup::Backup,
+        firewall::start_firewalld,
+        lab::Lab,
+        releases::{PREVIOUS, VERSION},
+        run::RunOutput,
+        scenario::{N1, N2, N3, Scenario},
+    },
 };
 
 pub(crate) const UNIT: &str = "test-patroni";
@@ -97,4 +101,53 @@ pub(crate) fn it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_
     await_leader_with(&cluster, 21);
     assert_eq!(lock(lab)["value"], held["value"]);
     assert_eq!(lab.run_on(SPARE, &format!("{PSQL} -c 'select count(*) from writes'\n")), "5");
+}
+
+/// Does what `printed` has advised: connects again, copies the files, and reloads Patroni.
+fn reconnect(cluster: &Scenario<'_>, files: &Files<'_>, printed: &RunOutput) {
+    printed.assert_prints("quorate connect patroni");
+    let run = cluster.run(&["connect", "patroni"]);
+    let reloads = format!(
+        "journalctl -u {UNIT} | grep -c 'Reloading PostgreSQL configuration\\|No PostgreSQL configuration items changed'"
+    );
+    let script = format!(
+        "{}before=$({reloads} || :)\n\
+         systemctl kill --kill-who main --signal HUP {UNIT}\n\
+         for _ in $(seq 60); do [ \"$({reloads})\" -gt \"$before\" ] && exit; sleep 1; done; exit 1\n",
+        install_script(files, run.assert_exit(0))
+    );
+    cluster.lab().run_on(SPARE, &script);
+}
+
+pub(crate) fn it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement(lab: &Lab) {
+    let (mut cluster, files) = (Scenario::file_only(lab, 3), Files::new("patroni"));
+    cluster.on(&[N1, N3], "ufw allow 22/tcp && ufw --force enable\n");
+    start_firewalld(lab, N2);
+    let spare = lab.address(SPARE).parse().expect("an address");
+    cluster.firewall_clients = Some(vec![lab.own_address(), spare]);
+    let _old = set_up_at_other_addresses(&mut cluster, &[N1, N2, N3]);
+    let (held, started) = (start(&cluster, &files), postgres_start_time(lab));
+    let mut megabytes = 10;
+    let mut assert_kept = |cluster: &Scenario<'_>, after: &str| {
+        megabytes += 1;
+        await_leader_with(cluster, megabytes);
+        assert_eq!(lock(lab), held, "after {after}");
+        assert_eq!(postgres_start_time(lab), started, "PostgreSQL was demoted by {after}");
+    };
+
+    let _new = move_and_follow_advice(&mut cluster, |cluster, up| reconnect(cluster, &files, up));
+    assert_kept(&cluster, "new addresses");
+
+    reconnect(&cluster, &files, cluster.run(&["certs", "renew", "--new-ca"]).assert_exit(0));
+    let up = cluster.run(&["up"]);
+    assert_kept(&cluster, "the members' new CA");
+    reconnect(&cluster, &files, up.assert_exit(0));
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.run(&["restart"]).assert_exit(0);
+    assert_kept(&cluster, "the end of the old CA");
+
+    lab.practice(&["new", N3, "--yes"]).assert_exit(0);
+    cluster.run(&["replace", N3, "--accept-new-host-keys"]).assert_exit(0);
+    assert_kept(&cluster, "a replacement");
+    cluster.run(&["status"]).assert_exit(0).assert_prints("Patroni: up to date");
 }

@@ -4,9 +4,9 @@ use std::fs;
 
 use crate::{
     machines::support::{
-        application::{Files, install_packages_on},
-        firewall::Firewall,
-        lab::{Lab, program, wait_until},
+        application::Files,
+        firewall::{Firewall, start_firewalld},
+        lab::{Lab, program},
         run::RunOutput,
         scenario::{N1, N2, N3, Scenario},
     },
@@ -36,17 +36,9 @@ fn status_without_login(lab: &Lab, cluster: &Scenario<'_>) -> RunOutput {
     status
 }
 
-fn install_firewalld(lab: &Lab, node: &str) {
-    install_packages_on(lab, node, &["firewalld", "nftables"]);
-    lab.run_on(node, "systemctl start firewalld\n");
-    wait_until("firewalld runs", || {
-        lab.try_run_on(node, "firewall-cmd --state\n").status.success()
-    });
-}
-
 pub(crate) fn ufw_firewalld_and_no_firewall_make_a_healthy_cluster(lab: &Lab) {
     lab.run_on(N1, "ufw allow 22/tcp && ufw --force enable\n");
-    install_firewalld(lab, N2);
+    start_firewalld(lab, N2);
     add_operator(lab);
     let mut cluster = Scenario::file_only(lab, 3);
     cluster.run(&["up"]).assert_exit(0);
@@ -125,7 +117,7 @@ pub(crate) fn a_schedule_behind_a_sudo_password_is_seen_or_reported(lab: &Lab) {
     let mut check = in_terminal(lab, &["check", cluster.save(), "--plain"]);
     check.wait_longer("sudo password for ops", 3);
     check.press(&format!("{PASSWORD}\r"));
-    check.wait_longer("healthy", 3);
+    check.wait_longer("Last backup:", 3);
     assert_eq!(check.wait_for_exit().0, 0);
 
     let rule = format!("ip saddr {} tcp dport 2379 drop", lab.own_address());

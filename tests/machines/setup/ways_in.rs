@@ -6,7 +6,8 @@ use tempfile::TempDir;
 
 use super::firewall::is_open;
 use crate::machines::support::{
-    lab::{Lab, wait_until},
+    firewall::start_firewalld,
+    lab::Lab,
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
 };
@@ -15,7 +16,10 @@ const UP: [&str; 2] = ["up", "--accept-new-host-keys"];
 const RICH_RULES: &str = "firewall-cmd --list-all-zones | grep 'priority=\"2379\"' || :\n";
 
 /// Makes the other address the first one of each machine, and sets up the cluster there.
-fn set_up_at_other_addresses(cluster: &mut Scenario<'_>, nodes: &[&'static str]) -> TempDir {
+pub(crate) fn set_up_at_other_addresses(
+    cluster: &mut Scenario<'_>,
+    nodes: &[&'static str],
+) -> TempDir {
     let lab = cluster.lab();
     for node in nodes {
         let own = format!("{}/24", lab.address(node));
@@ -29,18 +33,18 @@ fn set_up_at_other_addresses(cluster: &mut Scenario<'_>, nodes: &[&'static str])
 }
 
 /// Moves the members, follows the advice about their old addresses, and restarts all of them.
-fn move_and_follow_advice(
+pub(crate) fn move_and_follow_advice(
     cluster: &mut Scenario<'_>,
-    meanwhile: impl FnOnce(&Scenario<'_>),
+    meanwhile: impl FnOnce(&Scenario<'_>, &RunOutput),
 ) -> TempDir {
     let (lab, moved) = (cluster.lab(), std::mem::take(&mut cluster.moved));
     let certificates = cluster.renew_certificates();
     let up = cluster.run(&UP);
     up.assert_exit(0);
     assert!(!up.output().contains("closes"), "{}", up.output());
+    meanwhile(cluster, &up);
     restart_each(cluster);
     cluster.run(&["check"]).assert_exit(0);
-    meanwhile(cluster);
 
     let client = cluster.client();
     for node in &moved {
@@ -69,18 +73,14 @@ fn printed(run: &RunOutput, before: &str, last: &str) -> String {
     format!("{}{last}\n", commands.unwrap_or_else(|| panic!("{before}…{last}: {text}")).0)
 }
 
-fn start_firewalld(lab: &Lab) {
-    lab.run_on(N2, "systemctl enable --now firewalld\n");
-    wait_until("firewalld runs", || lab.try_run_on(N2, "firewall-cmd --state\n").status.success());
-}
-
 pub(crate) fn all_members_move_behind_ufw(lab: &Lab) {
     lab.run_on_all("ufw allow 22/tcp && ufw --force enable\n");
     let mut cluster = Scenario::file_only(lab, 3);
     cluster.settings = "listen-metrics-urls = \"http://0.0.0.0:2381\"";
     cluster.firewall_clients = Some(vec![lab.own_address()]);
     let _old = set_up_at_other_addresses(&mut cluster, &[N1, N2, N3]);
-    let _new = move_and_follow_advice(&mut cluster, |cluster| {
+    let _new = move_and_follow_advice(&mut cluster, |cluster, _| {
+        restart_each(cluster);
         // The cluster lives on its open connections, until `up` repairs it.
         for old in [N1, N2, N3].map(|node| lab.other_address(node)) {
             let rule = format!("allow proto tcp from {old} port 1024:65535 to any port 2379:2380");
@@ -88,7 +88,6 @@ pub(crate) fn all_members_move_behind_ufw(lab: &Lab) {
         }
         let opens = format!("opens 2379 and 2380 to {}", lab.other_address(N1));
         cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(0).assert_prints(&opens);
-        restart_each(cluster);
     });
     assert!(!is_open(lab, N1, 2381));
     follow_ufws_settings(&mut cluster);
@@ -125,7 +124,7 @@ fn follow_ufws_settings(cluster: &mut Scenario<'_>) {
 
 pub(crate) fn one_member_moves_behind_ufw_and_firewalld_that_were_opened_by_hand(lab: &Lab) {
     let mut cluster = Scenario::file_only(lab, 3);
-    start_firewalld(lab);
+    start_firewalld(lab, N2);
     let own = lab.own_address().to_string();
     for source in [own, lab.address(N1), lab.address(N2), lab.other_address(N3)] {
         cluster
@@ -137,7 +136,7 @@ pub(crate) fn one_member_moves_behind_ufw_and_firewalld_that_were_opened_by_hand
     cluster.on(&[N1, N3], "ufw allow 22/tcp && ufw --force enable\n");
     let _old = set_up_at_other_addresses(&mut cluster, &[N3]);
     assert_eq!(lab.run_on(N2, RICH_RULES), "");
-    let _new = move_and_follow_advice(&mut cluster, |_| ());
+    let _new = move_and_follow_advice(&mut cluster, |_, _| ());
     follow_firewallds_settings(&mut cluster);
 }
 
@@ -148,7 +147,7 @@ fn follow_firewallds_settings(cluster: &mut Scenario<'_>) {
     lab.run_on(N2, "systemctl stop firewalld\n");
     cluster.firewall_table = format!("[firewall]\nclients = ['{own}']\n");
     cluster.run(&["up"]).assert_exit(0).assert_prints("changes firewalld (zone public)");
-    start_firewalld(lab);
+    start_firewalld(lab, N2);
     assert!(is_open(lab, N2, 2379));
 
     // Podman adds such a source while a container runs.

@@ -1,6 +1,6 @@
 //! Packet filters on a machine.
 
-use super::lab::Lab;
+use super::lab::{Lab, wait_until};
 
 /// nftables rules for a machine's incoming traffic. Removed when dropped.
 pub(crate) struct Firewall<'a> {
@@ -28,4 +28,11 @@ impl Drop for Firewall<'_> {
     fn drop(&mut self) {
         self.nft("delete table inet truth");
     }
+}
+
+/// Enables the node's firewalld, and waits until it takes commands.
+pub(crate) fn start_firewalld(lab: &Lab, node: &str) {
+    lab.run_on(node, "systemctl enable --now firewalld\n");
+    let is_running = || lab.try_run_on(node, "firewall-cmd --state\n").status.success();
+    wait_until("firewalld runs", is_running);
 }

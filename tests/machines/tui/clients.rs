@@ -10,7 +10,8 @@ use crate::{
         connect::patroni::{START, UNIT, lock},
         support::{
             application::{SPARE, await_script, install_packages},
-            lab::{Lab, wait_until},
+            firewall::start_firewalld,
+            lab::Lab,
             releases::{VERSION, releases},
             scenario::{N1, N2, N3, Scenario},
         },
@@ -18,6 +19,7 @@ use crate::{
     support::session::Session,
 };
 
+const UP: &str = "\x1b[A";
 const DOWN: &str = "\x1b[B";
 const RIGHT: &str = "\x1b[C";
 const ESC: &str = "\x1b";
@@ -96,8 +98,7 @@ fn open_connect(session: &mut Session) {
 pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_alone(lab: &Lab) {
     lab.run_on_all(ADD_USER);
     lab.run_on(N1, "ufw allow 22/tcp && ufw --force enable\n");
-    lab.run_on(N2, "systemctl enable --now firewalld\n");
-    wait_until("firewalld runs", || lab.try_run_on(N2, "firewall-cmd --state\n").status.success());
+    start_firewalld(lab, N2);
     let home = home(lab);
     let config = home.path().join(".ssh/config");
     let as_user = fs::read_to_string(&config).expect("a file").replace("User root", "User jo");
@@ -120,7 +121,7 @@ pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_a
     assert_eq!(reaches(lab, SPARE, 2379), [true; 2]);
     assert_eq!(reaches(lab, MONITOR, 2381), [false; 2]);
 
-    session.choose(DOWN, "▸ Prometheus");
+    session.choose(UP, "▸ Prometheus");
     session.press("a");
     session.wait_for("The plan comes first.");
     session.press(&format!("{}\r", lab.address(MONITOR)));
