@@ -205,7 +205,7 @@ fn save(
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
     let (used_for, firewall) = (answers.used_for, answers.firewall.clone());
-    let spec = Spec { used_for, firewall, ..Spec::new(cluster, etcd) };
+    let spec = Spec { firewall, used_for, ..Spec::new(cluster, etcd) };
     let (path, text) = (folder.join(CLUSTER_FILE), spec.to_toml());
     let is_draft = |existing: &str| {
         own_file.as_ref().is_some_and(|(own, content)| *own == path && content == existing)

@@ -33,19 +33,19 @@ impl Network {
 
     /// Whether any address is in both.
     #[must_use]
-    pub fn overlaps(self, other: Network) -> bool {
+    pub fn overlaps(self, other: Self) -> bool {
         self.covers(other) || other.covers(self)
     }
 
     /// Whether every address of `other` is in this network.
     #[must_use]
-    pub fn covers(self, other: Network) -> bool {
+    pub fn covers(self, other: Self) -> bool {
         self.0.contains(&other.0)
     }
 
     /// The addresses that are in both.
     #[must_use]
-    pub fn shared_with(self, other: Network) -> Option<Network> {
+    pub fn shared_with(self, other: Self) -> Option<Self> {
         self.overlaps(other).then(|| if self.covers(other) { other } else { self })
     }
 

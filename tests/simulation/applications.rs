@@ -41,8 +41,8 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
         grow_file(world, operator);
     }
     // Someone may not read the advice for the second application.
-    for index in 0..=world.random.below(2) {
-        connect(world, operator, &mut all[index]);
+    for application in &mut all[..=world.random.below(2)] {
+        connect(world, operator, application);
     }
     for _ in 0..world.random.below(3) {
         // The plan is shown again after each interruption, and so is a restart's.

@@ -218,9 +218,9 @@ pub(crate) fn history(world: &mut World, operator: &mut Operator) {
         lose_rules(world, operator, 1);
         let takes_over = world.random.one_in(2);
         if takes_over {
-            foreign::history(world, operator)
+            foreign::history(world, operator);
         } else {
-            tls_move::history(world, operator)
+            tls_move::history(world, operator);
         }
         check_ways_in(world, operator);
     }

@@ -54,12 +54,12 @@ pub(super) fn differences(
     let is_gone = |id| {
         plan.has(ChangeKind::ContinueAlone) || plan.changes.iter().any(|c| c.about == Some(id))
     };
-    let (placed, rules) = if change.kind == ChangeKind::OpenFirewall {
+    let (changed, rules) = if change.kind == ChangeKind::OpenFirewall {
         (own.missing(), added(own))
     } else {
         (own.stale(is_gone), removed(own, is_gone))
     };
-    let places: BTreeSet<_> = placed.into_iter().map(|(place, _)| place).collect();
+    let places: BTreeSet<_> = changed.into_iter().map(|(place, _)| place).collect();
     let firewall = Difference::new(Subject::Firewall, None, Some(describe(&places)));
     (!places.is_empty()).then_some(firewall).into_iter().chain(rules).collect()
 }

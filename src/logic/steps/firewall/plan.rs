@@ -106,7 +106,7 @@ impl FirewallPlan {
             needs.sources.retain(|_| follows_sources);
             plan.managed.insert(member.name.clone(), needs);
             plan.present.extend(node.facts.firewall.iter().flat_map(Firewall::rules));
-            let missing = plan.managed(&member.name, &node.facts).map(|own| own.missing());
+            let missing = plan.managed(&member.name, &node.facts).map(NodeFirewall::missing);
             if missing.iter().flatten().any(|(_, rule)| rule.is_member()) {
                 plan.closed.insert(member.address.ip());
             }

@@ -58,8 +58,8 @@ mod tests {
         let unit = Some(crate::logic::survey::process::UNIT.to_owned());
         let executable = "/usr/bin/etcd".to_owned();
         Facts {
-            process: Some(Process { settings, unit, executable, ..Process::default() }),
-            installed: Some(EtcdVersion::new(3, minor.into(), 0)),
+            process: Some(Process { executable, unit, settings, ..Process::default() }),
+            installed: Some(EtcdVersion::new(3, minor, 0)),
             managed_files: [PROFILE.to_owned()].into(),
             ..Facts::default()
         }

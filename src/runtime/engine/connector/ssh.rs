@@ -170,9 +170,9 @@ impl SshConnector {
         spec.network = self.network.clone();
         spec.jump = member.jump_host(self.jump.as_deref()).map(|host| {
             // A member's own SSH settings do not apply to the jump host.
-            let (login, ssh_host) = (Login::default(), Some(host.to_owned()));
-            let jump =
-                HostSpec::for_member(&self.login, &Member { login, ssh_host, ..member.clone() });
+            let ssh_host = Some(host.to_owned());
+            let jump = Member { login: Login::default(), ssh_host, ..member.clone() };
+            let jump = HostSpec::for_member(&self.login, &jump);
             Box::new(HostSpec { network: self.network.clone(), ..jump })
         });
         let prompter = LoginPrompter { cache: &self.prompter, cancel };

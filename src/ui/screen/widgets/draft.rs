@@ -17,6 +17,6 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
     };
     let (used_for, firewall) =
         (etcd::purpose::current(&cx.etcd), clients::policy(cx).ok().flatten());
-    let file = Spec { used_for, firewall, ..Spec::new(cluster, settings) }.to_toml();
+    let file = Spec { firewall, used_for, ..Spec::new(cluster, settings) }.to_toml();
     cluster_file::draw(&file, "from your answers", "not saved yet", theme, writer);
 }
