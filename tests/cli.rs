@@ -215,6 +215,13 @@ fn file_names(dir: &TempDir, folder: &str) -> Vec<String> {
 #[test]
 fn each_application_gets_a_certificate_of_its_own_that_its_protocol_accepts() {
     let dir = cluster_folder();
+    connect(&dir, "prometheus", 0);
+    let keyless = file_names(&dir, "prometheus");
+    assert!(!format!("{keyless:?}").contains("client"), "{keyless:?}");
+    // Without a metrics port, Prometheus needs a certificate too.
+    let file = dir.path().join("cluster.toml");
+    let text = fs::read_to_string(&file).unwrap();
+    fs::write(&file, text.replace("listen-metrics-urls", "# listen-metrics-urls")).unwrap();
     for (kind, stem, subject) in [
         ("kubernetes", "apiserver", "kube-apiserver-etcd-client"),
         ("patroni", "patroni", "OU=patroni-etcd-client"),

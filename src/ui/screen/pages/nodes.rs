@@ -10,9 +10,9 @@ use crate::ui::screen::{
     answers::{
         access,
         nodes::{
-            COLUMNS, LoginResult, PastedMembers, RowError, address_list, describe_tolerance,
-            fill_rows, member, members, parse_lists, parse_paste, retry_logins, row, rows,
-            split_user, start_logins,
+            COLUMNS, LoginResult, LoginStage, PastedMembers, RowError, address_list,
+            describe_tolerance, fill_rows, member, members, parse_lists, parse_paste, retry_logins,
+            row, rows, split_user, start_logins,
         },
     },
     input::{
@@ -208,13 +208,27 @@ fn problem(cx: &Context) -> Option<String> {
     }
 }
 
-/// The problem that the status line refers to, because it has no room for it.
+/// A problem for which neither its row nor the status line has room.
 fn long_problem(cx: &Context) -> Option<String> {
     // Continue has just been refused, and has selected the row with the mistake.
     if cx.notice.as_deref() == Some(SEE_BELOW) {
         return members(&cx.nodes.form).err();
     }
-    problem(cx).filter(|problem| !status_line::fits(cx, problem))
+    match problem(cx) {
+        None if cx.nodes.form.on_button() => first_failed_connection(cx),
+        problem => problem.filter(|problem| !status_line::fits(cx, problem)),
+    }
+}
+
+fn first_failed_connection(cx: &Context) -> Option<String> {
+    let form = &cx.nodes.form;
+    let mut all = (0..rows(form)).filter_map(|row| member(form, row).ok());
+    all.find_map(|(name, address)| match cx.nodes.logins.get(&address)? {
+        LoginResult::Failed { stage: LoginStage::Connect, reason } => {
+            Some(format!("{name}: {reason}"))
+        }
+        _ => None,
+    })
 }
 
 fn in_status_line(cx: &Context, problem: String) -> String {

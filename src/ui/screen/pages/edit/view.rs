@@ -48,7 +48,10 @@ pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWrit
     if let (Some(EditJob::Write { before, .. }), Some(EditJob::Write { after, .. })) =
         (jobs.first(), jobs.last())
     {
-        let lines = diff_lines(before, after, theme, width);
+        let mut lines = diff_lines(before, after, 1, theme, width);
+        if lines.len() + 2 > writer.rows_left() {
+            lines = diff_lines(before, after, 0, theme, width);
+        }
         let mut diff =
             Panel::new("The edit to the cluster file").around(theme, &mut writer, lines.len());
         for line in lines {
@@ -58,18 +61,28 @@ pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWrit
     cluster_overview::draw(cx, theme, &mut writer);
 }
 
-fn diff_lines(before: &str, after: &str, theme: &Theme, width: usize) -> Vec<Span<'static>> {
+/// Without lines of `context`, blank lines are left out too.
+fn diff_lines(
+    before: &str,
+    after: &str,
+    context: usize,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Span<'static>> {
     if before == after {
         return vec!["None: the file already says so.".into()];
     }
     let (diff, mut lines) = (TextDiff::from_lines(before, after), Vec::new());
-    for change in diff.grouped_ops(1).iter().flatten().flat_map(|op| diff.iter_changes(op)) {
+    for change in diff.grouped_ops(context).iter().flatten().flat_map(|op| diff.iter_changes(op)) {
         let (sign, style) = match change.tag() {
             ChangeTag::Insert => ('+', theme.good),
             ChangeTag::Delete => ('-', theme.bad),
             ChangeTag::Equal => (' ', theme.dim),
         };
         let content = change.value().trim_end().replace(char::is_control, " ");
+        if context == 0 && content.is_empty() {
+            continue;
+        }
         let rows = text::wrap_code(&format!("{sign} {content}"), width);
         lines.extend(rows.into_iter().map(|row| Span::styled(row, style)));
     }
