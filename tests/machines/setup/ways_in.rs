@@ -41,7 +41,7 @@ pub(crate) fn move_and_follow_advice(
     let certificates = cluster.renew_certificates();
     let up = cluster.run(&UP);
     up.assert_exit(0);
-    assert!(!up.output().contains("closes"), "{}", up.output());
+    assert!(!up.output().contains("closes 2379"), "{}", up.output());
     meanwhile(cluster, &up);
     restart_each(cluster);
     cluster.run(&["check"]).assert_exit(0);

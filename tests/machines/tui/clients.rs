@@ -19,7 +19,6 @@ use crate::{
     support::session::Session,
 };
 
-const UP: &str = "\x1b[A";
 const DOWN: &str = "\x1b[B";
 const RIGHT: &str = "\x1b[C";
 const ESC: &str = "\x1b";
@@ -121,7 +120,8 @@ pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_a
     assert_eq!(reaches(lab, SPARE, 2379), [true; 2]);
     assert_eq!(reaches(lab, MONITOR, 2381), [false; 2]);
 
-    session.choose(UP, "▸ Prometheus");
+    session.press(&DOWN.repeat(2));
+    session.wait_for("▸ Prometheus");
     session.press("a");
     session.wait_for("The plan comes first.");
     session.press(&format!("{}\r", lab.address(MONITOR)));
