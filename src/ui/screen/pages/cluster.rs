@@ -39,7 +39,7 @@ use self::choices::{can_drill, remedy, should_offer_renewal};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
     /// One of [`choices`], unless the menu has lost it: then nothing is selected. `None` is the first
-    /// choice, until [`Self::pin_selection`].
+    /// choice, until `pin_selection`.
     pub choice: Option<ClusterAction>,
     /// The pointer is in the member table.
     pub in_table: bool,
