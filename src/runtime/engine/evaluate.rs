@@ -341,14 +341,7 @@ pub fn after_run(
     }
     if config.intent == Intent::Check {
         let facts = run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
-        found.extend(verify::history::never_compacted(run.measurements.values(), facts.clone()));
-        let has_name = || certificates::disallowed::all_have_peer_name(config);
-        found.extend(verify::peer_port::open(
-            &config.cluster,
-            config.vault.etcd(),
-            facts,
-            has_name,
-        ));
+        found.extend(verify::history::never_compacted(run.measurements.values(), facts));
     }
     if verified && config.intent != Intent::Members {
         found.extend(application_findings(config, run));
@@ -400,6 +393,17 @@ pub fn after_run(
         Intent::Check if differs || has_warnings => Ended::WithFindings,
         Intent::Check | Intent::Members => Ended::Well,
     };
+    // During a fault, this advice to restart every member would compete with the remedy.
+    if config.intent == Intent::Check && ended == Ended::Well {
+        let facts = run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
+        let has_name = || certificates::disallowed::all_have_peer_name(config);
+        found.extend(verify::peer_port::open(
+            &config.cluster,
+            config.vault.etcd(),
+            facts,
+            has_name,
+        ));
+    }
     (found, ended)
 }
 
