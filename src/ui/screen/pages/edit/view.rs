@@ -61,11 +61,11 @@ pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWrit
     cluster_overview::draw(cx, theme, &mut writer);
 }
 
-/// Without lines of `context`, blank lines are left out too.
+/// Without a `margin` of unchanged lines, blank lines are left out too.
 fn diff_lines(
     before: &str,
     after: &str,
-    context: usize,
+    margin: usize,
     theme: &Theme,
     width: usize,
 ) -> Vec<Span<'static>> {
@@ -73,14 +73,14 @@ fn diff_lines(
         return vec!["None: the file already says so.".into()];
     }
     let (diff, mut lines) = (TextDiff::from_lines(before, after), Vec::new());
-    for change in diff.grouped_ops(context).iter().flatten().flat_map(|op| diff.iter_changes(op)) {
+    for change in diff.grouped_ops(margin).iter().flatten().flat_map(|op| diff.iter_changes(op)) {
         let (sign, style) = match change.tag() {
             ChangeTag::Insert => ('+', theme.good),
             ChangeTag::Delete => ('-', theme.bad),
             ChangeTag::Equal => (' ', theme.dim),
         };
         let content = change.value().trim_end().replace(char::is_control, " ");
-        if context == 0 && content.is_empty() {
+        if margin == 0 && content.is_empty() {
             continue;
         }
         let rows = text::wrap_code(&format!("{sign} {content}"), width);
