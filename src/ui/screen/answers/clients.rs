@@ -81,7 +81,7 @@ pub(crate) fn application(cx: &Context) -> String {
 /// The new file's `[firewall]`. Without clients, it has none, so a node that needs no rule gets none.
 ///
 /// # Errors
-/// A sentence about the first entry that is no address.
+/// A sentence about the first entry that is not an address.
 pub fn policy(cx: &Context) -> Result<Option<FirewallPolicy>, String> {
     let mut clients = addresses::networks(cx.clients.form.text(ADDRESSES_FIELD))?;
     if cx.clients.admits_this_computer {

@@ -221,7 +221,7 @@ fn connections(cx: &Context, theme: &Theme) -> Option<Fact> {
     })
 }
 
-/// The members that this computer cannot reach. That is no fault of the cluster.
+/// The members that this computer cannot reach. The cluster may still be healthy.
 fn tunneled(cx: &Context, width: usize) -> Option<Fact> {
     let status = live::status(cx)?;
     let names = Some(status.tunneled()).filter(|names| !names.is_empty())?;

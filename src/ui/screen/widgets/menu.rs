@@ -10,7 +10,7 @@ const ARROWS_WIDTH: usize = 4;
 /// The status line of a menu that has lost its selected entry.
 pub(crate) const NOTHING_SELECTED: &str = "The menu has changed. Choose again with the arrow keys.";
 
-/// The entry that `choice` stands for: the first one by default, and none if the menu has lost it.
+/// The selected entry: the first one by default, and none if it has left the menu.
 pub(crate) fn selected<T: Copy + PartialEq>(entries: &[T], choice: Option<T>) -> Option<T> {
     entries.iter().copied().find(|entry| choice.is_none_or(|choice| choice == *entry))
 }
