@@ -240,8 +240,10 @@ impl Session {
     #[track_caller]
     pub(crate) fn wait_for_exit(&mut self) -> (u32, String) {
         let status = self.exit.recv_timeout(self.timeout);
-        let deadline = Instant::now() + self.timeout;
-        while self.read(Duration::from_millis(200)) && Instant::now() < deadline {}
+        // Only the end of the pty's output is proof: on a busy computer, the reader can lag behind.
+        let deadline = Instant::now() + if status.is_ok() { TIMEOUT } else { EXIT_GRACE };
+        let left = || deadline.checked_duration_since(Instant::now());
+        while left().is_some_and(|left| self.read(left)) {}
         assert!(status.is_ok(), "the program still runs:\n{}", self.text());
         (status.expect("checked above").exit_code(), self.text())
     }
