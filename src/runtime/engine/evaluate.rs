@@ -339,9 +339,9 @@ pub fn after_run(
     if verified && config.intent != Intent::Members {
         found.extend(steps::firewall::findings::left_over(&config.cluster, &run.surveys()));
     }
+    let facts = || run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
     if config.intent == Intent::Check {
-        let facts = run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
-        found.extend(verify::history::never_compacted(run.measurements.values(), facts));
+        found.extend(verify::history::never_compacted(run.measurements.values(), facts()));
     }
     if verified && config.intent != Intent::Members {
         found.extend(application_findings(config, run));
@@ -395,12 +395,11 @@ pub fn after_run(
     };
     // During a fault, this advice to restart every member would compete with the remedy.
     if config.intent == Intent::Check && ended == Ended::Well {
-        let facts = run.nodes.values().filter_map(|node| Some(&node.surveyed.as_ref()?.facts));
         let has_name = || certificates::disallowed::all_have_peer_name(config);
         found.extend(verify::peer_port::open(
             &config.cluster,
             config.vault.etcd(),
-            facts,
+            facts(),
             has_name,
         ));
     }

@@ -53,7 +53,7 @@ pub(crate) fn promise_9_a_member_with_other_data_is_named_and_joins_again(lab: &
     check.assert_exit(1).assert_prints(REJOIN);
     assert_eq!(
         check.stdout.matches("    to fix ").count(),
-        1 + slow_disks(&check.stdout),
+        1 + load_warnings(&check.stdout),
         "{}",
         check.stdout
     );
@@ -103,9 +103,12 @@ pub(crate) fn a_member_with_writes_that_the_others_lost_can_be_the_one_to_keep(l
     cluster.assert_hashes_agree();
 }
 
-/// Machines that share a disk may get this warning at any time.
-fn slow_disks(output: &str) -> usize {
-    output.matches("writes to the log takes longer than").count()
+/// Machines that share a disk and two cores can get these warnings at any time.
+fn load_warnings(output: &str) -> usize {
+    ["writes to the log takes longer than", "is short of CPU time", "waited over a second for one"]
+        .iter()
+        .map(|warning| output.matches(warning).count())
+        .sum()
 }
 
 pub(crate) fn a_nearly_full_database_is_a_warning_and_a_metric(lab: &Lab) {

@@ -7,7 +7,8 @@ use std::{
 
 use super::rocky::cluster_file;
 use crate::machines::support::{
-    lab::{Lab, wait_until},
+    firewall::await_firewalld,
+    lab::Lab,
     releases::VERSION,
     scenario::{N1, N2, N3, Scenario},
 };
@@ -78,6 +79,6 @@ pub(crate) fn a_firewall_that_was_opened_by_hand_gets_no_rules_until_it_blocks(l
     cluster.run(&["check"]).assert_healthy();
     cluster.run(&["reset", "--confirm", "practice"]).assert_exit(0);
     lab.run_on(N3, "! systemctl is-active firewalld && systemctl start firewalld\n");
-    wait_until("firewalld runs", || lab.try_run_on(N3, "firewall-cmd --state\n").status.success());
+    await_firewalld(lab, N3);
     assert!(rules().values().all(|count| count == "0"), "{:?}", rules());
 }

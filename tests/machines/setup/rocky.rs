@@ -4,7 +4,8 @@ use std::net::Ipv4Addr;
 
 use crate::machines::support::{
     backup::Backup,
-    lab::{Lab, wait_until},
+    firewall::await_firewalld,
+    lab::Lab,
     mirror::mirror,
     releases::{PREVIOUS, VERSION, releases},
     scenario::{N1, N2, N3, Scenario},
@@ -16,9 +17,7 @@ const FIREWALLD: &str = "firewall-cmd --list-all; firewall-cmd --permanent --lis
 pub(super) fn cluster_file<'a>(lab: &'a Lab, version: &'static str) -> Scenario<'a> {
     lab.run_on_all("cp -r /root/.ssh /home/rocky && chown -R rocky /home/rocky/.ssh\n");
     for node in lab.nodes() {
-        wait_until("firewalld runs", || {
-            lab.try_run_on(node, "firewall-cmd --state\n").status.success()
-        });
+        await_firewalld(lab, node);
     }
     let mut cluster = Scenario::file_only(lab, 3);
     (cluster.version, cluster.ssh_user) = (Some(version), "rocky");

@@ -33,6 +33,10 @@ impl Drop for Firewall<'_> {
 /// Enables the node's firewalld, and waits until it takes commands.
 pub(crate) fn start_firewalld(lab: &Lab, node: &str) {
     lab.run_on(node, "systemctl enable --now firewalld\n");
+    await_firewalld(lab, node);
+}
+
+pub(crate) fn await_firewalld(lab: &Lab, node: &str) {
     let is_running = || lab.try_run_on(node, "firewall-cmd --state\n").status.success();
     wait_until("firewalld runs", is_running);
 }

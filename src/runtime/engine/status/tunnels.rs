@@ -109,21 +109,30 @@ impl Tunnels {
 
     /// Waits only for a first login. After a failure, a later call finds the result of the next one.
     fn take(&self, member: &Member, effort: Effort) -> Result<Tunnel, String> {
-        let slot = self.slots().remove(&member.address);
-        let (reason, wait) = match slot {
-            Some(Slot::Open(tunnel)) => return Ok(tunnel),
-            None => (NO_ANSWER.to_owned(), effort.wait),
-            Some(Slot::Closed { reason, failed_at: Some(at) }) if at.elapsed() >= RETRY_PAUSE => {
-                (reason, Duration::ZERO)
-            }
-            Some(Slot::Closed { reason, failed_at }) => {
-                // A login that has ended meanwhile has the newer result.
-                let closed = Slot::Closed { reason: reason.clone(), failed_at };
-                self.slots().entry(member.address).or_insert(closed);
-                return Err(reason);
-            }
-        };
-        self.slots().insert(member.address, Slot::Closed { reason, failed_at: None });
+        loop {
+            let mut slots = self.slots();
+            let (reason, wait) = match slots.remove(&member.address) {
+                Some(Slot::Open(tunnel)) => return Ok(tunnel),
+                None => (NO_ANSWER.to_owned(), effort.wait),
+                Some(Slot::Closed { reason, failed_at: Some(at) })
+                    if at.elapsed() >= RETRY_PAUSE =>
+                {
+                    (reason, Duration::ZERO)
+                }
+                Some(Slot::Closed { reason, failed_at }) => {
+                    let closed = Slot::Closed { reason: reason.clone(), failed_at };
+                    slots.insert(member.address, closed);
+                    return Err(reason);
+                }
+            };
+            slots.insert(member.address, Slot::Closed { reason, failed_at: None });
+            drop(slots);
+            self.log_in(member, Effort { wait, ..effort });
+        }
+    }
+
+    /// Starts a login, which puts its result into the member's slot.
+    fn log_in(&self, member: &Member, effort: Effort) {
         let (done, has_ended) = channel::<()>();
         let (tunnels, own) = (self.clone(), member.clone());
         let spawned = thread::Builder::new().name("tunnel".to_owned()).spawn(move || {
@@ -137,8 +146,7 @@ impl Tunnels {
             self.fail(member.address, error.to_string());
         }
         // The slot tells whether the login has ended.
-        let _ = has_ended.recv_timeout(wait);
-        self.take(member, effort)
+        let _ = has_ended.recv_timeout(effort.wait);
     }
 
     fn fail(&self, address: Address, reason: String) {
