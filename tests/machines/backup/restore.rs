@@ -131,14 +131,17 @@ pub(crate) fn in_a_terminal_a_restore_has_the_screen_of_up(lab: &Lab) {
     screen.press("\r");
     screen.wait_for("Replace all data?");
     screen.press("practice\r");
-    screen.wait_longer("HEALTHY", 12);
-    screen.wait_for(&format!("Restored revision {}.", backup.json["backup"]["revision"]));
+    // The cluster is healthy before the restore, too.
+    screen.wait_longer(&format!("Restored revision {}.", backup.json["backup"]["revision"]), 12);
+    screen.wait_for("HEALTHY");
     assert!(!screen.text().contains("All members stop"), "{}", screen.text());
     backup.assert_restored(&cluster);
 
     // A repair from that screen must not restore again.
     lab.run_on(N3, "systemctl stop etcd\n");
-    screen.wait_longer("Start etcd on icc-etcd-3.", 3);
+    screen.wait_longer("quorate can repair this.", 3);
+    screen.choose("\x1b[D", "▸ Repair");
+    screen.wait_for("Start etcd on icc-etcd-3.");
     screen.press("\r");
     screen.wait_longer("Bring back icc-etcd-3", 6);
     assert!(!screen.text().contains("Restore the snapshot"), "{}", screen.text());

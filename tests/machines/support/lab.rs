@@ -315,10 +315,14 @@ fn pipe_script(mut ssh: Command, script: &str) -> Output {
 }
 
 /// Polls `condition`, and panics if it is still false after a minute.
-pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + Duration::from_mins(1);
+pub(crate) fn wait_until(what: &str, condition: impl FnMut() -> bool) {
+    wait_within(Duration::from_mins(1), what, condition);
+}
+
+pub(crate) fn wait_within(limit: Duration, what: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = Instant::now() + limit;
     while !condition() {
-        assert!(Instant::now() < deadline, "{what}: not within a minute");
+        assert!(Instant::now() < deadline, "{what}: not within {limit:?}");
         thread::sleep(Duration::from_millis(100));
     }
 }

@@ -1,15 +1,18 @@
 //! Drills on practice machines. The write gap is measured, no write is lost, and all members
 //! restart even if quorate is killed.
 
-use std::path::Path;
+use std::{path::Path, time::Duration};
 
-use quorate::event::{RunEvent, drill::Drilled};
+use quorate::{
+    event::{RunEvent, drill::Drilled},
+    logic::training::drill::RESTART_AFTER_SECS,
+};
 use rustix::process::Signal;
 use tempfile::TempDir;
 
 use crate::{
     machines::support::{
-        lab::{Lab, NODES, wait_until},
+        lab::{Lab, NODES, wait_within},
         run::{parse_log, read_run_log},
     },
     support::session::Session,
@@ -137,7 +140,9 @@ pub(crate) fn killed_in_a_drill_the_timer_brings_the_member_back(lab: &Lab) {
     session.signal(Signal::KILL);
     let gone =
         NODES.iter().find(|node| lab.run_on(node, ACTIVE) != "active").expect("one is stopped");
-    wait_until("its timer starts it", || lab.run_on(gone, ACTIVE) == "active");
+    // etcd only begins to start when the timer fires.
+    let limit = Duration::from_secs(RESTART_AFTER_SECS + 30);
+    wait_within(limit, "its timer starts it", || lab.run_on(gone, ACTIVE) == "active");
     assert_all_members_up(lab);
 }
 
