@@ -91,6 +91,35 @@ impl Client {
         }
     }
 
+    /// Whether the application keeps its state in etcd, so that a lost connection is an outage.
+    #[must_use]
+    pub fn keeps_state(&self) -> bool {
+        !matches!(self.kind, Application::Prometheus | Application::Etcdctl)
+    }
+
+    /// How the application learns new addresses while one of its old ones still works, as a clause.
+    #[must_use]
+    pub fn learn_hosts_step(&self) -> String {
+        match self.kind {
+            // A reload ignores `hosts`. Patroni reads the member list every ten times its `ttl`
+            // (`patroni/dcs/etcd.py`).
+            Application::Patroni => {
+                "wait five minutes (ten times its ttl), until Patroni has read the member list"
+                    .to_owned()
+            }
+            _ => self.reload_step(),
+        }
+    }
+
+    /// How the application gets back in once none of its addresses works, as a clause.
+    #[must_use]
+    pub fn restart_step(&self) -> String {
+        match self.kind {
+            Application::Patroni => "restart Patroni if it no longer reaches etcd".to_owned(),
+            _ => self.reload_step(),
+        }
+    }
+
     /// The command that writes or renews this client's files. `cluster` is its argument.
     #[must_use]
     pub fn command(&self, cluster: &str) -> String {

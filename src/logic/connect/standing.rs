@@ -1,6 +1,6 @@
 //! Whether a connected application's files still fit the cluster file.
 
-use std::{collections::BTreeSet, fmt::Display};
+use std::{collections::BTreeSet, fmt::Display, net::SocketAddr};
 
 use super::{Client, Connection};
 use crate::logic::{
@@ -13,7 +13,9 @@ use crate::logic::{
 pub struct Requirements {
     /// The `host:port` at which each member serves clients.
     pub hosts: BTreeSet<String>,
-    /// The same for the metrics port. Empty if there is none.
+    /// The members' own addresses with the client port, at which they listen in any case.
+    pub own_hosts: BTreeSet<String>,
+    /// Like `hosts`, for the metrics port. Empty if there is none.
     pub metrics_hosts: BTreeSet<String>,
     /// The CAs that have signed the members' certificates, as PEM.
     pub member_cas: BTreeSet<String>,
@@ -41,6 +43,10 @@ pub struct Standing {
     pub problem: Option<Problem>,
     /// The old CA that the members have to keep accepting for this client, as PEM.
     pub kept_ca: Option<String>,
+    /// No member of the cluster file listens at any address in the client's settings.
+    knows_no_member: bool,
+    /// The members can move in two stages, between which the client learns their addresses.
+    can_move_in_stages: bool,
     /// The cluster's argument in a command.
     cluster: String,
 }
@@ -67,7 +73,24 @@ impl Standing {
             (_, Some(_)) => Some(Problem::Moving),
             _ => (has_old_hosts && !way_in.hosts.is_empty()).then_some(Problem::OldHosts),
         };
-        Self { client: known.client.clone(), problem, kept_ca, cluster: cluster.to_owned() }
+        // Where a name leads is unknown.
+        let is_gone = |host: &String| {
+            host.parse::<SocketAddr>().is_ok()
+                && !required.hosts.contains(host)
+                && !required.own_hosts.contains(host)
+        };
+        let knows_no_member = has_old_hosts
+            && known.client.keeps_state()
+            && !way_in.hosts.is_empty()
+            && way_in.hosts.iter().all(is_gone);
+        Self {
+            client: known.client.clone(),
+            problem,
+            kept_ca,
+            knows_no_member,
+            can_move_in_stages: way_in.hosts.len() > 1,
+            cluster: cluster.to_owned(),
+        }
     }
 
     /// The command that brings the client's files up to date.
@@ -104,6 +127,7 @@ impl Standing {
             }
             Problem::Moving if has_file_cas => "application-out-of-date/certificate",
             Problem::Moving => "application-out-of-date/ca-pending",
+            Problem::OldHosts if self.knows_no_member => "application-out-of-date/all-hosts",
             Problem::OldHosts => "application-out-of-date",
         }))
     }
@@ -113,6 +137,13 @@ impl Standing {
     pub fn cost(&self, changes_cas: bool, changes_hosts: bool) -> Option<Diagnosis> {
         match self.problem? {
             _ if changes_cas && self.needs_new_ca() => Some(self.diagnosis("closes-way-in")),
+            _ if changes_hosts && self.knows_no_member => {
+                Some(self.diagnosis(if self.can_move_in_stages {
+                    "closes-way-in/all-hosts"
+                } else {
+                    "closes-way-in/only-host"
+                }))
+            }
             Problem::OldHosts if changes_hosts => Some(self.diagnosis("closes-way-in/hosts")),
             _ => None,
         }
@@ -128,10 +159,12 @@ impl Standing {
     }
 
     fn diagnosis(&self, key: &str) -> Diagnosis {
-        let values: [(_, &dyn Display); 4] = [
+        let values: [(_, &dyn Display); 6] = [
             ("client", &self.client),
             ("command", &self.command()),
             ("reload", &self.client.reload_step()),
+            ("learn", &self.client.learn_hosts_step()),
+            ("restart", &self.client.restart_step()),
             ("name", &quote(&self.cluster)),
         ];
         found(key, None, &values)
@@ -153,8 +186,13 @@ mod tests {
         let known =
             Connection { client, folder: "pg".into(), install_dir: None, expires_unix, way_in };
         let (hosts, metrics_hosts) = (set("a:2379"), set("a:2381"));
-        let required =
-            Requirements { hosts, metrics_hosts, member_cas: set("new"), client_cas: set("new") };
+        let required = Requirements {
+            hosts,
+            own_hosts: set("10.0.0.1:2379"),
+            metrics_hosts,
+            member_cas: set("new"),
+            client_cas: set("new"),
+        };
         Standing::new(&known, &required, "my dir", 100)
     }
 
@@ -183,11 +221,30 @@ mod tests {
     }
 
     #[test]
+    fn a_plan_that_takes_every_known_address_away_locks_the_application_out() {
+        for (hosts, issuer, remedy) in [
+            ("10.0.1.1:2379 10.0.1.2:2379", "new", Some("wait five minutes")),
+            ("10.0.1.1:2379 10.0.1.2:2379", "old", Some("wait five minutes")),
+            ("10.0.1.1:2379", "new", Some("restart Patroni")),
+            ("10.0.0.1:2379 10.0.1.2:2379", "new", None),
+            ("a:2379 10.0.1.2:2379", "new", None),
+            ("etcd.example:2379", "new", None),
+        ] {
+            let standing = standing(way_in(hosts, "old new", issuer, true), Some(200));
+            let cost = standing.cost(false, true).unwrap().finding();
+            assert_eq!(cost.says.contains("locks out"), remedy.is_some(), "{hosts}: {cost:?}");
+            assert!(cost.remedy.contains(remedy.unwrap_or("reload Patroni")), "{hosts}: {cost:?}");
+        }
+    }
+
+    #[test]
     fn every_problem_has_the_complete_command() {
         for way_in in [
             way_in("a:2379", "old", "old", false),
             way_in("a:2379", "old new", "old", true),
             way_in("b:2379", "new", "new", false),
+            way_in("10.0.1.1:2379", "new", "new", false),
+            way_in("10.0.1.1:2379 10.0.1.2:2379", "new", "new", false),
         ] {
             let standing = standing(way_in, Some(200));
             let all = [standing.finding(true), standing.finding(false), standing.cost(true, true)];

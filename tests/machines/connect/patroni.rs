@@ -1,5 +1,7 @@
 //! Debian's Patroni and Postgres, with the files of `quorate connect`.
 
+use std::{thread, time::Duration};
+
 use serde_json::Value;
 
 use crate::machines::{
@@ -134,6 +136,19 @@ pub(crate) fn it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement
         assert_eq!(lock(lab), held, "after {after}");
         assert_eq!(postgres_start_time(lab), started, "PostgreSQL was demoted by {after}");
     };
+
+    // Patroni would not notice the move of all members if it talked to the one that moves last.
+    cluster.moved.clear();
+    let _all_new = cluster.renew_certificates();
+    let plan = cluster.run(&["plan", "--live", "--accept-new-host-keys"]);
+    let advice = plan.output().split_whitespace().collect::<Vec<_>>().join(" ");
+    for part in ["This plan locks out Patroni", "move one member later", "wait five minutes"] {
+        assert!(advice.contains(part), "{part}: {advice}");
+    }
+    cluster.moved = vec![N3];
+    let _two_new = cluster.renew_certificates();
+    reconnect(&cluster, &files, cluster.run(&["up", "--accept-new-host-keys"]).assert_exit(0));
+    thread::sleep(Duration::from_mins(5));
 
     let _new = move_and_follow_advice(&mut cluster, |cluster, up| reconnect(cluster, &files, up));
     assert_kept(&cluster, "new addresses");
