@@ -1,11 +1,10 @@
 //! Compares the connected applications with the cluster file.
 
-use std::{collections::BTreeSet, io, net::SocketAddr, path::Path};
+use std::{collections::BTreeSet, io, path::Path};
 
 use super::hosts::{self, Hosts};
 use crate::{
     app::cluster_file::LoadedCluster,
-    cluster::{CLIENT_PORT, Member},
     logic::connect::{
         Connection,
         settings::CA_FILE,
@@ -63,10 +62,9 @@ fn requirements(loaded: &LoadedCluster, read: &ReadFile<'_>) -> Requirements {
     let ca = content(&tls.ca);
     let certificates = loaded.cluster.members.iter().map(|member| tls.cert_of(&member.name));
     let certificates: BTreeSet<_> = certificates.collect();
-    let own_host = |member: &Member| SocketAddr::new(member.address.ip(), CLIENT_PORT).to_string();
     Requirements {
         hosts: addresses(&hosts::for_clients(loaded)),
-        own_hosts: loaded.cluster.members.iter().map(own_host).collect(),
+        own_hosts: loaded.cluster.members.iter().map(|member| member.address.client()).collect(),
         metrics_hosts: addresses(&hosts::for_metrics(loaded).unwrap_or_default()),
         member_cas: certificates.iter().flat_map(|p| trust::signers(&ca, &content(p))).collect(),
         client_cas: trust::cas(&content(loaded.etcd.client_ca.as_ref().unwrap_or(&tls.ca))),

@@ -148,6 +148,7 @@ pub(crate) fn it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement
     cluster.moved = vec![N3];
     let _two_new = cluster.renew_certificates();
     reconnect(&cluster, &files, cluster.run(&["up", "--accept-new-host-keys"]).assert_exit(0));
+    // The wait is part of the printed advice.
     thread::sleep(Duration::from_mins(5));
 
     let _new = move_and_follow_advice(&mut cluster, |cluster, up| reconnect(cluster, &files, up));
