@@ -1,25 +1,27 @@
-//! Embeds the folders in `assets/exercises`, so that a new exercise needs no entry in a list.
+//! Embeds the files in `assets/course`, so that a new exercise needs no entry in a list.
 
 use std::{env, error::Error, fmt::Write, fs, path::Path};
 
-const EXERCISES: &str = "assets/exercises";
+const COURSE: &str = "assets/course";
 
 fn main() -> Result<(), Box<dyn Error>> {
-    println!("cargo::rerun-if-changed={EXERCISES}");
-    let mut folders = fs::read_dir(EXERCISES)?.collect::<Result<Vec<_>, _>>()?;
-    folders.retain(|entry| entry.path().is_dir());
-    folders.sort_by_key(fs::DirEntry::file_name);
+    println!("cargo::rerun-if-changed={COURSE}");
     let mut code = String::new();
-    for folder in folders {
-        write!(code, "Folder {{ name: {:?}", folder.file_name().to_string_lossy())?;
-        for (field, file) in
-            [("text", "exercise.toml"), ("setup", "setup.sh"), ("cleanup", "cleanup.sh")]
-        {
-            let path = folder.path().join(file);
-            let content = if path.exists() { fs::read_to_string(path)? } else { String::new() };
-            write!(code, ", {field}: {content:?}")?;
+    embed(Path::new(COURSE), &mut code)?;
+    Ok(fs::write(Path::new(&env::var("OUT_DIR")?).join("course.rs"), format!("&[{code}]"))?)
+}
+
+fn embed(folder: &Path, code: &mut String) -> Result<(), Box<dyn Error>> {
+    let mut entries = fs::read_dir(folder)?.collect::<Result<Vec<_>, _>>()?;
+    entries.retain(|entry| !entry.file_name().to_string_lossy().starts_with(['.', '#']));
+    entries.sort_by_key(fs::DirEntry::file_name);
+    for path in entries.iter().map(fs::DirEntry::path) {
+        if path.is_dir() {
+            embed(&path, code)?;
+        } else if path.extension().is_some_and(|end| end == "toml" || end == "md" || end == "sh") {
+            let name = path.strip_prefix(COURSE)?.to_string_lossy();
+            writeln!(code, "({name:?}, {:?}),", fs::read_to_string(&path)?)?;
         }
-        code.push_str(" },\n");
     }
-    Ok(fs::write(Path::new(&env::var("OUT_DIR")?).join("exercises.rs"), format!("&[{code}]"))?)
+    Ok(())
 }

@@ -19,12 +19,12 @@ pub use self::error::exit_code_for;
 use self::{
     args::{GlobalArgs, Target},
     commands::{
-        backup, certs, check, completions, connect, enable_tls, explain, export, import, man,
-        members, plan, practice, replay, report, reset, restore, shell, status, up,
+        backup, certs, check, completions, connect, course, enable_tls, explain, export, import,
+        man, members, plan, practice, replay, report, reset, restore, shell, status, up,
     },
 };
 use crate::{
-    app::Exit,
+    app::{Exit, course::ChosenCourse},
     logic::steps::Request,
     runtime::practice::{Options, default_dir},
     ui::interactive,
@@ -95,6 +95,9 @@ enum Command {
     Shell(shell::ShellArgs),
     /// Create practice machines on this computer, and a cluster on them
     Practice(practice::PracticeArgs),
+    /// Write a course of your own, or test one
+    #[command(subcommand)]
+    Course(course::CourseCommand),
     /// Create or check certificates
     #[command(subcommand)]
     Certs(certs::CertsCommand),
@@ -110,7 +113,7 @@ enum Command {
     Replay(replay::ReplayArgs),
     /// Replay a recorded example; needs no machines, network or root
     Demo(replay::PlaybackArgs),
-    /// Write a report about a run, to hand in or to attach to a ticket
+    /// Write a report about a run, to hand in or to attach to a ticket; or verify reports
     Report(report::ReportArgs),
     /// Explain a problem that quorate found
     Explain(explain::ExplainArgs),
@@ -147,6 +150,7 @@ fn dispatch(Cli { global, command }: Cli) -> Result<Exit> {
         Command::Reset(args) => reset::reset(&global, &args),
         Command::Plan(args) => ignore_broken_pipe(plan::plan(&global, &args)),
         Command::Practice(args) => practice::practice(&global, &args),
+        Command::Course(command) => course::course(&global, &command),
         Command::Certs(args) => ignore_broken_pipe(certs::certs(&global, &args)),
         Command::Connect(args) => ignore_broken_pipe(connect::connect(&global, args)),
         Command::Kubernetes(args) => ignore_broken_pipe(connect::kubernetes(&global, args)),
@@ -179,8 +183,10 @@ fn run_without_command(global: &GlobalArgs) -> Result<Exit> {
     if global.wants_tui() {
         let dir =
             crate::app::cluster_file::practice_dir_override().unwrap_or_else(|| default_dir(false));
-        let options = Options { dir, ..Options::default() };
-        return Ok(interactive::wizard::open(&options, false)?);
+        let chosen = global.chosen_course()?;
+        let course = chosen.as_ref().and_then(ChosenCourse::for_new_machines);
+        let options = Options { dir, course, ..Options::default() };
+        return Ok(interactive::wizard::open(&options, chosen.as_ref(), false)?);
     }
     let help = Cli::command().render_help();
     writeln!(io::stderr(), "{NO_TERMINAL_MESSAGE}\n\n{help}")?;

@@ -6,7 +6,7 @@
 pub mod address;
 pub(crate) mod application;
 pub mod backup;
-mod character;
+pub(crate) mod character;
 pub mod digest;
 pub mod etcd;
 pub(crate) mod extra_name;

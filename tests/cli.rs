@@ -376,3 +376,56 @@ fn an_export_is_refused_until_the_certificate_has_the_client_address() {
         assert!(text.contains(r#"ETCD_ADVERTISE_CLIENT_URLS="https://10.0.0.5:2379""#), "{export}");
     }
 }
+
+fn stderr_of(command: &mut Command, code: i32) -> String {
+    String::from_utf8_lossy(&command.assert().code(code).get_output().stderr).into_owned()
+}
+
+#[test]
+fn a_new_course_overwrites_nothing_and_its_mistakes_are_found_without_machines() {
+    let dir = TempDir::new().unwrap();
+    let fails = |args: &str, expected: &str| {
+        let message = stderr_of(&mut quorate(&dir, args), 2);
+        assert!(message.contains(expected), "{message}");
+    };
+    let test = format!("course test ops --dir {}/machines", dir.path().display());
+    fails(&test, "no course folder ops");
+    quorate(&dir, "course new ops").assert().success();
+    fails(
+        &format!("{test} --exercise lease"),
+        "no exercise is named \"lease\"; the course has own-key",
+    );
+    let manifest = dir.path().join("ops/course.toml");
+    fs::write(&manifest, "title = 'Ops'\n\n[required]\nexercises = ['lease']\n").unwrap();
+    fails("course new ops", "ops already exists");
+    fails(&test, "/ops/course.toml, line 4: no exercise is named \"lease\"");
+    assert_eq!(fs::read_dir(&dir).unwrap().count(), 1);
+}
+
+#[test]
+fn a_course_needs_disposable_machines_and_yes_does_not_confirm_them() {
+    let dir = cluster_folder();
+    let file = dir.path().join("cluster.toml");
+    // If a refusal is missing, `up` reaches only this test's own port.
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let text = format!(
+        "version = 1\nname = 'icc-etcd'\ntoken = 't'\nssh = {{ port = {} }}\n\
+         tls = {{ ca = 'ca.pem', cert = 'kubernetes.pem', key = 'kubernetes-key.pem' }}\n\
+         members = [{{ name = 'a', address = '127.0.0.1' }}]\n",
+        listener.local_addr().unwrap().port()
+    );
+    fs::write(&file, &text).unwrap();
+    quorate(&dir, "course new ops").assert().success();
+    let fails = |args: &str, code: i32, expected: &str| {
+        let message = stderr_of(&mut quorate(&dir, args), code);
+        assert!(message.contains(expected), "{message}");
+    };
+    fails("up --yes --course ops", 2, "icc-etcd is a live cluster");
+    fails("up --yes --disposable icc-etcd", 2, "--disposable needs disposable = true");
+    fs::write(&file, format!("disposable = 'yes'\n{text}")).unwrap();
+    fails("up --yes", 2, "line 1");
+    fs::write(&file, format!("disposable = true\n{text}")).unwrap();
+    fails("up --yes --course ops", 3, "use --disposable icc-etcd");
+    fails("up --yes --disposable prod", 3, "\"prod\" is not icc-etcd");
+    assert!(!dir.path().join("state/runs").exists());
+}

@@ -22,7 +22,7 @@ use clap::Parser;
 use quorate::{
     cli::Cli,
     cluster::file,
-    logic::training::exercise::Exercise,
+    logic::training::course::Course,
     runtime::{history::narration::Narration, practice},
 };
 use support::commands::{Needs, blocks, documents, lines, root, text};
@@ -154,10 +154,16 @@ fn every_command_in_the_table_is_understood() {
 #[test]
 fn every_toml_file_in_the_documents_is_read() {
     let found = documents().into_iter().flat_map(|document| blocks(&document, "toml"));
-    let (exercises, found): (Vec<_>, Vec<_>) = found.partition(|text| text.contains("[[step]]"));
-    for text in &exercises {
-        toml::from_str::<Exercise>(text).unwrap();
-    }
+    let course_file = |text: &str| {
+        let markers = [
+            ("[required]", "course.toml"),
+            ("[[question]]", "predictions.toml"),
+            ("[[step]]", "exercises/45-lease/exercise.toml"),
+        ];
+        markers.into_iter().find(|(marker, _)| text.contains(marker)).map(|(_, path)| path)
+    };
+    let (course, found): (Vec<_>, Vec<_>) = found.partition(|text| course_file(text).is_some());
+    Course::parse(course.iter().map(|text| (course_file(text).unwrap(), text)).collect()).unwrap();
     let (narrations, clusters): (Vec<_>, Vec<_>) = found
         .into_iter()
         .chain([text("assets/cluster.toml")])
@@ -281,7 +287,7 @@ fn the_crate_has_every_file_that_the_build_embeds() {
         needed.extend(names.map(|name| path.with_file_name(name)));
         needed.push(path);
     }
-    for exercise in fs::read_dir(root().join("assets/exercises")).unwrap().flatten() {
+    for exercise in fs::read_dir(root().join("assets/course/exercises")).unwrap().flatten() {
         needed.extend(
             fs::read_dir(exercise.path()).into_iter().flatten().flatten().map(|file| file.path()),
         );

@@ -6,8 +6,14 @@
 mod browser;
 #[path = "support/demo_frames.rs"]
 mod demo_frames;
+#[path = "export/marking.rs"]
+mod marking;
 #[path = "export/players.rs"]
 mod players;
+#[path = "support/quickest.rs"]
+mod quickest;
+#[path = "export/saving.rs"]
+mod saving;
 #[expect(dead_code, reason = "each test program uses a part of the driver")]
 #[path = "support/session.rs"]
 mod session;

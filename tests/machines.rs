@@ -134,13 +134,17 @@ mod machines {
         pub(crate) mod checklist;
         pub(crate) mod clients;
         pub(crate) mod common_mistakes;
+        pub(crate) mod course;
         pub(crate) mod dashboard;
         pub(crate) mod drill;
+        pub(crate) mod exam;
+        pub(crate) mod exercise_checks;
         pub(crate) mod exercises;
         pub(crate) mod failure;
         pub(crate) mod faults;
         pub(crate) mod guided;
         pub(crate) mod operator;
+        pub(crate) mod other_ways;
         pub(crate) mod replay;
         pub(crate) mod review;
         pub(crate) mod student;

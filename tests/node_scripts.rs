@@ -48,8 +48,9 @@ use quorate::{
             records::{FileVersion, RestoreRecord},
         },
         training::{
+            course::Course,
             drill,
-            exercise::{self, Placeholders},
+            exercise::{Exam, Placeholders},
             manual,
         },
     },
@@ -281,11 +282,15 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     scripts.add_tasks([drill::stop(), drill::start(), schedule::remove(Step::Reset)]);
     let members: Vec<_> = cluster.members.iter().map(|own| (&own.name, own.address)).collect();
     let placeholders = Placeholders::new(&member.name, &members, None);
-    for exercise in exercise::all() {
+    for exercise in &Course::built_in().exercises {
         let (name, expired) = (exercise.name, || Ok::<_, ()>("a\n".into()));
         scripts.add(name, exercise.setup_script(cluster, member, expired));
         scripts.add(name, exercise.cleanup_script(cluster, member));
         scripts.add(name, exercise.checks(cluster, member, 0).into_iter().map(|(_, check)| check));
+        if let Some(exam) = &exercise.exam {
+            let connect = Exam::connect_script(&[(member, "user-key a b\n".to_owned())]);
+            scripts.add(name, [connect, exam.solution_script(cluster, member)]);
+        }
         let commands = exercise.steps.iter().filter_map(|step| step.command.as_ref());
         scripts.add(name, commands.map(|command| Script::new(placeholders.fill(command))));
     }
@@ -349,6 +354,7 @@ fn render_all() -> Scripts {
             for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
                 scripts.add_tasks(reconcile::tasks(step, node));
                 scripts.add_tasks(manual::tasks(step, node, true));
+                scripts.add_tasks(manual::certificate_starters(node));
             }
         }
         if etcd.source == Source::Upstream {

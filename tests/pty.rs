@@ -3,6 +3,7 @@
 #![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
 
 mod pty {
+    mod delete;
     mod hostile;
     mod replay;
     mod wizard;

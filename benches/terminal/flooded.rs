@@ -57,6 +57,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         intent: Intent::Up,
         practice: true,
         student: None,
+        course: None,
         approved: true,
         request: Arc::default(),
         lock: None,

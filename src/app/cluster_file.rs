@@ -13,7 +13,7 @@ use super::{
     user_files::{near_match, parse_path, read_text},
 };
 use crate::{
-    cluster::{Cluster, Member, MemberName, file::FileError},
+    cluster::{Cluster, Digest, Member, MemberName, file::FileError},
     logic::spec::Spec,
     runtime::{history::known, practice},
 };
@@ -60,7 +60,8 @@ pub(crate) struct LoadedCluster {
     /// Warnings about the cluster file, one sentence each.
     pub warnings: Vec<String>,
     pub file: PathBuf,
-    /// Whether the nodes are practice machines.
+    /// Whether the nodes are practice machines on this computer, which quorate starts and deletes.
+    /// [`disposable::may_break`](super::disposable::may_break) says whether they can host a course.
     pub practice: bool,
     /// Tells the user which cluster was chosen by default.
     pub note: Option<String>,
@@ -149,6 +150,12 @@ impl LoadedCluster {
             let members = self.cluster.members.iter().map(|m| m.name.to_string()).collect();
             ClusterFileError::NotAMember { name: name.clone(), members }.into()
         })
+    }
+
+    /// The key of the lab's record on this computer. New practice machines get a new one.
+    pub(crate) fn lab_key(&self) -> Digest {
+        let machines = self.practice.then(|| practice::identity(self.dir())).flatten();
+        Digest::of(format!("{}\0{}", self.file.display(), machines.unwrap_or_default()).as_bytes())
     }
 
     /// The folder of the cluster file.

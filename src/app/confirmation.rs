@@ -10,6 +10,8 @@ pub(crate) enum Confirmation {
     NewCa,
     Restore,
     EnableTls,
+    /// The machines may be broken for a course.
+    Disposable,
     Reset {
         nodes: usize,
     },
@@ -58,6 +60,10 @@ impl Confirmation {
             }
             Self::Restore => "Nothing has been changed yet. To replace all data",
             Self::EnableTls => "No machine has been changed yet. To begin",
+            Self::Disposable => &format!(
+                "The cluster file says that the machines of {name} are disposable. A course runs its \
+                 scripts on them as root, and destroys their data.\nTo allow that"
+            ),
             Self::Reset { nodes } => &format!(
                 "This stops etcd on all {nodes} nodes of {name}, and moves its data and files aside.\n\
                  To confirm"
@@ -76,6 +82,12 @@ impl Confirmation {
             Self::Plan => format!("review `quorate plan {name}`, then use --yes"),
             Self::NewCa => "give the clients the new CA, then use --yes".to_owned(),
             Self::Restore | Self::EnableTls => format!("use --confirm {name}"),
+            Self::Disposable => {
+                return format!(
+                    "the cluster file says that its machines are disposable, so a course may destroy \
+                     their data; to allow that, use --disposable {name}"
+                );
+            }
             Self::Reset { .. } => {
                 return format!("no terminal to ask for confirmation; use --confirm {name}");
             }
@@ -96,7 +108,7 @@ mod tests {
     #[test]
     fn only_the_clusters_name_confirms_a_dangerous_change() {
         let name = "prod".parse().unwrap();
-        for asked in [NewCa, Restore, EnableTls, Reset { nodes: 3 }] {
+        for asked in [NewCa, Restore, EnableTls, Disposable, Reset { nodes: 3 }] {
             let typed = |answer: &str| asked.require(&name, None, |_| Some(answer.to_owned()));
             assert!(typed(" prod ").is_ok());
             for wrong in ["", "go", "yes", "Prod", "prod2"] {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{
     cluster_file::LoadedCluster,
+    disposable,
     machines::{lab_dir, restart_command, switched_off},
 };
 use crate::runtime::{
@@ -26,6 +27,7 @@ pub(crate) fn ssh_connector(
     let connector = SshConnector::new(loaded.cluster.login.clone(), prompter, accept_new);
     connector
         .with_jump(loaded.jump.clone())
+        .with_guard(disposable::guard(loaded))
         .with_network(network(loaded))
         .with_powered_off(switched_off(loaded), restart_command(loaded))
 }

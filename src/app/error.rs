@@ -5,8 +5,8 @@ use std::{error, io};
 use super::{
     Exit, applications::ApplicationError, artifacts::ArtifactError, backups::BackupRequestError,
     certificates::CertificateError, cluster_file::ClusterFileError,
-    confirmation::ConfirmationError, edits::EditError, launch::LaunchError,
-    machines::MachinesError, plan::PlanError, recordings::RecordingError,
+    confirmation::ConfirmationError, course::CourseRequestError, edits::EditError,
+    launch::LaunchError, machines::MachinesError, plan::PlanError, recordings::RecordingError,
     releases::NoReleaseFolder, shell::ShellError,
 };
 use crate::{
@@ -31,6 +31,8 @@ pub(crate) enum Error {
     ClusterFile(#[from] ClusterFileError),
     #[error(transparent)]
     Confirmation(#[from] ConfirmationError),
+    #[error(transparent)]
+    Course(#[from] CourseRequestError),
     #[error(transparent)]
     Edit(#[from] EditError),
     #[error(transparent)]
@@ -61,6 +63,7 @@ impl Error {
             Self::Application(error) => error.exit(),
             Self::Backup(error) => error.exit(),
             Self::Certificate(error) => error.exit(),
+            Self::Course(error) => error.exit(),
             Self::Launch(error) => error.exit(),
             Self::ClusterFile(_)
             | Self::Import(ImportError::Login(_))

@@ -1,5 +1,7 @@
 //! Runs the scripts of exercises on practice machines, over separate SSH connections.
 
+mod exam;
+
 use std::{
     sync::{Arc, Mutex, mpsc::Sender},
     time::Instant,
@@ -7,12 +9,13 @@ use std::{
 
 use super::{Error, Result, backups, cluster_file::LoadedCluster};
 use crate::{
+    base::sanitize,
     cluster::{Member, MemberName},
     event::{RunEvent, Step, TaskOutcome, TaskPlan},
     logic::{
         record::{Entry, exercise::ExerciseAction},
         script::Script,
-        training::exercise::{Exercise, Repair},
+        training::exercise::{Exercise, Progress, Repair},
     },
     pki::{BadAuthority, expired_certificate},
     runtime::{
@@ -22,11 +25,25 @@ use crate::{
     },
 };
 
+/// Three rows of a small window.
+const MAX_FINDING_CHARS: usize = 220;
+
 /// An exercise, and the student's progress in it.
 #[derive(Clone, Copy)]
 pub(crate) struct Attempt<'a> {
     pub exercise: &'a Exercise,
     pub record: &'a ExerciseRecord,
+}
+
+impl Attempt<'_> {
+    /// An exam also stops the members that it is not done on. They are not among its nodes.
+    fn entry(self, member: &Member, action: ExerciseAction, event: RunEvent) -> Entry {
+        if self.record.nodes.contains(&member.name) {
+            self.record.id.entry(&member.name, action, event)
+        } else {
+            event.into()
+        }
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -37,6 +54,12 @@ pub(crate) enum ExerciseError {
     Certificate(BadAuthority),
     #[error("{}", .0.failure)]
     Node(NodeError),
+    #[error("{0}")]
+    ExamNode(NodeError),
+    #[error("the exam needs {0} machines")]
+    TooFewMachines(usize),
+    #[error("internal error; please report it")]
+    Panic,
 }
 
 pub(crate) struct PracticeMachines {
@@ -79,19 +102,34 @@ impl PracticeMachines {
 
     pub(crate) fn set_up(&self, attempt: Attempt<'_>) -> Result<(), ExerciseError> {
         let _turn = self.turn.lock();
+        if let Some(exam) = &attempt.exercise.exam {
+            return self.set_up_exam(exam, attempt);
+        }
         if attempt.exercise.repair() == Some(Repair::Restore) {
             self.back_up().map_err(ExerciseError::Backup)?;
         }
         self.members(attempt).try_for_each(|member| self.set_up_on(member, attempt))
     }
 
-    /// Runs the setup script, and records it in the run's log.
     fn set_up_on(&self, member: &Member, attempt: Attempt<'_>) -> Result<(), ExerciseError> {
-        let (cluster, id) = (&self.loaded.cluster, &attempt.record.id);
+        let script = self.announce_setup(member, attempt)?;
+        let started_at = Instant::now();
+        let result = self.change(member, &script);
+        self.record_setup(member, attempt, result.as_ref().err(), started_at);
+        result
+    }
+
+    /// Builds the setup script, and records it in the run's log.
+    fn announce_setup(
+        &self,
+        member: &Member,
+        attempt: Attempt<'_>,
+    ) -> Result<Script, ExerciseError> {
+        let cluster = &self.loaded.cluster;
         let expired = || expired_certificate(cluster, member, jiff::Timestamp::now().as_second());
         let script = attempt.exercise.setup_script(cluster, member, expired);
         let script = script.map_err(ExerciseError::Certificate)?;
-        let (node, task) = (member.name.clone(), id.task());
+        let (node, task) = (member.name.clone(), attempt.record.id.task());
         let plan = TaskPlan {
             id: task.clone(),
             title: attempt.exercise.title.clone(),
@@ -102,42 +140,63 @@ impl PracticeMachines {
         let action = ExerciseAction::SettingUp { title: plan.title.clone() };
         let planned =
             RunEvent::Planned { node: node.clone(), step: Step::Drill, tasks: vec![plan] };
-        let started = RunEvent::TaskStarted { node: node.clone(), task: task.clone() };
-        self.record(vec![id.entry(&node, action, planned), started.into()]);
-        let started_at = Instant::now();
-        let result = self.change(member, &script);
-        let (outcome, action) = match &result {
-            Ok(()) => (TaskOutcome::Changed, ExerciseAction::SetUp),
-            Err(error) => (
+        let started = RunEvent::TaskStarted { node, task };
+        self.record(vec![attempt.entry(member, action, planned), started.into()]);
+        Ok(script)
+    }
+
+    fn record_setup(
+        &self,
+        member: &Member,
+        attempt: Attempt<'_>,
+        error: Option<&ExerciseError>,
+        started_at: Instant,
+    ) {
+        let (outcome, action) = match error {
+            None => (TaskOutcome::Changed, ExerciseAction::SetUp),
+            Some(error) => (
                 TaskOutcome::Failed { error: error.to_string(), tail: Vec::new() },
                 ExerciseAction::SetupFailed,
             ),
         };
         let took_ms = u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let (node, task) = (member.name.clone(), attempt.record.id.task());
         let ended = RunEvent::TaskEnded { node, task, outcome, took_ms };
-        self.record(vec![id.entry(&member.name, action, ended)]);
-        result
+        self.record(vec![attempt.entry(member, action, ended)]);
     }
 
-    /// The number of steps before the first whose check fails; `None` if `node` cannot be reached.
-    pub(crate) fn check(&self, attempt: Attempt<'_>, node: &MemberName) -> Option<usize> {
+    /// Checks the steps in order; `None` if `node` cannot be reached. An exam is checked with
+    /// [`Self::grade`].
+    pub(crate) fn check(&self, attempt: Attempt<'_>, node: &MemberName) -> Option<Progress> {
         let _turn = self.turn.lock();
         let (cluster, exercise) = (&self.loaded.cluster, attempt.exercise);
         let member = cluster.member(node)?;
         let mut node = Node::connect(&*self.connector, member).ok()?;
         for (index, script) in exercise.checks(cluster, member, attempt.record.steps_passed) {
-            if node.output(&script).ok()?.status != 0 {
-                return Some(index);
+            if let Some(failure) = run_check(&mut node, index, &script).ok()? {
+                return Some(failure);
             }
         }
-        Some(exercise.steps.len())
+        Some(Progress { passed: exercise.steps.len(), finding: None })
     }
 
     pub(crate) fn clean_up(&self, attempt: Attempt<'_>) -> Result<(), ExerciseError> {
         let _turn = self.turn.lock();
+        if attempt.exercise.is_exam() {
+            return self.bring_lab_back(attempt);
+        }
         self.members(attempt).try_for_each(|member| {
             let script = attempt.exercise.cleanup_script(&self.loaded.cluster, member);
             script.map_or(Ok(()), |script| self.change(member, &script))
         })
     }
+}
+
+/// Runs the check of the step with this index. `None` if it passes.
+fn run_check(node: &mut Node, index: usize, check: &Script) -> Result<Option<Progress>, NodeError> {
+    let output = node.output(check)?;
+    let line = output.stdout.lines().map(str::trim).rfind(|line| !line.is_empty());
+    let reason = line.map(|line| sanitize::text(line).chars().take(MAX_FINDING_CHARS).collect());
+    let finding = reason.map(|reason| (node.name().clone(), reason));
+    Ok((output.status != 0).then_some(Progress { passed: index, finding }))
 }

@@ -6,7 +6,7 @@ use super::{
     Exit, FailedTo, Result, applications, artifacts,
     certificates::renewal::{self, Renewal, RenewalError},
     cluster_file::LoadedCluster,
-    enable_tls, lock_file,
+    course, disposable, enable_tls, lock_file,
     machines::{ensure_readable, student},
 };
 use crate::{
@@ -81,8 +81,9 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
         cluster: Arc::clone(&loaded.cluster),
         vault,
         intent,
-        practice: loaded.practice,
+        practice: false,
         student: student(loaded).map(|student| student.to_string()),
+        course: None,
         approved: false,
         keep_open: false,
         request: Arc::default(),
@@ -98,7 +99,15 @@ pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunCo
         started_at: String::new(),
     };
     set_start_time(&mut config, jiff::Timestamp::now());
+    set_course(loaded, &mut config)?;
     Ok(config)
+}
+
+/// Decides whether the run is for teaching, and which course it follows.
+pub(crate) fn set_course(loaded: &LoadedCluster, config: &mut RunConfig) -> Result<()> {
+    config.practice = disposable::may_break(loaded);
+    config.course = config.practice.then(|| course::of(loaded)).transpose()?;
+    Ok(())
 }
 
 /// Checks the names in the request, and leaves out the members that are gone.

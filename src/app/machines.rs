@@ -31,6 +31,8 @@ pub(crate) enum MachinesError {
     PackagesDeclined,
     #[error("the practice machines did not start")]
     NotStarted,
+    #[error("nothing was deleted")]
+    DeletionDeclined,
 }
 
 fn describe_user(uid: u32) -> String {
@@ -159,6 +161,8 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
         };
         args.extend(source.into_iter().flat_map(|source| ["--etcd-source".into(), source]));
     }
+    let folder = options.course.iter().map(|course| course.folder.clone());
+    args.extend(folder.flat_map(|folder| ["--course".into(), folder.into()]));
     args.extend(options.without_root.then(|| "--without-root".into()));
     args
 }

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{FailedTo, Result, artifacts, user_files::read_text};
+use super::{FailedTo, Result, user_files::read_text};
 use crate::{
     base::atomic_file,
     logic::record::Record,
@@ -48,6 +48,8 @@ pub(crate) enum RecordingError {
     Unwritable { path: PathBuf, error: io::Error },
     #[error("no free name for it")]
     NoFreeName,
+    #[error("no files in {0}; name the folder with the reports")]
+    NoSubmissions(String),
 }
 
 /// Finds the log that `query` selects: `last`, a date or a path.
@@ -114,34 +116,6 @@ pub(crate) fn lab_events(log: &Path) -> Vec<Record> {
     runs::lab(runs::newest_first(log)).into_iter().flat_map(|run| run.events).collect()
 }
 
-/// Saves the lab's report under an unused name. Tries the current directory, the home directory, and
-/// then the log's directory.
-pub(crate) fn save_report(log: &Path, report: fn(&[Record]) -> String) -> Result<PathBuf> {
-    let text = report(&lab_events(log));
-    if text.is_empty() {
-        return Err(RecordingError::NoRuns(log.to_owned()).into());
-    }
-    let home = directories::BaseDirs::new().map(|dirs| dirs.home_dir().to_owned());
-    let candidates =
-        std::env::current_dir().into_iter().chain(home).chain(log.parent().map(Into::into));
-    save_report_in(candidates, log, &text)
-}
-
-/// Writes the report to the first writable directory.
-fn save_report_in(dirs: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -> Result<PathBuf> {
-    let stem = log.file_stem().unwrap_or_default().to_string_lossy();
-    let mut last_error = None;
-    for dir in dirs {
-        let name = |suffix: &str| dir.join(format!("quorate-report-{stem}{suffix}.md"));
-        let Some(path) = artifacts::unused_path(name) else { continue };
-        match write_output(&path, text.as_bytes(), false) {
-            Ok(()) => return Ok(path),
-            Err(error) => last_error = Some(error),
-        }
-    }
-    Err(last_error.unwrap_or_else(|| RecordingError::NoFreeName.into()))
-}
-
 /// Fails before the slow rendering if the path is unusable, or exists without `--force`.
 pub(crate) fn check_output_path(path: &Path, force: bool) -> Result<()> {
     let missing_folder = path.parent().filter(|p| !p.as_os_str().is_empty() && !p.is_dir());
@@ -162,23 +136,4 @@ pub(crate) fn write_output(path: &Path, bytes: &[u8], force: bool) -> Result<()>
     let write = if force { atomic_file::write } else { atomic_file::write_new };
     Ok(write(path, bytes)
         .map_err(|error| RecordingError::Unwritable { path: path.to_owned(), error })?)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_report_gets_an_unused_name_in_the_first_writable_directory() {
-        let dir = tempfile::tempdir().unwrap();
-        let dirs = || [dir.path().join("gone"), dir.path().to_owned()].into_iter();
-        let log = Path::new("/runs/20261128T060752Z.ndjson");
-        let first = save_report_in(dirs(), log, "one").unwrap();
-        let second = save_report_in(dirs(), log, "two").unwrap();
-        assert!(first.ends_with("quorate-report-20261128T060752Z.md"), "{}", first.display());
-        assert!(second.ends_with("quorate-report-20261128T060752Z-2.md"), "{}", second.display());
-        assert_eq!(fs::read_to_string(first).unwrap(), "one");
-        assert_eq!(fs::read_to_string(second).unwrap(), "two");
-        assert!(save_report_in(dirs().take(1), log, "three").is_err());
-    }
 }

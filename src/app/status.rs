@@ -15,7 +15,7 @@ use crate::{
     cluster::{Identity, Member},
     logic::{
         connect::Client,
-        findings::{Diagnosis, Tag},
+        findings::{Diagnosis, Tag, found},
         reconcile::{tls_move_finding, unfinished_restore, unfinished_upgrade},
         status::{Health, MemberStatus, NoAnswer, NoAnswerKind, Reach, Readings, Status},
         steps::backup::status::BackupStatus,
@@ -30,6 +30,8 @@ use crate::{
 
 /// The longest wait for a login and a look at etcd's unit, on a node whose member is down.
 const DIAGNOSIS_WAIT: Duration = Duration::from_secs(2);
+
+const EXAM_IN_PROGRESS: &str = "exam-in-progress";
 
 /// How much to find out. Each level after the first may log in to nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +61,11 @@ pub(crate) struct StatusReport {
 }
 
 impl StatusReport {
+    /// Whether the members are stopped for an exam.
+    pub(crate) fn is_in_exam(&self) -> bool {
+        self.warnings.iter().any(|warning| warning.id() == EXAM_IN_PROGRESS)
+    }
+
     pub(crate) fn exit(&self) -> Exit {
         let has_warnings = self.certificate_warning.is_some()
             || self.warnings.iter().any(|warning| !warning.has_tag(Tag::Informational))
@@ -176,11 +183,12 @@ fn query_members(
     let may_be_replaced = |member: &MemberStatus| match &member.response {
         _ if depth == Depth::Metrics || member.reach == Reach::Unreachable => false,
         Ok(report) => report.cluster != known,
-        Err(_) => was_plain || with_causes && is_refused(member),
+        Err(_) => was_plain || loaded.practice || with_causes && is_refused(member),
     };
     let (name, is_healthy) = (&loaded.cluster.name, status.health() == Health::Healthy);
     let recorded = diagnoser.read_records(&status, DIAGNOSIS_WAIT, may_be_replaced);
-    if let Some(cause) = tls_move_finding(name, recorded, was_plain) {
+    let exam = recorded.is_in_exam.then(|| found(EXAM_IN_PROGRESS, None, &[]));
+    if let Some(cause) = exam.or_else(|| tls_move_finding(name, recorded, was_plain)) {
         // The members were stopped on purpose, and any other advice would be refused.
         status.members.iter_mut().for_each(|member| member.cause = None);
         return Ok((status, Vec::new(), vec![cause]));

@@ -48,10 +48,15 @@ const TAB_WIDTH: usize = 8;
 /// Sanitizes multi-line text. Text that is already safe is returned unchanged, including its tabs.
 #[must_use]
 pub fn text(text: &str) -> String {
-    if !text.chars().any(|c| c.is_control() && !matches!(c, '\n' | '\t') || is_invisible(c)) {
+    if !text.chars().any(is_unsafe) {
         return text.to_owned();
     }
     text.split('\n').map(|part| line(part.as_bytes())).collect::<Vec<_>>().join("\n")
+}
+
+/// Whether [`text`] removes `c`.
+pub(crate) fn is_unsafe(c: char) -> bool {
+    c.is_control() && !matches!(c, '\n' | '\t') || is_invisible(c)
 }
 
 /// Sanitizes a line and truncates it to `max_chars`, plus an ellipsis.

@@ -12,6 +12,7 @@ use crate::{
     app::{
         self,
         cluster_file::{self, LoadedCluster},
+        course::ChosenCourse,
     },
     logic::script::quote,
     runtime::ssh::prompt::{NoPrompter, Prompter},
@@ -27,7 +28,7 @@ pub(crate) struct GlobalArgs {
     /// Print events and results as JSON
     #[arg(long, global = true, display_order = 100)]
     pub json: bool,
-    /// Run the plan, and install missing tools, without asking
+    /// Run the plan, install missing tools or delete practice machines, without asking
     #[arg(long, global = true, display_order = 100)]
     pub yes: bool,
     /// When to use color
@@ -39,9 +40,16 @@ pub(crate) struct GlobalArgs {
     /// Print each task and its output
     #[arg(short, long, global = true, display_order = 100, conflicts_with = "quiet")]
     pub verbose: bool,
+    /// Follow the course in this folder, or "built-in"; the lab remembers it
+    #[arg(long, global = true, display_order = 100, value_name = "FOLDER")]
+    pub course: Option<String>,
 }
 
 impl GlobalArgs {
+    pub(crate) fn chosen_course(&self) -> app::Result<Option<ChosenCourse>> {
+        self.course.as_deref().map(ChosenCourse::open).transpose()
+    }
+
     /// Resolves the output options from the flags and the environment.
     pub(crate) fn output_options(&self) -> OutputOptions {
         let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());

@@ -5,6 +5,7 @@ pub(super) mod certs;
 pub(super) mod check;
 pub(super) mod completions;
 pub(super) mod connect;
+pub(super) mod course;
 pub(super) mod enable_tls;
 pub(super) mod explain;
 pub(super) mod export;

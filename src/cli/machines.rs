@@ -1,8 +1,9 @@
-//! Starts practice machines from the command line, with its questions and its progress bar.
+//! Starts and deletes practice machines from the command line, with questions and a progress bar.
 
 use std::{
     io::{self, IsTerminal, Write},
     process::Command,
+    time::Duration,
 };
 
 use color_eyre::eyre::{Result, WrapErr};
@@ -13,6 +14,7 @@ use crate::{
     app::{
         self,
         cluster_file::LoadedCluster,
+        deletion,
         machines::{
             MachinesError, ensure_startable, options_if_all_off, privileged_command,
             refuse_if_blocked, sudo_notice, to_args,
@@ -96,6 +98,37 @@ pub(crate) fn start_machines(
     let up =
         practice::up(options, &mut |progress| on_progress(progress.percent, progress.activity));
     up.wrap_err("failed to start the machines")
+}
+
+/// Asks a user at a terminal before the machines are deleted. Returns whether it has asked.
+pub(crate) fn confirm_deletion(global: &GlobalArgs, options: &Options) -> Result<bool> {
+    if global.yes || global.json || !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        return Ok(false);
+    }
+    let Some(losses) = deletion::describe(options)? else { return Ok(false) };
+    match ask::line(&format!("{losses}\nDelete all of it? (yes or no) ")) {
+        Some(answer) if answer.trim() == "yes" => Ok(true),
+        Some(_) => Err(app::Error::from(MachinesError::DeletionDeclined).into()),
+        // The process has no controlling terminal.
+        None => Ok(false),
+    }
+}
+
+/// Deletes the machines, and shows the progress on a terminal. Returns whether there were any.
+pub(crate) fn delete_with_progress(global: &GlobalArgs, options: &Options) -> Result<bool> {
+    let bar = progress_bar(global);
+    let prints_lines = bar.is_hidden() && io::stderr().is_terminal() && !global.json;
+    bar.enable_steady_tick(Duration::from_millis(200));
+    let existed = practice::delete_with_progress(options, &mut |progress| {
+        if prints_lines {
+            // Keep deleting even if the terminal is closed.
+            let _ = print_note(global, &progress.activity);
+        }
+        bar.set_position(progress.percent.into());
+        bar.set_message(progress.activity);
+    });
+    bar.finish_and_clear();
+    existed.wrap_err("failed to delete the machines")
 }
 
 /// The context for a [`privileged_command`] that could not be started.

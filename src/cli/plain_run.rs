@@ -39,9 +39,14 @@ use crate::{
     ui::plain::{Reporter, ask},
 };
 
-/// Loads the cluster, and prints its warnings to stderr.
+/// Loads the cluster, assigns `--course` to it, and prints its warnings to stderr.
 pub(crate) fn load_cluster(global: &GlobalArgs, target: &Target) -> Result<LoadedCluster> {
-    let loaded = target.find()?;
+    let mut loaded = target.find()?;
+    if let Some(chosen) = global.chosen_course()? {
+        chosen.assign_to(&loaded)?;
+        let note = chosen.names_note(&loaded);
+        loaded.warnings.extend(note.map(str::to_owned));
+    }
     if !global.quiet && !global.json {
         for line in loaded.note.iter().chain(&loaded.warnings) {
             writeln!(io::stderr(), "quorate: {line}")?;

@@ -1,7 +1,7 @@
 //! Names for characters that are invisible, or easily mistaken for ASCII.
 
 /// Returns a noun phrase without an article.
-pub(super) fn name(ch: char) -> String {
+pub(crate) fn name(ch: char) -> String {
     let kind = match ch {
         ' ' => return "space".to_owned(),
         '\t' => return "tab".to_owned(),

@@ -11,7 +11,7 @@ mod error;
 mod etcd;
 mod firewall;
 pub(crate) mod spec;
-mod syntax;
+pub(crate) mod syntax;
 mod table;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -83,7 +83,16 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         return Err(error_at(version.line, Problem::Version(version.value)));
     }
     root.reject_unknown_keys(&[
-        "version", "name", "token", "used_for", "ssh", "tls", "etcd", "backup", "firewall",
+        "version",
+        "name",
+        "token",
+        "used_for",
+        "disposable",
+        "ssh",
+        "tls",
+        "etcd",
+        "backup",
+        "firewall",
         "members",
     ])?;
     let places = BaseDirs { dir, home };
@@ -112,6 +121,7 @@ fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileE
         used_for: clients::used_for(&root)?,
         extra_names: clients::extra_names(&root)?,
         jump: jump(&root)?,
+        disposable: root.boolean("disposable")?.is_some_and(|flag| flag.value),
     })
 }
 

@@ -6,7 +6,9 @@
 pub mod change;
 pub mod exercise;
 pub mod guidance;
+pub mod mistake;
 pub mod prediction;
+pub mod syllabus;
 
 use std::collections::BTreeMap;
 
@@ -16,11 +18,13 @@ use self::{
     change::{PlannedChange, Voter},
     exercise::ExerciseEvent,
     guidance::{ManualMode, Pause},
+    mistake::Mistake,
     prediction::PredictionEvent,
+    syllabus::Syllabus,
 };
 use crate::{
     cluster::{EtcdVersion, MemberId, MemberName},
-    event::{RunEvent, TaskId},
+    event::{RunEvent, Step, TaskId},
     logic::{findings::Diagnosis, status::Status, steps::OperationKind},
 };
 
@@ -54,6 +58,9 @@ pub enum Detail {
         /// The name that the practice machines were built for.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         student: Option<String>,
+        /// The course that the run follows; `None` on live machines, and in older logs.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        course: Option<Box<Syllabus>>,
     },
     /// With [`RunEvent::Progress`], while a file is sent to the node.
     Upload {
@@ -119,6 +126,24 @@ pub enum Detail {
         /// `None` in a shell for a repair.
         task: Option<TaskId>,
     },
+    /// The user has opened the checklist of a step.
+    ChecklistOpened {
+        node: MemberName,
+        step: Step,
+        /// A command appears only when the user asks for it.
+        hides_commands: bool,
+    },
+    /// The user has chosen whether checklists hide their commands from now on.
+    CommandsChosen {
+        are_hidden: bool,
+    },
+    /// The user has asked to see a hidden command.
+    CommandRevealed {
+        node: MemberName,
+        task: TaskId,
+    },
+    /// A check has caught a mistake in work by hand. The same one can be logged again.
+    MistakeCaught(Mistake),
 }
 
 fn if_known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Box<Detail>>, D::Error> {

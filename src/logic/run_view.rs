@@ -2,10 +2,13 @@
 //! it, so they cannot disagree. Pure.
 
 pub mod activity;
+pub mod by_hand;
 pub mod changes;
 pub mod cluster;
+pub mod credits;
 pub mod guidance;
 pub mod history;
+pub mod lab_work;
 mod legacy;
 pub mod operation;
 pub mod predictions;
@@ -17,8 +20,9 @@ use std::{collections::BTreeMap, ops::Deref};
 
 pub use self::sightings::FRESH_MS;
 use self::{
-    activity::Activities, changes::Changes, cluster::ClusterState, guidance::Guidance,
-    history::History, predictions::Predictions, sightings::Sightings,
+    activity::Activities, by_hand::WorkByHand, changes::Changes, cluster::ClusterState,
+    credits::Credits, guidance::Guidance, history::History, predictions::Predictions,
+    sightings::Sightings,
 };
 use crate::{
     cluster::{EtcdVersion, MemberName},
@@ -28,7 +32,7 @@ use crate::{
     },
     logic::{
         findings::{Diagnosis, Fix, Tag, has_tag},
-        record::{Detail, Record, exercise::ExerciseEvent},
+        record::{Detail, Record, exercise::ExerciseEvent, syllabus::Syllabus},
         script::task_name,
         status::{Health, Status},
         steps::OperationKind,
@@ -45,14 +49,18 @@ pub struct RunView {
     pub changes: Changes,
     pub activities: Activities,
     pub history: History,
+    pub credits: Credits,
     pub predictions: Predictions,
     /// The name that the practice machines were built for.
     pub student: Option<String>,
+    /// The course that the run follows; `None` on live machines, and in older logs.
+    pub course: Option<Box<Syllabus>>,
     /// The commands that quorate has typed into the user's shell: where, and for which task.
     pub typed_commands: Vec<(MemberName, Option<TaskId>)>,
     /// When the latest drill began.
     pub drill_began_ms: Option<u64>,
     pub guidance: Guidance,
+    pub by_hand: WorkByHand,
     /// etcd comes from an upstream release, not from the distribution's package.
     pub installs_release: bool,
     /// The user has asked to stop, at a point where the run has to continue for a while.
@@ -134,6 +142,7 @@ impl RunView {
         self.activities.apply(event);
         self.predictions.apply(event);
         self.guidance.apply(event);
+        self.credits.apply(event, &self.guidance);
         match event {
             // Older logs reveal the method only by its tasks.
             RunEvent::Planned { step: Step::Install, tasks, .. } => {
@@ -167,7 +176,8 @@ impl RunView {
 
     fn apply_detail(&mut self, ms: u64, event: &RunEvent, detail: &Detail) {
         match (detail, event) {
-            (Detail::Operation { kind, installs_release, student }, _) => {
+            (Detail::Operation { kind, installs_release, student, course }, _) => {
+                self.course.clone_from(course);
                 self.student.clone_from(student);
                 (self.operation, self.installs_release) = (Some(*kind), *installs_release);
             }
@@ -224,6 +234,14 @@ impl RunView {
             (Detail::CommandTyped { node, task }, _) => {
                 self.typed_commands.push((node.clone(), task.clone()));
             }
+            (Detail::ChecklistOpened { node, step, hides_commands }, _) => {
+                self.by_hand.open_checklist(node, *step, *hides_commands);
+            }
+            (Detail::CommandsChosen { are_hidden }, _) => {
+                self.by_hand.hides_commands = Some(*are_hidden);
+            }
+            (Detail::CommandRevealed { node, task }, _) => self.by_hand.reveal(node, task),
+            (Detail::MistakeCaught(mistake), _) => self.by_hand.add_mistake(mistake),
             (Detail::FinishingFirst, _) => self.is_finishing_first = true,
             (Detail::Unfinished { command }, _) => self.continue_with = Some(command.clone()),
             (Detail::StatusPolled(status), _) => self.set_status(ms, status.clone()),

@@ -341,6 +341,17 @@ impl Status {
     /// The cluster's state, and what it means for clients unless that goes without saying.
     #[must_use]
     pub fn sentences(&self) -> [String; 2] {
+        self.describe("cannot reach the others")
+    }
+
+    /// Like [`Self::sentences`], for a user who is to find the cause.
+    #[must_use]
+    pub fn symptoms(&self) -> [String; 2] {
+        self.describe("cannot serve clients")
+    }
+
+    /// `if_isolated` is the predicate for members that answer, but have no quorum.
+    fn describe(&self, if_isolated: &str) -> [String; 2] {
         match self.health() {
             Health::Healthy => healthy_sentences(self.voters()),
             Health::Degraded if self.members.iter().any(|member| member.stall().is_some()) => {
@@ -356,7 +367,7 @@ impl Status {
                     1 => "; you can lose one more member".to_owned(),
                     spare => format!("; you can lose {} more members", number(spare)),
                 };
-                [self.describe_unavailable(), format!("Writes still work{tolerance}.")]
+                [self.describe_unavailable(if_isolated), format!("Writes still work{tolerance}.")]
             }
             Health::NoWrites => [self.why_no_writes(), String::new()],
             Health::Unknown
@@ -376,7 +387,7 @@ impl Status {
     }
 
     /// A sentence that names the members that are not up.
-    fn describe_unavailable(&self) -> String {
+    fn describe_unavailable(&self, if_isolated: &str) -> String {
         let unavailable: Vec<_> = self.members.iter().filter(|member| !member.is_up()).collect();
         let names: Vec<_> = unavailable.iter().map(|member| member.name.as_str()).collect();
         let down = |member: &&MemberStatus| member.fails_with(NoAnswerKind::NotListening);
@@ -392,7 +403,7 @@ impl Status {
                 _ if unavailable.iter().any(|member| member.is_learner()) => "do not serve clients",
                 (_, true, 1) if unavailable.iter().all(|m| m.cause.is_some()) => "is too slow",
                 (_, true, _) if unavailable.iter().all(|m| m.cause.is_some()) => "are too slow",
-                (_, true, _) => "cannot reach the others",
+                (_, true, _) => if_isolated,
                 _ if unavailable.iter().all(|member| member.needs_login()) => {
                     "cannot be checked without SSH"
                 }

@@ -2,8 +2,10 @@
 
 pub mod change_lesson;
 pub mod checklist;
+pub mod course;
 pub mod drill;
 pub mod exercise;
+pub mod feedback;
 pub mod lesson;
 pub mod manual;
 pub mod predictions;

@@ -1,5 +1,6 @@
 //! Persistent state: run logs, known clusters, locks and wizard drafts.
 
+pub mod by_hand;
 pub mod chapters;
 pub mod cluster_lock;
 pub mod connections;
@@ -7,10 +8,12 @@ pub mod draft;
 pub mod exercises;
 pub mod find;
 pub mod known;
+pub mod lab_record;
 pub mod last;
 pub mod lock;
 pub mod narration;
 pub mod paths;
+pub mod progress;
 pub mod run_log;
 pub mod run_log_reader;
 pub mod runs;

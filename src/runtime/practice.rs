@@ -71,6 +71,15 @@ pub struct Options {
     pub etcd: Option<(EtcdVersion, Source)>,
     /// Use a user namespace even if sudo is available.
     pub without_root: bool,
+    /// The course that new machines are built for. Existing ones keep their names.
+    pub course: Option<CourseOptions>,
+}
+
+#[derive(Clone, Debug)]
+pub struct CourseOptions {
+    pub folder: PathBuf,
+    /// The names of the machines; empty for the default ones.
+    pub names: Vec<MemberName>,
 }
 
 impl Default for Options {
@@ -84,6 +93,7 @@ impl Default for Options {
             student: None,
             etcd: None,
             without_root: false,
+            course: None,
         }
     }
 }
@@ -216,6 +226,18 @@ pub fn student(dir: &std::path::Path) -> Option<Student> {
     LabDir::open(dir)?.settings()?.student
 }
 
+/// The folder of the course that the machines in `dir` were built for.
+#[must_use]
+pub fn course_folder(dir: &std::path::Path) -> Option<PathBuf> {
+    LabDir::open(dir)?.settings()?.course
+}
+
+/// Tells the machines in `dir` from earlier ones in the same folder: the public key of their login.
+#[must_use]
+pub fn identity(dir: &std::path::Path) -> Option<String> {
+    fs::read_to_string(dir.join("id_ed25519.pub")).ok()
+}
+
 /// Returns the machines that are off. Read-only, and must be fast because every run calls it.
 #[must_use]
 pub fn switched_off(dir: &std::path::Path) -> Vec<MemberName> {
@@ -259,19 +281,36 @@ pub fn recreate_machines(options: &Options, names: &[MemberName]) -> Result<(), 
 /// # Errors
 /// If the caller is not root, or the directory has files or mounts that quorate does not own.
 pub fn delete(options: &Options) -> Result<bool, Error> {
+    delete_with_progress(options, &mut |_| ())
+}
+
+/// Like [`delete`], and reports each phase as it begins.
+///
+/// # Errors
+/// Same as [`delete`].
+pub fn delete_with_progress(
+    options: &Options,
+    on_progress: &mut dyn FnMut(Progress),
+) -> Result<bool, Error> {
+    let mut begin =
+        |percent, activity: &str| on_progress(Progress { percent, activity: activity.to_owned() });
     if needs_root() && options.dir.exists() {
         return Err(Error::NeedsRoot);
     }
     let Some(lab_dir) = LabDir::acquire(&options.dir, false)? else { return Ok(false) };
+    begin(0, "stopping the machines");
     process::kill_all(|| process::all(lab_dir.dir()))?;
     // The settings file may be missing, so clean up all seven possible machines.
-    let all = Settings { machines: 7, ..settings(&lab_dir)? };
+    let mut all = settings(&lab_dir)?;
+    all.machines = if all.names.is_empty() { 7 } else { all.names.len() };
     let machines = machines(&lab_dir, &all)?;
     on_each(&machines.iter().collect::<Vec<_>>(), Machine::kill)?;
+    begin(30, "removing their network");
     network::down(&lab_dir)?;
     if let Some(mount) = mounts::under(lab_dir.dir()).first() {
         return Err(Error::Mounted(mount.point.clone()));
     }
+    begin(40, "deleting their disks and the image");
     lab_dir.remove()?;
     Ok(true)
 }
@@ -297,7 +336,8 @@ fn lock_existing(options: &Options) -> Result<(LabDir, Settings), Error> {
 fn machines(lab_dir: &LabDir, settings: &Settings) -> Result<Vec<Machine>, Error> {
     let tag = lab_dir.tag();
     let machine = |(number, host): (usize, u8)| {
-        let name: MemberName = format!("icc-etcd-{number}").parse()?;
+        let given = settings.names.get(number - 1).cloned();
+        let name: MemberName = given.map_or_else(|| format!("icc-etcd-{number}").parse(), Ok)?;
         Ok(Machine {
             address: network::host(settings.subnet, host),
             dir: lab_dir.machine(&name),

@@ -30,19 +30,22 @@ use crate::{
         certificates::new_ca,
         cluster_file::LoadedCluster,
         connector::{network, ssh_connector},
+        disposable,
         edits::{PendingEdits, start_gate},
-        launch::{claim_cluster, create_log, set_start_time},
+        launch::{claim_cluster, create_log, set_course, set_start_time},
     },
     event::{Ended, Intent, RunEvent},
     logic::record::Record,
+    logic::run_view::lab_work::LabWork,
     pki::{Authority, describe::issuer},
+    runtime::ssh::ssh_config,
     runtime::{
         engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
         history::{self, lock::RunLock, run_log::RunLog, runs},
         ssh::network::Network,
     },
     ui::{
-        screen::{self, Capabilities, Context, Model, OpenedFrom, RunMode, live},
+        screen::{self, Capabilities, Context, Model, OpenedFrom, PageId, RunMode, live},
         terminal,
     },
 };
@@ -81,6 +84,10 @@ pub(crate) fn run_loop(
     edits.add_certificates(&loaded, &mut config)?;
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     loop {
+        if !confirm_disposable(terminal, &loaded)? {
+            return Ok(NextAction::Exit(Exit::Stopped));
+        }
+        set_course(&loaded, &mut config)?;
         let session = Session {
             accept_new,
             login: origin.and_then(|(_, login)| login),
@@ -106,6 +113,24 @@ pub(crate) fn run_loop(
     }
 }
 
+/// Asks for the cluster's name if its file calls the machines disposable. `false` if the user quits.
+fn confirm_disposable(terminal: &mut terminal::Session, loaded: &LoadedCluster) -> Result<bool> {
+    if !disposable::needs_confirmation(loaded) {
+        return Ok(true);
+    }
+    let model = Model::from(Context {
+        page: PageId::Disposable,
+        spec: Some(loaded.spec.clone()),
+        appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
+        ..Context::default()
+    });
+    let exit = terminal::show_page(terminal, model).failed_to("use the terminal")?;
+    (exit == screen::Exit::Rerun)
+        .then(|| disposable::confirm(loaded))
+        .transpose()
+        .map(|done| done.is_some())
+}
+
 fn run_once(
     terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
@@ -118,15 +143,21 @@ fn run_once(
     let lock = claim_cluster(loaded, &config)?;
     let log = shared_log.take().map_or_else(|| create_log(&config), Ok)?;
     let has_exercises = config.practice && config.intent != Intent::Reset;
-    let earlier_exercises = has_exercises.then(|| {
+    let earlier_runs = has_exercises.then(|| {
         let started = config.start_event("");
         let earlier = runs::newest_first(log.path());
-        history::exercises::so_far(earlier.filter(|run| run.has_same_cluster(&started)))
+        runs::continued_lab(earlier.filter(|run| run.has_same_cluster(&started)))
     });
+    let earlier_work = earlier_work(&config, &log);
+    let earlier_runs = earlier_runs.unwrap_or_default();
     let (prompter, questions) = terminal::prompter();
     let connector = if let Some(login) = login {
         login.relay.set(Some(Arc::new(prompter)));
-        login.connector.with_login(loaded.cluster.login.clone()).with_jump(loaded.jump.clone())
+        login
+            .connector
+            .with_login(loaded.cluster.login.clone())
+            .with_jump(loaded.jump.clone())
+            .with_guard(disposable::guard(loaded))
     } else {
         ssh_connector(loaded, Arc::new(prompter), accept_new)
     };
@@ -140,7 +171,7 @@ fn run_once(
     let mut services =
         RunServices::new(loaded, vault, Arc::clone(&connector), log_path, edits.clone());
     let (intent, is_approved) = (config.intent, config.approved);
-    let request = Arc::clone(&config.request);
+    let (request, course) = (Arc::clone(&config.request), config.course.unwrap_or_default());
     let run = engine::start(config, connector).failed_to("start")?;
     if has_exercises {
         services.enable_exercises(run.commands.clone());
@@ -155,11 +186,16 @@ fn run_once(
         spec: Some(loaded.spec.clone()),
         used_for: loaded.used_for,
         opens_drill,
+        earlier_work,
         is_approved,
         mode,
         request,
-        live: live::State::resume(earlier_exercises.unwrap_or_default()),
+        course,
+        live: live::State::after(course, &earlier_runs),
+        earlier_lab_work: LabWork::of(earlier_runs.iter().map(|run| &run.state)),
+        home: Some(ssh_config::home()),
         practice_dir: loaded.custom_practice_dir(),
+        is_disposable: loaded.disposable && !loaded.practice,
         is_rootless: network(loaded) != Network::Host,
         appearance: terminal::detect_appearance(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(now)),
@@ -189,6 +225,14 @@ fn run_once(
         Err(_) => return Err(Error::other("internal error in the log; please report it")),
     }
     Ok(outcome)
+}
+
+fn earlier_work(config: &RunConfig, log: &RunLog) -> history::by_hand::EarlierWork {
+    let lab = config.practice.then(|| {
+        let started = config.start_event("");
+        runs::lab(runs::newest_first(log.path()).filter(|run| run.has_same_cluster(&started)))
+    });
+    history::by_hand::EarlierWork::new(&lab.unwrap_or_default())
 }
 
 /// Writes every event to the log, even after the screen is closed, and passes it on to the screen.

@@ -34,7 +34,7 @@ use quorate::{
             change::{Cost, PlannedChange, Subject},
         },
         spec::Spec,
-        training::exercise::{self, Exercise},
+        training::{course::Course, exercise::Exercise},
     },
     runtime::{
         history::{
@@ -266,7 +266,10 @@ fn the_student_continues_with_one_tutorial_done_and_one_begun() {
         assert!(record.id.is_tutorial, "{record:?}");
         assert_eq!(record.nodes, ["icc-etcd-3".parse().unwrap()]);
         let is_its_exercise = |exercise: &Exercise| exercise.name == record.id.name;
-        assert!(exercise::all().iter().any(is_its_exercise), "not offered: {record:?}");
+        assert!(
+            Course::built_in().exercises.iter().any(is_its_exercise),
+            "not offered: {record:?}"
+        );
     }
 }
 
@@ -306,4 +309,26 @@ fn a_new_report_from_the_old_logs_has_the_facts_of_the_stored_one() {
             assert_has_line(&report, row);
         }
     }
+}
+
+#[test]
+fn what_an_older_report_does_not_state_is_unknown_in_the_table() {
+    let dir = students_computer();
+    let reports = [sample("student/report.md"), sample("../stored-by-ca5c682/report.md")];
+    let [own, oldest] = reports.each_ref().map(|path| path.to_str().unwrap());
+    let table = says(&dir, &["report", "--verify", own, oldest]);
+    let words = table.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(words.contains(&format!("✓ {STUDENT} ? ? ? ? ? 7 ")), "{table}");
+    assert_has_line(&table, &["done by hand: 1 step, in 4.7 s; predictions: 4 right, 1 wrong"]);
+    assert_has_line(&table, &["not checked: whose cluster this is, and who did what"]);
+    let json = says(&dir, &["report", "--verify", own, oldest, "--json"]);
+    assert_eq!(json.matches(r#""totals":null"#).count(), 2, "{json}");
+    assert_eq!(json.matches(r#""missing":null"#).count(), 2, "{json}");
+    let csv = says(&dir, &["report", "--verify", own, "--csv"]);
+    assert_has_line(&csv, &[&format!("{STUDENT},yes,,,,,,,,,,,,,,,7,")]);
+
+    says(&dir, &["report", "last", "-o", "new.md"]);
+    let totals = "steps=1 procedures=0 help=7 mistakes=unknown right=4 predicted=5 asked=5 \
+                  exercises=1 begun=2";
+    assert_has_line(&text(&dir.path().join("new.md")), &[totals]);
 }

@@ -20,7 +20,11 @@ fn verify(report: &str) -> (Option<i32>, String) {
 
 /// The report of a setup with steps by hand, on machines that were built for Ada Lovelace.
 fn report(flags: &[&str]) -> String {
-    let student: Student = "Ada Lovelace".parse().expect("a name");
+    report_of("Ada Lovelace", flags)
+}
+
+pub(super) fn report_of(name: &str, flags: &[&str]) -> String {
+    let student: Student = name.parse().expect("a name");
     let log = read(&root().join("tests/screens/by-hand.ndjson"));
     let (first, rest) = log.split_once('\n').expect("a run");
     let mut first: Record = serde_json::from_str(first).expect("a record");
@@ -33,7 +37,8 @@ fn report(flags: &[&str]) -> String {
         started.members.iter().map(|m| (m.id.to_string(), identity.members[&m.name].to_string())),
     );
     let (kind, student) = (OperationKind::Apply, Some(student.to_string()));
-    first.detail = Some(Box::new(Detail::Operation { kind, installs_release: false, student }));
+    first.detail =
+        Some(Box::new(Detail::Operation { kind, installs_release: false, student, course: None }));
     let log = format!("{}\n{rest}", serde_json::to_string(&first).expect("JSON"));
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, ids.iter().fold(log, |log, (old, new)| log.replace(old, new)))

@@ -3,12 +3,15 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
-    event::{Finding, RunEvent, Severity, Step, TaskId, TaskPlan},
+    event::{Ended, Finding, RunEvent, Severity, Step, TaskId, TaskPlan},
     logic::{
         findings,
         record::{Detail, Entry, Record, guidance::ManualMode},
+        run_view::by_hand::CommandsSeen,
     },
-    ui::screen::{Appearance, Effect, Model, Msg, PageId, RunCommand, pages::guided, update},
+    ui::screen::{
+        Appearance, Effect, Exit, Model, Msg, PageId, RunCommand, RunMode, pages::guided, update,
+    },
 };
 
 use super::{HEALTHY, draw, key, play, snapshot, ui_text};
@@ -164,4 +167,99 @@ fn hand_snapshot(name: &str, model: &mut Model) {
         update(model, Msg::Resized(width, height));
         insta::assert_snapshot!(format!("{name}-{size}"), draw(model, width, height).backend());
     }
+}
+
+/// Configure by hand on practice machines, where the settings' probe has printed `output`.
+fn configuring(output: &str, hides_commands: bool) -> Model {
+    let (node, step): (MemberName, _) = ("icc-etcd-1".parse().expect("a name"), Step::Configure);
+    let mut model = play(HEALTHY, &[(800, &[KeyCode::Enter])], 1110);
+    (model.capabilities.shell, model.mode, model.page) = (true, RunMode::Practice, PageId::Guided);
+    model.pages.guided.step = Some(step);
+    update(&mut model, Msg::Resized(80, 24));
+    if hides_commands {
+        press(&mut model, KeyCode::Char('h'));
+        assert!(ui_text(&model).contains("without its commands; h shows them"));
+    }
+    press(&mut model, KeyCode::Char('s'));
+    let task = TaskId::new(step, "settings");
+    let (title, holds, change) = Default::default();
+    let tasks = vec![TaskPlan { id: task.clone(), title, holds, change, undo: None }];
+    let commands = [("settings".to_owned(), "mv etcd.default /etc/default/etcd".to_owned())].into();
+    let says: Vec<_> = output.lines().map(str::to_owned).collect();
+    for entry in [
+        RunEvent::Watching { node: node.clone(), step, look: None }.into(),
+        Entry::new(
+            RunEvent::Planned { node: node.clone(), step, tasks },
+            Detail::Checklist { commands, mode: ManualMode::Assist },
+        ),
+        RunEvent::Probed { node: node.clone(), task, holds: false, says }.into(),
+        RunEvent::Watched { node, step, wrong: None }.into(),
+    ] {
+        receive(&mut model, entry);
+    }
+    update(&mut model, Msg::Shell(b"root@icc-etcd-1:~# ".to_vec()));
+    model
+}
+
+fn receive(model: &mut Model, entry: impl Into<Entry>) -> Vec<Effect> {
+    update(model, Msg::Run(Box::new(Record::new(model.run.ms, entry))))
+}
+
+/// Presses a key, and returns its records to the screen, as the engine does.
+fn press(model: &mut Model, code: KeyCode) {
+    for effect in update(model, Msg::Key(code.into())) {
+        if let Effect::Send(RunCommand::Record(entries)) = effect {
+            for entry in entries {
+                receive(model, entry);
+            }
+        }
+    }
+}
+
+#[test]
+fn every_wrong_line_shows_its_differing_part_and_the_file_to_edit() {
+    let output = "/etc/default/etcd has wrong lines
+is:        ETCD_LISTEN_PEER_URLS=https://198.18.30.23:2380
+should be: ETCD_LISTEN_PEER_URLS=https://198.18.30.32:2380
+is:        ETCD_INITIAL_CLUSTER=a=https://198.18.30.32:2380,b=https://198.18.30.352380
+should be: ETCD_INITIAL_CLUSTER=a=https://198.18.30.32:2380,b=https://198.18.30.35:2380
+[command] nano /etc/default/etcd
+[mistake]";
+    let model = configuring(output, false);
+    insta::assert_snapshot!("by-hand-wrong-lines", draw(&model, 80, 24).backend());
+}
+
+#[test]
+fn a_hidden_command_appears_after_the_hint_and_asking_is_logged() {
+    let mut model = configuring("/etc/default/etcd is not written yet", true);
+    let node = "icc-etcd-1".parse().expect("a name");
+    let seen = |model: &Model| model.run.by_hand.commands_seen(&node, Step::Configure);
+    insta::assert_snapshot!("by-hand-hidden", draw(&model, 80, 24).backend());
+    press(&mut model, KeyCode::F(3));
+    let screen = ui_text(&model);
+    assert!(screen.contains("Hint: ") && !screen.contains("mv etcd.default"), "{screen}");
+    assert_eq!(seen(&model), Some(CommandsSeen::None));
+    press(&mut model, KeyCode::F(3));
+    assert!(ui_text(&model).contains("Type:  mv etcd.default"));
+    assert_eq!(seen(&model), Some(CommandsSeen::OnRequest(1)));
+    assert!(model.run.typed_commands.is_empty());
+}
+
+#[test]
+fn quitting_from_a_step_by_hand_stops_the_run_and_closes_the_screen() {
+    let mut model = configuring("/etc/default/etcd is not written yet", false);
+    model
+        .run
+        .state
+        .nodes
+        .iter_mut()
+        .flat_map(|node| &mut node.tasks)
+        .for_each(|t| t.running = false);
+    update(&mut model, Msg::ShellEnded("has ended".to_owned()));
+    assert!(!ui_text(&model).contains("you are typing"));
+    let effects = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
+    assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Stop { at_once: false })]));
+    receive(&mut model, RunEvent::StopAsked { at_once: false });
+    let effects = receive(&mut model, RunEvent::Judged { ended: Ended::Stopped });
+    assert!(matches!(effects.as_slice(), [Effect::CloseShell, Effect::Exit(Exit::Quit), ..]));
 }

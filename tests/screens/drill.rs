@@ -3,6 +3,7 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
+    app::report_file::SavedReport,
     event::{Ended, RunEvent, Step, drill::Drilled},
     logic::record::Record,
     ui::screen::{
@@ -215,12 +216,14 @@ fn a_report_is_written_and_where_is_said() {
     let mut model = result();
     (0..5).for_each(|_| key(&mut model, KeyCode::Right));
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Report)]));
-    update(&mut model, Msg::Done(JobResult::ReportWritten(Ok("/root/quorate-report-1.md".into()))));
+    model.mode = quorate::ui::screen::RunMode::Practice;
+    let saved = SavedReport { path: "/root/quorate-report-1.md".into(), unanswered: Some(7) };
+    update(&mut model, Msg::Done(JobResult::ReportWritten(Ok(saved))));
     assert!(
         draw(&model, 80, 24)
             .backend()
             .to_string()
-            .contains("Report saved: /root/quorate-report-1.md")
+            .contains("7 questions to answer. Report saved: /root/quorate-report-1.md")
     );
 }
 

@@ -4,10 +4,15 @@ use std::{collections::BTreeSet, time::Duration};
 
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
+    app::report_file::SavedReport,
+    cluster::MemberName,
     event::{Ended, Hint, Intent, RunEvent},
     logic::{
         record::{Entry, Record, exercise::ExerciseAction},
-        training::exercise::{self, Exercise},
+        training::{
+            course::Course,
+            exercise::{Exercise, Progress},
+        },
     },
     runtime::{
         engine::etcd::RequestError,
@@ -36,6 +41,9 @@ use quorate::{
 
 use super::{AGREES, HEALTHY, NO_PACKAGES, draw, live::status, snapshot, ui_text, words};
 
+/// More than the list has.
+const MAX_ROWS: usize = 30;
+
 /// The cluster page of a run that is still open. Stands in for the engine and the machines.
 struct Lab {
     model: Model,
@@ -44,6 +52,9 @@ struct Lab {
     exit: Option<Exit>,
     /// How many steps pass their check.
     passed: usize,
+    /// What the check of the next step prints.
+    finding: Option<&'static str>,
+    checks: usize,
     cleanups: usize,
 }
 
@@ -57,7 +68,8 @@ impl Lab {
         let log =
             log.replace("run_ended", "judged").replace(r#""practice":false"#, r#""practice":true"#);
         let intent = if log.contains(r#""intent":"check""#) { Intent::Check } else { Intent::Up };
-        let live = live::State::resume(exercises::so_far(runs::split(earlier).into_iter().rev()));
+        let lab = runs::continued_lab(runs::split(earlier).into_iter().rev());
+        let live = live::State::after(Course::built_in(), &lab);
         let mut model = Model::from(Context { live, ..Context::default() });
         (model.mode, model.window) = (RunMode::Practice, (80, 24));
         model.capabilities =
@@ -68,6 +80,8 @@ impl Lab {
             typed: String::new(),
             exit: None,
             passed: 0,
+            finding: None,
+            checks: 0,
             cleanups: 0,
         };
         lab.play(&log);
@@ -115,13 +129,43 @@ impl Lab {
                 ExerciseReport::SetUp(Ok(()))
             }
             ExerciseJob::Check(Attempt { exercise, .. }, node) => {
-                ExerciseReport::Checked { exercise, node, passed: Some(self.passed) }
+                ExerciseReport::Checked { exercise, progress: Some(self.check(&node)), node }
+            }
+            ExerciseJob::Grade(attempt) => {
+                ExerciseReport::Graded(Ok(self.check(&attempt.record.nodes[1])))
             }
             ExerciseJob::CleanUp(_) => {
                 self.cleanups += 1;
                 ExerciseReport::CleanedUp(Ok(()))
             }
         }
+    }
+
+    fn check(&mut self, node: &MemberName) -> Progress {
+        self.checks += 1;
+        let finding = self.finding.map(|text| (node.clone(), text.to_owned()));
+        Progress { passed: self.passed, finding }
+    }
+
+    /// Chooses `label` in the dialog that Enter opens.
+    fn answer(&mut self, label: &str) {
+        self.press(&[Enter]);
+        self.move_to(&format!("▸ {label}"));
+        self.press(&[Enter]);
+    }
+
+    #[track_caller]
+    fn move_to(&mut self, text: &str) {
+        let is_there = |lab: &Self| {
+            lab.text().replace(['·', '✓', '…'], "").replace("▸  ", "▸ ").contains(text)
+        };
+        for _ in 0..MAX_ROWS {
+            if is_there(self) {
+                return;
+            }
+            self.press(&[Down]);
+        }
+        panic!("{text} on\n{}", self.text());
     }
 
     fn log_setup(&mut self, Attempt { record, .. }: &Attempt) {
@@ -147,7 +191,7 @@ impl Lab {
 
     fn break_with(&mut self, title: &str) {
         self.choose(ClusterAction::InjectFault);
-        for _ in 0..exercise::all().len() + 2 {
+        for _ in 0..Course::built_in().exercises.len() + 2 {
             if !self.text().contains(&format!("▸ {title}")) {
                 self.press(&[Down]);
             }
@@ -176,9 +220,8 @@ impl Lab {
         if self.model.page == PageId::Cluster {
             self.choose(ClusterAction::Exercises);
         }
-        self.press(&vec![KeyCode::Up; exercise::all().len()]);
-        let position = exercise::all().iter().position(|own| own == exercise);
-        self.press(&vec![Down; position.expect("an exercise")]);
+        self.press(&[KeyCode::Up; MAX_ROWS]);
+        self.move_to(&format!("▸ {}", exercise.public_title()));
     }
 
     /// Starts an exercise from its page.
@@ -222,19 +265,19 @@ impl Lab {
 }
 
 fn named(name: &str) -> &'static Exercise {
-    exercise::named(name).expect("an exercise")
+    Course::built_in().exercise(name).expect("an exercise")
 }
 
 fn faults() -> impl Iterator<Item = &'static Exercise> {
-    exercise::all().iter().filter(|exercise| exercise.is_fault())
+    Course::built_in().exercises.iter().filter(|exercise| exercise.is_fault())
 }
 
 fn tutorials() -> impl Iterator<Item = &'static Exercise> {
-    exercise::all().iter().filter(|exercise| !exercise.is_fault())
+    Course::built_in().exercises.iter().filter(|exercise| exercise.is_tutorial())
 }
 
 fn progress(done: usize) -> String {
-    format!(" {done} of {} done", exercise::all().len())
+    format!(" {done} of {} done", Course::built_in().exercises.len())
 }
 
 /// A log whose survey finds etcd on the nodes.
@@ -297,7 +340,7 @@ fn progress_and_help_outlast_the_session_until_the_lab_starts_over() {
     for (log, earlier) in [(HEALTHY.to_owned(), first.log), (in_use(HEALTHY), after_reset)] {
         let mut resumed = Lab::resume(&log, &earlier);
         resumed.choose(ClusterAction::Exercises);
-        resumed.assert_shows(&[&progress(0), "▸ · Store and watch"], &["✓", "steps done"]);
+        resumed.assert_shows(&[&progress(0), "· Store and watch"], &["✓ Store", "steps done"]);
     }
 }
 
@@ -320,7 +363,7 @@ fn a_tutorial_can_be_given_up_and_blocks_the_others_until_then() {
 
 #[test]
 fn enter_alone_completes_no_exercise() {
-    for exercise in exercise::all() {
+    for exercise in tutorials().chain(faults()) {
         let mut lab = Lab::new(HEALTHY);
         lab.start(exercise);
         let down = if exercise.is_fault() { lab.victims() } else { Vec::new() };
@@ -343,7 +386,7 @@ fn every_step_fits_above_the_shell_with_its_hint_and_its_whole_command() {
             let screen = words(&lab.text()).replace(' ', "");
             for text in texts {
                 let text = live::repair_shell::fill(&lab.model, text).expect("a shell");
-                let is_shown = screen.contains(&words(&text).replace([' ', '`'], ""));
+                let is_shown = screen.contains(&words(&text).replace([' ', '`', '*'], ""));
                 assert!(is_shown && !text.contains("{o"), "{text} on\n{}", lab.text());
             }
         };
@@ -487,6 +530,7 @@ fn what_needs_root_is_not_offered_without_it() {
     lab.assert_shows(&["Lose all data"], &["Fill a disk"]);
     lab.press(&[Esc]);
     lab.choose(ClusterAction::Exercises);
+    lab.select(named("expired-certificate"));
     lab.assert_shows(&["FIND THE FAULT"], &[named("full-disk").public_title(), &progress(0)]);
 }
 
@@ -643,4 +687,118 @@ fn every_answer_fits_on_the_page_and_above_the_shell() {
         let command = fault.steps[0].command.as_deref().unwrap_or_default();
         lab.assert_shows(&[ending, "is part of the quorum", command], &[]);
     }
+}
+
+#[test]
+fn a_checks_finding_is_shown_while_it_is_true_and_logged_once() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.start(named("own-key"));
+    lab.finding = Some("You stored mine/a, but the key has to begin with /mine/.");
+    lab.pass(0);
+    lab.pass(0);
+    insta::assert_snapshot!("exercise-finding", lab.text());
+    lab.finding = None;
+    lab.pass(1);
+    lab.assert_shows(&["▸ Watch it"], &["You stored"]);
+    let logged =
+        lab.log.iter().filter(|record| format!("{record:?}").contains("You stored mine/a"));
+    assert_eq!((logged.count(), lab.model.run.by_hand.mistakes.len()), (1, 1));
+}
+
+#[test]
+fn one_of_two_members_is_not_all_done() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.start(named("two-stopped"));
+    let down = lab.victims();
+    lab.poll(&down);
+    lab.press(&[Char('s')]);
+    lab.poll(&down[1..]);
+    lab.assert_shows(&[&format!("Done here. icc-etcd-{} is next.", down[1] + 1)], &["All done"]);
+}
+
+#[test]
+fn the_headline_of_a_partition_is_its_symptom_until_the_answer() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.start(named("partition"));
+    let mut status = status(&lab.model, &[]);
+    status.members[lab.victims()[0]].response.as_mut().expect("it is up").reads = false;
+    lab.send(Msg::Done(JobResult::Refreshed(Box::new(status))));
+    lab.assert_shows(&["cannot serve clients"], &["reach the others"]);
+    lab.press(&[Char('s')]);
+    lab.assert_shows(&["✓ accepts connections"], &["reach the others"]);
+    lab.press(&[F(2), Enter, Char('h'), Char('h')]);
+    lab.assert_shows(&["cannot reach the others"], &[]);
+}
+
+#[test]
+fn the_list_leads_from_the_setup_to_the_report() {
+    let mut lab = Lab::new(HEALTHY);
+    lab.assert_shows(&["Exercises   Report"], &[]);
+    lab.choose(ClusterAction::Exercises);
+    insta::assert_snapshot!("course-start", lab.text());
+    lab.press(&[KeyCode::End]);
+    let effects = update(&mut lab.model, Msg::Key(Enter.into()));
+    assert!(matches!(effects[..], [Effect::Job(Job::Report)]));
+    let saved = SavedReport { path: "/home/ada/report.md".into(), unanswered: Some(7) };
+    lab.send(Msg::Done(JobResult::ReportWritten(Ok(saved))));
+    insta::assert_snapshot!("course-report", lab.text());
+}
+
+#[test]
+fn the_list_keeps_what_an_earlier_visit_did_by_hand() {
+    let first = Lab::new(include_str!("by-hand.ndjson"));
+    let node = first.model.run.nodes.iter().find(|node| !node.by_hand.is_empty());
+    let step = node.expect("work by hand").by_hand[0].title();
+    let mut next = Lab::resume(&in_use(AGREES), &first.log);
+    next.choose(ClusterAction::Exercises);
+    assert!(words(&next.text()).contains(&format!("✓ {step} by hand")), "{}", next.text());
+}
+
+fn in_exam() -> Lab {
+    let mut lab = Lab::new(HEALTHY);
+    lab.select(named("exam"));
+    lab.press(&[Enter]);
+    insta::allow_duplicates! { insta::assert_snapshot!("exam-start", lab.text()); }
+    lab.press(&[Enter]);
+    assert!(lab.model.live.exercise.is_none(), "Enter alone starts no exam");
+    lab.answer("Start the exam");
+    lab.send(Msg::Shell(b"# ".to_vec()));
+    lab
+}
+
+#[test]
+fn an_exam_gives_no_help_and_is_checked_only_when_it_is_handed_in() {
+    let mut lab = in_exam();
+    assert_eq!(lab.victims(), [0, 1, 2]);
+    lab.poll(&[0, 1, 2, 3, 4]);
+    insta::assert_snapshot!("exam-shell", lab.text());
+    lab.press(&[F(3), F(2), Char('h'), Enter]);
+    assert_eq!((lab.checks, lab.typed.as_str(), lab.attempt().record.hints.len()), (0, "", 0));
+
+    (lab.passed, lab.finding) = (2, Some("The certificate on port 2379 is from quorate's CA."));
+    lab.answer("Hand it in");
+    insta::assert_snapshot!("exam-not-passed", lab.text());
+    assert_eq!((lab.cleanups, lab.model.run.by_hand.mistakes.len()), (0, 1));
+    lab.answer("Open a shell on icc-etcd-3");
+    lab.assert_shows(&["root@icc-etcd-3", "On icc-etcd-2: The certificate"], &[]);
+    lab.press(&[F(2), Enter]);
+
+    (lab.passed, lab.finding) = (named("exam").steps.len(), None);
+    lab.answer("Hand it in");
+    lab.assert_shows(&["✓ Build a cluster unaided", "· passed", "cluster is back"], &[]);
+    lab.press(&[Esc]);
+    assert_eq!((lab.cleanups, lab.exit), (1, Some(Exit::Check)));
+}
+
+#[test]
+fn an_exam_outlasts_the_session_and_its_stopped_cluster_gets_no_advice() {
+    let first = in_exam();
+    assert!(exit_summary::lines(&first.model)[0].contains("exam is not finished"));
+    let mut next = Lab::resume(&in_use(NO_PACKAGES), &first.log);
+    next.press(&[Esc]);
+    next.assert_shows(&[" EXAM", "▸ … Build a cluster unaided"], &["Try again", "Repair"]);
+    next.answer("Give it up");
+    next.assert_shows(&["▸ · Build a cluster unaided", "cluster is back"], &[]);
+    let records = exercises::list(&runs::split(&[first.log, next.log].concat()));
+    assert_eq!(records[0].end.map(|(ending, _)| ending), Some(exercises::Ending::GivenUp));
 }

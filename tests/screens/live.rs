@@ -8,7 +8,7 @@ use quorate::{
         findings::found,
         record::Record,
         status::{DownCause, MemberStatus, Reach, Readings, Status},
-        training::exercise,
+        training::course::Course,
     },
     runtime::{engine::etcd::RequestError, ssh::https::TlsFault},
     ui::screen::{
@@ -172,7 +172,10 @@ fn where_no_member_can_be_reached_from_here_nothing_is_claimed() {
 fn the_menu_of_faults_fits() {
     let mut model = result();
     (model.capabilities.exercises, model.capabilities.drill) = (true, true);
-    model.dialogs.push_front(Dialog::faults(exercise::all().iter().filter(|e| e.is_fault()), true));
+    model.dialogs.push_front(Dialog::faults(
+        Course::built_in().exercises.iter().filter(|e| e.is_fault()),
+        true,
+    ));
     snapshot("live-break", model);
 }
 

@@ -16,7 +16,7 @@ use quorate::{
 };
 use ratatui::buffer::Cell;
 
-use super::{HEALTHY, drill::DRILL, snapshot, ui_text};
+use super::{HEALTHY, draw, drill::DRILL, snapshot, ui_text};
 
 /// A screen with the engine's part: what the screen records goes into the log, and comes back.
 struct Lab {
@@ -122,13 +122,14 @@ fn the_node_decides_whether_a_prediction_is_right() {
     ] {
         let mut lab = Lab::guided(RunMode::Practice);
         lab.assert_shows("1 yes  2 no");
-        lab.press('1');
         lab.press('2');
-        lab.assert_shows("1 yes  ▸ no");
+        lab.press('1');
+        lab.assert_shows("▸ no");
         assert!(lab.scripts.is_empty());
         lab.end_step(Step::Certificates);
         lab.answer_script(output);
         lab.assert_shows(verdict);
+        assert_eq!(ui_text(&lab.model).contains("impersonate the member"), result == "1 wrong");
         assert!(lab.report().contains(&format!("| {result} |")), "{}", lab.report());
     }
 }
@@ -198,4 +199,22 @@ fn the_drills_client_answers_each_stop() {
     lab.assert_shows("! You predicted yes; it is no.");
     lab.assert_shows("writes waited for a quorum.");
     assert!(lab.report().contains("| 2 right, 1 wrong |"), "{}", lab.report());
+}
+
+#[test]
+fn the_page_does_not_answer_an_open_question() {
+    let mut setup = Lab::guided(RunMode::Practice);
+    insta::assert_snapshot!("predict-open", ui_text(&setup.model));
+    let mut drill = drill_until("The leader stops.");
+    for (lab, answer) in
+        [(&mut setup, "only root reads the key"), (&mut drill, "you stop one: safe")]
+    {
+        for (columns, rows) in [(80, 24), (200, 50)] {
+            let screen = draw(&lab.model, columns, rows).backend().to_string();
+            assert!(!screen.contains(answer), "{screen}");
+        }
+        lab.press('1');
+        let screen = draw(&lab.model, 200, 50).backend().to_string();
+        assert!(screen.contains(answer), "{screen}");
+    }
 }

@@ -5,7 +5,7 @@ use std::thread;
 use crossterm::event::KeyCode;
 use quorate::{
     event::RunEvent,
-    logic::record::Record,
+    logic::{record::Record, spec::Spec},
     ui::screen::{
         Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::exit_summary,
     },
@@ -50,7 +50,8 @@ fn next(page: PageId) -> Option<PageId> {
         PageId::Connect => Some(PageId::Edit),
         PageId::Edit => Some(PageId::Import),
         PageId::Import => Some(PageId::Unreadable),
-        PageId::Unreadable => None,
+        PageId::Unreadable => Some(PageId::Disposable),
+        PageId::Disposable => None,
     }
 }
 
@@ -111,8 +112,17 @@ pub(super) fn page_states(page: PageId) -> Vec<Model> {
         PageId::Edit => vec![edits::adding(), clients::monitoring()],
         PageId::Import => vec![import::found(), import::asking()],
         PageId::Unreadable => vec![edits::unreadable()],
+        PageId::Disposable => vec![disposable()],
         PageId::Drill => [10_900, 8_000, 12_000, 40_000, 157_000].map(drill).into(),
     }
+}
+
+fn disposable() -> Model {
+    let mut model = Model::default();
+    let file = include_str!("../../assets/cluster.toml");
+    model.spec = Some(Spec::parse(file, "/lab".as_ref(), None).expect("a cluster file"));
+    model.page = PageId::Disposable;
+    model
 }
 
 /// A step being done by hand, with the focus on the shell or on the lesson.

@@ -74,6 +74,7 @@ pub(crate) fn lines(block: &str) -> Vec<Line> {
                 ..,
             ] => Needs::Machines,
             ["quorate", "connect", ..] if !has("--offline") && !has("--forget") => Needs::Machines,
+            ["quorate", "course", "test", ..] => Needs::Machines,
             ["quorate", "plan", ..] if has("--live") => Needs::Machines,
             ["quorate", ..] => Needs::Nothing,
             _ => Needs::Clone,

@@ -17,7 +17,8 @@ use super::up::{self, UpArgs};
 use crate::{
     app::{
         Exit,
-        cluster_file::CLUSTER_FILE,
+        cluster_file::{CLUSTER_FILE, find_file},
+        course::ChosenCourse,
         machines::{BuildEvent, ensure_startable, refuse_if_blocked},
         releases::resolve_source,
     },
@@ -25,7 +26,10 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::{exit_code_for, usage_error},
-        machines::{explained_root_command, start_error, start_machines, start_with_progress},
+        machines::{
+            confirm_deletion, delete_with_progress, explained_root_command, start_error,
+            start_machines, start_with_progress,
+        },
         output::print_note,
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
@@ -100,7 +104,7 @@ pub(crate) enum PracticeCommand {
         #[arg(value_name = "NODE", required = true)]
         nodes: Vec<MemberName>,
     },
-    /// Stop the machines, and delete everything made for them
+    /// Stop the machines, and delete everything made for them; asks first in a terminal
     Delete,
     /// Keep the network of machines without root, and hand out sockets in it
     #[command(hide = true)]
@@ -113,10 +117,19 @@ pub(crate) enum PracticeCommand {
 pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit> {
     refuse_if_blocked(practice::check_platform(platform::CURRENT).as_slice())?;
     let starts = matches!(args.verb, None | Some(PracticeCommand::Up { .. }));
-    let options = options(&args.options, starts)?;
+    let mut options = options(&args.options, starts)?;
+    if starts {
+        options.course = global.chosen_course()?.as_ref().and_then(ChosenCourse::for_new_machines);
+    }
+    let file = options.dir.join(CLUSTER_FILE);
+    if matches!(args.verb, Some(PracticeCommand::Up { .. })) && file.exists() {
+        global.chosen_course()?.map(|chosen| chosen.assign_to(&find_file(&file)?)).transpose()?;
+    }
     // Without a folder, there is nothing to stop or delete, and no namespace may be available.
     let is_missing = || !options.dir.exists() && Mode::of(&options) == Mode::Rootless;
     let Some(command) = &args.verb else { return up_with_cluster(global, &options) };
+    let is_confirmed =
+        matches!(command, PracticeCommand::Delete) && confirm_deletion(global, &options)?;
     match command {
         PracticeCommand::Status => status(&options),
         PracticeCommand::HoldNetwork => hold_network(&options),
@@ -126,6 +139,7 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
                 ensure_startable(&options)?;
             }
             let mut command = repeat_as_root(global, &options)?;
+            command.args(is_confirmed.then_some("--yes"));
             Err(command.exec()).wrap_err_with(|| start_error(&command))
         }
         PracticeCommand::Up { with_parent } if global.json => {
@@ -151,7 +165,7 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
             Ok(Exit::Success)
         }
         PracticeCommand::Delete => {
-            let existed = practice::delete(&options).wrap_err("failed to delete the machines")?;
+            let existed = delete_with_progress(global, &options)?;
             print_note(
                 global,
                 if existed { "deleted; nothing is left" } else { "nothing to delete" },
@@ -164,7 +178,7 @@ pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit>
 /// Starts the machines, and sets up a cluster on them.
 fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     if global.wants_tui() {
-        return Ok(wizard::open(options, true)?);
+        return Ok(wizard::open(options, global.chosen_course()?.as_ref(), true)?);
     }
     // Only the machines need root. Set up the cluster as the user, who then owns the run log.
     if practice::needs_root() {
@@ -256,6 +270,7 @@ fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
         token: args.token.clone(),
         student: args.student.clone(),
         etcd,
+        course: None,
     })
 }
 

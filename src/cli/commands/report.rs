@@ -1,4 +1,4 @@
-//! `quorate report`: writes the report about a lab, or verifies one.
+//! `quorate report`: writes the report about a lab, or verifies reports.
 
 use std::{
     io::{self, Write},
@@ -13,15 +13,24 @@ use crate::{
     app::{
         Exit,
         recordings::{self, check_output_path, find_log, lab_events},
+        report_file,
+        submissions::{self, Submission},
     },
-    cli::{args::GlobalArgs, error::usage_error},
+    base::sanitize,
+    cli::{args::GlobalArgs, error::usage_error, output::print_note},
+    event::words::count,
     ui::export::{
-        report::{self, Detail},
+        report::{
+            self, Detail, answers,
+            marks::{self, Row},
+            verify,
+        },
         start_event,
     },
 };
 
 #[derive(Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent command-line flags")]
 pub(crate) struct ReportArgs {
     /// The lab's last run: "last", "demo" or a day (2026-11-22); or a file, for only its runs
     #[arg(default_value = "last")]
@@ -35,24 +44,23 @@ pub(crate) struct ReportArgs {
     /// Replace the names and addresses of machines, people and the cluster
     #[arg(long)]
     pub anonymous: bool,
-    /// Replace an existing file
+    /// Replace an existing file; the answers in a report are kept
     #[arg(long)]
     pub force: bool,
-    /// Check a report's IDs, name and checksums
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["log", "commands", "out", "anonymous", "force"])]
-    pub verify: Option<PathBuf>,
+    /// Check a report's IDs, name and checksums; with several files or a folder, print a table
+    #[arg(long, num_args = 1.., value_name = "FILE|FOLDER", conflicts_with_all = ["log", "commands", "out", "anonymous", "force"])]
+    pub verify: Vec<PathBuf>,
+    /// Print the table of --verify as CSV, for a spreadsheet
+    #[arg(long, requires = "verify")]
+    pub csv: bool,
 }
 
 pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
-    if let Some(file) = &args.verify {
-        let text = recordings::read_file(file)?;
-        let demo = Recording::open(true, "demo")?.events;
-        let demo = start_event(&demo).ok_or_else(|| usage_error("the demo has no run"))?;
-        let verdict = report::verify::verify(&text, demo).map_err(|error| {
-            usage_error(format!("failed to verify {}: {error}", file.display()))
-        })?;
-        io::stdout().write_all(verdict.to_string().as_bytes())?;
-        return Ok(if verdict.has_passed() { Exit::Success } else { Exit::Incomplete });
+    if args.csv && global.json {
+        return Err(usage_error("--csv and --json are two formats; choose one"));
+    }
+    if !args.verify.is_empty() {
+        return verify_reports(global, args);
     }
     if let Some(out) = &args.out {
         check_output_path(out, args.force)?;
@@ -61,14 +69,80 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     if let Some(log) = find_log(&args.log).ok().filter(|log| *log != Path::new(&args.log)) {
         events = lab_events(&log);
     }
+    super::course::note_if_not_followed(global, &events)?;
     if args.anonymous {
         events = anonymize_events(&events, &mut [])?;
     }
     let text =
         report::markdown(&events, if args.commands { Detail::Commands } else { Detail::Summary });
     if let Some(out) = &args.out {
-        return write_and_announce(global, out, text.as_bytes(), args.force);
+        let is_lab = start_event(&events).is_some_and(|started| started.practice);
+        return save(global, args, out, text, is_lab);
     }
     io::stdout().write_all(text.as_bytes())?;
     Ok(Exit::Success)
+}
+
+/// Writes the report. The answers in a report that it replaces stay.
+fn save(
+    global: &GlobalArgs,
+    args: &ReportArgs,
+    out: &Path,
+    mut text: String,
+    is_lab: bool,
+) -> Result<Exit> {
+    if let Ok(earlier) = submissions::read(out) {
+        // Answers can contain names.
+        if !args.anonymous {
+            text = answers::carry_over(&text, &earlier);
+        }
+        if answers::has_other_text(&earlier, &text) {
+            let kept = report_file::keep(out)?;
+            let note = "has text that the new report lacks, so it is kept as";
+            writeln!(io::stderr(), "{} {note} {}", out.display(), kept.display())?;
+        }
+    }
+    let exit = write_and_announce(global, out, text.as_bytes(), args.force)?;
+    if let Some(left) = answers::unanswered(&text, None).filter(|left| is_lab && !left.is_empty()) {
+        print_note(global, &format!("It has {} to answer.", count(left.len(), "question")))?;
+    }
+    Ok(exit)
+}
+
+fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
+    let demo = Recording::open(true, "demo")?.events;
+    let demo = start_event(&demo).ok_or_else(|| usage_error("the demo has no run"))?;
+    let single = match args.verify.as_slice() {
+        [file] if !file.is_dir() => Some(file),
+        _ => None,
+    };
+    let rows = if let Some(file) = single {
+        let (name, text) = (file.display().to_string(), recordings::read_file(file)?);
+        let verdict = verify::verify(&text, demo).map_err(|error| {
+            usage_error(sanitize::text(&format!("failed to verify {name}: {error}")))
+        })?;
+        if !global.json && !args.csv {
+            io::stdout().write_all(sanitize::text(&verdict.to_string()).as_bytes())?;
+            return Ok(if verdict.has_passed() { Exit::Success } else { Exit::Incomplete });
+        }
+        vec![Row::verify(&name, &text, demo)]
+    } else {
+        marks::compare(submissions::collect(&args.verify)?.map(|Submission { path, text }| {
+            let name = path.display().to_string();
+            match text {
+                Ok(text) => Row::verify(&name, &text, demo),
+                Err(error) => Row::unreadable(&name, &error.to_string()),
+            }
+        }))
+    };
+    let output = if args.csv {
+        marks::csv(&rows)?
+    } else if global.json {
+        let lines = rows.iter().map(|row| Ok(serde_json::to_string(row)? + "\n"));
+        lines.collect::<Result<String>>()?.into_bytes()
+    } else {
+        marks::table(&rows).into_bytes()
+    };
+    io::stdout().write_all(&output)?;
+    Ok(if rows.iter().any(Row::is_suspect) { Exit::Incomplete } else { Exit::Success })
 }

@@ -26,6 +26,7 @@ use crate::{
         steps::verify,
         training::{
             checklist::checklist_item,
+            feedback::Feedback,
             lesson::{Block, lesson_for},
         },
     },
@@ -108,13 +109,14 @@ fn format_lesson(
     let mut commands = Vec::new();
     for (task, done, differences) in &observed.tasks {
         let Some(item) = checklist_item(&task.id) else { continue };
-        let output = differences.first().map_or("", String::as_str);
+        let output = Feedback(differences).lines().next().unwrap_or_default();
         let (sign, detail) =
             if *done { (paint.green("✓"), item.check) } else { (paint.red("✗"), output) };
         // Writing to a String cannot fail.
         let _ = writeln!(out, "  {sign} {:24} {detail}", item.goal);
         if !done {
-            commands.push(task.command.clone().unwrap_or_else(|| WHOLE_FILE_HINT.to_owned()));
+            let command = Feedback(differences).command().or(task.command.as_deref());
+            commands.push(command.unwrap_or(WHOLE_FILE_HINT).to_owned());
         }
     }
     let output: Vec<_> =

@@ -74,6 +74,9 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
             restart_command(&loaded)
         );
     }
+    if report.is_in_exam() {
+        "An exam is in progress, so the cluster is stopped on purpose.".clone_into(&mut message);
+    }
     let out = if global.json {
         let backups = backups_as_json(backups, *now_unix);
         let notes: Vec<_> = notes.iter().chain(&warnings).map(String::as_str).collect();

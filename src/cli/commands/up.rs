@@ -1,25 +1,31 @@
 //! `quorate up`, and its variants `restart`, `replace`, `recover` and `defrag`.
 
-use std::sync::Arc;
+use std::{
+    io::{self, IsTerminal},
+    sync::Arc,
+};
 
 use clap::Args;
 use color_eyre::eyre::Result;
 
 use crate::{
     app::{
-        Exit,
+        self, Exit,
         cluster_file::LoadedCluster,
+        confirmation::Confirmation,
+        disposable,
         launch::{configure, reviewed_plan},
     },
     cli::{
         args::{GlobalArgs, Target},
+        error::usage_error,
         machines::start_if_off,
         plain_run::{load_cluster, plain_connector, run_plain_with},
     },
     cluster::{ClusterId, MemberName},
     logic::steps::{Consents, Operation, Request, request::Defragment},
     runtime::engine::{RunConfig, connector::ssh::SshConnector},
-    ui::{interactive, terminal},
+    ui::{interactive, plain::ask, terminal},
 };
 
 #[derive(Clone, Debug, Default, Args)]
@@ -38,6 +44,9 @@ pub(crate) struct UpArgs {
     /// Accept the host keys of new machines, but never a changed key
     #[arg(long)]
     pub accept_new_host_keys: bool,
+    /// Confirm with the cluster's name that its machines are disposable, as its file says
+    #[arg(long, value_name = "NAME")]
+    pub disposable: Option<String>,
 }
 
 // The consents of `up`, `recover`, `restore` and `enable-tls`. A doc comment would replace each command's summary.
@@ -101,11 +110,37 @@ pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, mut request: Request) -> Re
     args.consents.add_to(consents);
     consents.remove.clone_from(&args.remove);
     let loaded = load(global, &args.target, consents)?;
+    if request.operation == Operation::Apply {
+        confirm_disposable(global, &loaded, args.disposable.as_deref())?;
+    }
     let (loaded, mut config) = configure(loaded, request)?;
     config.reviewed = args.plan.as_ref().map(|plan_id| Arc::new(reviewed_plan(&loaded, plan_id)));
     config.approved = global.yes;
     let connector = plain_connector(global, &loaded, args.accept_new_host_keys);
     launch(global, &loaded, config, args.accept_new_host_keys, connector)
+}
+
+/// Requires the cluster's name for machines that its file calls disposable. The screen asks itself.
+fn confirm_disposable(
+    global: &GlobalArgs,
+    loaded: &LoadedCluster,
+    given: Option<&str>,
+) -> Result<()> {
+    if given.is_some() && !loaded.disposable {
+        let file = loaded.file.display();
+        return Err(usage_error(format!("--disposable needs disposable = true in {file}")));
+    }
+    if !disposable::needs_confirmation(loaded) || given.is_none() && global.wants_tui() {
+        return Ok(());
+    }
+    let can_ask = !global.json && !global.yes && io::stdin().is_terminal();
+    let addresses: Vec<_> =
+        loaded.cluster.members.iter().map(|own| own.address.to_string()).collect();
+    let ask = |question: &str| {
+        can_ask.then(|| ask::line(&format!("Machines: {}\n{question}", addresses.join(", "))))?
+    };
+    Confirmation::Disposable.require(&loaded.cluster.name, given, ask).map_err(app::Error::from)?;
+    Ok(disposable::confirm(loaded)?)
 }
 
 /// Loads the cluster, and starts its practice machines unless some are meant to stay off.

@@ -25,6 +25,8 @@ pub struct Spec {
     pub jump: Option<String>,
     /// The members that have a `client_address`.
     pub client_addresses: BTreeMap<MemberName, Address>,
+    /// The machines are for a course, and may be broken once the user has confirmed that.
+    pub disposable: bool,
 }
 
 impl Spec {
@@ -39,6 +41,7 @@ impl Spec {
             extra_names: Vec::new(),
             jump: None,
             client_addresses: BTreeMap::new(),
+            disposable: false,
         }
     }
 
@@ -87,7 +90,7 @@ mod tests {
     fn a_file_with_every_table_is_written_without_loss() {
         let text = "version = 1\nname = 'a'\ntoken = 't'\nssh = { user = 'ops', jump = 'gate' }\n\
                     tls = { ca = 'ca', cert = 'cert', key = 'key', client_ca = 'clients', \
-                    extra_names = ['etcd.test', '::2'] }\nused_for = 'patroni'\n\
+                    extra_names = ['etcd.test', '::2'] }\nused_for = 'patroni'\ndisposable = true\n\
                     etcd = { version = '3.6.17', settings = { max-wals = 7 } }\n\
                     backup = { keep = 2 }\n\
                     members = [{ name = 'n1', address = '192.0.2.1', ssh_port = 2222, \
@@ -95,7 +98,7 @@ mod tests {
         let spec = Spec::parse(text, Path::new("/lab"), None).unwrap();
         assert_eq!(spec.etcd.client_ca.as_deref(), Some(Path::new("/lab/clients")));
         assert_eq!((spec.used_for, spec.extra_names.len()), (Some(Application::Patroni), 2));
-        assert_eq!(spec.jump.as_deref(), Some("gate"));
+        assert_eq!((spec.jump.as_deref(), spec.disposable), (Some("gate"), true));
         assert_eq!(spec.client_address(&spec.cluster.members[0]).to_string(), "2001:db8::1");
         let hostile = text.replace("'gate'", "'-oProxyCommand=x'");
         assert!(Spec::parse(&hostile, Path::new("/lab"), None).is_err());

@@ -5,7 +5,7 @@ use crate::cluster::character;
 const CURLY_QUOTES: [char; 8] = ['“', '”', '„', '‘', '’', '‚', '«', '»'];
 
 /// Returns the cause and the fix of an error in the 1-based line `number`.
-pub(super) fn explain(text: &str, number: usize) -> Option<String> {
+pub(crate) fn explain(text: &str, number: usize) -> Option<String> {
     if text.starts_with("{\\rtf") || text.starts_with("PK\u{3}\u{4}") {
         return Some("this is a word processor's document; save it as plain text".to_owned());
     }

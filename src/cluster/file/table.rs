@@ -144,6 +144,10 @@ impl<'a> Table<'a> {
         })
     }
 
+    pub(super) fn boolean(&self, key: &'static str) -> Result<Option<Located<bool>>, FileError> {
+        self.typed(key, "true or false", DeValue::as_bool)
+    }
+
     pub(super) fn table(
         &self,
         key: &'static str,

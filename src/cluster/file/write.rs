@@ -25,7 +25,8 @@ pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
 
 pub(super) fn write_spec(spec: &Spec) -> String {
     // Without `..`, a new field does not compile until it is written too.
-    let Spec { cluster, etcd, firewall, used_for, extra_names, jump, client_addresses } = spec;
+    let Spec { cluster, etcd, firewall, used_for, extra_names, jump, client_addresses, disposable } =
+        spec;
     let mut lines = vec![
         "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
             .to_owned(),
@@ -35,6 +36,7 @@ pub(super) fn write_spec(spec: &Spec) -> String {
         line("token", cluster.token.as_str()),
     ];
     lines.extend(used_for.map(|application| line("used_for", application.id())));
+    lines.extend(disposable.then(|| "disposable = true".to_owned()));
     lines.extend([
         String::new(),
         "# How to log in. Anything left out comes from ~/.ssh/config, the agent and ssh's \

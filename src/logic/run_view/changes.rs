@@ -46,6 +46,11 @@ pub enum ChangeStatus {
 
 impl ChangeRow {
     #[must_use]
+    pub fn is_done(&self) -> bool {
+        matches!(self.status, ChangeStatus::Done { .. })
+    }
+
+    #[must_use]
     pub fn is_finished(&self) -> bool {
         matches!(self.status, ChangeStatus::Done { .. } | ChangeStatus::NotNeeded)
     }

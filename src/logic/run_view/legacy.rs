@@ -46,6 +46,7 @@ impl Decoder {
                     kind: OperationKind::Restore,
                     installs_release: false,
                     student: None,
+                    course: None,
                 })
             }
             RunEvent::Seen { what: Observation::Quorum { node, answers, decided } } => {

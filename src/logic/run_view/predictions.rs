@@ -26,6 +26,12 @@ impl Prediction {
         Some(self.predicted.as_ref()? == self.observed.as_ref()?.answer.as_ref()?)
     }
 
+    /// Whether the student has neither answered nor skipped the question.
+    #[must_use]
+    pub fn is_open(&self) -> bool {
+        self.predicted.is_none() && !self.has_begun
+    }
+
     /// Whether the cluster's answer is still to be observed.
     #[must_use]
     pub fn is_pending(&self) -> bool {

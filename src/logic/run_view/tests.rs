@@ -28,6 +28,7 @@ fn check() -> RunView {
                 kind: OperationKind::Apply,
                 installs_release: false,
                 student: None,
+                course: None,
             },
         ),
     ));

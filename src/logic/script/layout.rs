@@ -64,6 +64,9 @@ pub const MIN_FREE_KIB: u64 = 300 << 10;
 /// Where a node keeps staged files, those that a switch has replaced, and the version of its cluster file.
 pub const STATE_DIR: &str = "/var/lib/quorate-node";
 
+/// Exists while an exam has set the node's member aside, and has its files.
+pub const EXAM_DIR: &str = "/var/lib/quorate-exam";
+
 /// Defines the `etcdctl` function for login shells.
 pub const PROFILE: &str = "/etc/profile.d/etcdctl.sh";
 

@@ -76,6 +76,31 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     tasks
 }
 
+/// Tasks that put the TLS files into `/root`, where practice machines have them from the start.
+/// A student who does the step by hand on other machines copies them from there.
+#[must_use]
+pub fn starters(node: &NodeContext<'_>) -> Vec<Task> {
+    let (step, files) = (Step::Certificates, node.files);
+    let in_root = |path: &str| format!("/root/{}", path.rsplit('/').next().unwrap_or(path));
+    let public = |name, path, content: &str| {
+        public_file(step, name, "", &in_root(path), content, node.facts)
+    };
+    let private = |name, path, key| private_file(step, name, &in_root(path), key, node.facts);
+    let mut tasks = vec![
+        public(task_name::CA, CA, &files.ca),
+        public(task_name::CERTIFICATE, CERT, &files.cert),
+        private(task_name::KEY, KEY, &files.key),
+    ];
+    tasks.extend(files.client.iter().flat_map(|client| {
+        [
+            public(task_name::CLIENT_CA, CLIENT_CA, &client.ca),
+            public(task_name::CLIENT_CERT, CLIENT_CERT, &client.cert),
+            private(task_name::CLIENT_KEY, CLIENT_KEY, &client.key),
+        ]
+    }));
+    tasks
+}
+
 /// A task that replaces certificate and key at once. A running etcd reads both for each new connection, and
 /// refuses it if they do not match.
 fn replace_pair(node: &NodeContext<'_>) -> Task {

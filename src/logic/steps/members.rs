@@ -19,6 +19,9 @@ use crate::{
 /// Covers all retries, plus the health checks of members that are down.
 const TIMEOUT: Duration = Duration::from_mins(3);
 
+/// The end of the probe of [`add`]. It reads `$members`, `$member_name` and `$peer_url`.
+pub(crate) const PROBE_ADDED: &str = include_str!("members/probe_added.sh");
+
 /// The member on whose node the scripts run.
 #[derive(Clone, Copy, Debug)]
 pub struct Host<'a> {
@@ -105,7 +108,7 @@ pub fn add(host: &Host<'_>, new: &Member) -> Task {
         &task_name::with_target(task_name::ADD, name),
         &title,
         variables,
-        include_str!("members/probe_added.sh"),
+        PROBE_ADDED,
         &change,
     )
     .with_command(format!("etcdctl member add {name} {flag}--peer-urls={}", new.address.peer_url()))

@@ -347,7 +347,7 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
 #[must_use]
 pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     let release = node.files.etcd.version;
-    let mut present = Vec::new();
+    let mut present = Vec::from_iter(node.facts.is_in_exam.then(|| "an exam".to_owned()));
     present.extend(node.facts.installed.map(|version| format!("etcd {version} installed")));
     let runs = node.facts.etcd_runs() || node.facts.process.is_some();
     present.extend(runs.then(|| NodeSeen::RUNS.to_owned()));

@@ -119,6 +119,8 @@ pub struct Facts {
     pub hidden_by: Option<String>,
     /// Whether the node has quorate's state directory, left by an earlier change.
     pub has_state_dir: bool,
+    /// Whether an exam has set the node's member aside.
+    pub is_in_exam: bool,
     /// Whether a configuration switch began, but was neither verified nor rolled back.
     pub interrupted: bool,
     /// Set if a move to TLS has stopped the member, and is neither finished nor rolled back.
@@ -424,6 +426,7 @@ impl Facts {
             ("hidden", _) => self.hidden_by = Some(rest.to_owned()),
             ("tls-switch", _) => self.tls_move = Some(tls_progress(fields)),
             ("state", ["there"]) => self.has_state_dir = true,
+            ("state", ["exam"]) => self.is_in_exam = true,
             ("state", _) => self.interrupted = true,
             ("applied", _) => self.applied = FileVersion::parse(rest),
             ("replaced", _) => {

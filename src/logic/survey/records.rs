@@ -6,16 +6,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::{ClusterId, Digest, MemberId, Token},
-    logic::script::{Script, layout::STATE_DIR},
+    logic::script::{
+        Script,
+        layout::{EXAM_DIR, STATE_DIR},
+    },
 };
 
 /// What the records of all nodes together say about a cluster, without a full survey.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct RecordedState {
     /// quorate has applied a cluster file, so the members have TLS.
     pub is_managed: bool,
     pub is_in_restore: bool,
     pub is_in_tls_move: bool,
+    pub is_in_exam: bool,
 }
 
 impl RecordedState {
@@ -23,7 +28,8 @@ impl RecordedState {
     #[must_use]
     pub fn script() -> Script {
         Script::new(format!(
-            "cd {STATE_DIR} 2>/dev/null || exit 0\n\
+            "[ ! -d {EXAM_DIR} ] || echo exam\n\
+             cd {STATE_DIR} 2>/dev/null || exit 0\n\
              for f in applied tls-switch; do [ ! -e $f ] || echo $f; done\n\
              [ ! -e restored ] || cat restored\n"
         ))
@@ -39,6 +45,7 @@ impl RecordedState {
             is_managed: lines.contains(&"applied"),
             is_in_restore: latest.is_some_and(|record| record.pending.is_some()),
             is_in_tls_move: lines.contains(&"tls-switch"),
+            is_in_exam: lines.contains(&"exam"),
         }
     }
 }

@@ -217,6 +217,7 @@ done </etc/fstab
 [ ! -d "$state_dir" ] || echo "state there"
 [ ! -e "$state_dir"/tls-switch ] || echo "tls-switch $(tls_progress "$state_dir"/tls-switch)"
 [ ! -d "$state_dir"/old ] || echo "state interrupted"
+[ ! -d /var/lib/quorate-exam ] || echo "state exam"
 for f in "$data"/aside.restoring "$data"/aside.recovered.db "$data"/aside.moving "$state_dir"/restore.db; do
   [ ! -e "$f" ] || echo "leftover $f"
 done

@@ -10,7 +10,7 @@ use crate::{
 pub struct ChecklistItem {
     /// The desired state, such as `starts at boot`.
     pub goal: &'static str,
-    /// A short description of the probe.
+    /// What a tick proves, in words for a beginner.
     pub check: &'static str,
     /// A hint that does not give away the whole command.
     pub hint: &'static str,
@@ -24,80 +24,82 @@ pub fn checklist_item(id: &TaskId) -> Option<ChecklistItem> {
     let name = if id.step == Step::Members { task_name::verb(&id.name) } else { &id.name };
     let (goal, check, hint) = match (id.step, name) {
         (Step::Certificates, task_name::DIRECTORY) => {
-            ("/etc/etcd exists", "test -d /etc/etcd", "mkdir creates a directory.")
+            ("/etc/etcd exists", "the directory is there", "mkdir creates a directory.")
         }
         (Step::Certificates, task_name::CA) => (
             "ca.pem copied",
-            "sha256sum, stat: as planned",
-            "Copy it to /etc/etcd. Anyone can read it.",
+            "the same content as the original",
+            "It is the certificate of the CA, which signed the others. Copy it to /etc/etcd; anyone may read it.",
         ),
         (Step::Certificates, task_name::CERTIFICATE) => (
             "kubernetes.pem copied",
-            "sha256sum, stat: as planned",
-            "Copy it to /etc/etcd. Anyone can read it.",
+            "the same content as the original",
+            "It is the certificate of the members. Copy it to /etc/etcd; anyone may read it.",
         ),
         (Step::Certificates, task_name::KEY) => (
             "key copied, private",
-            "sha256sum, stat: not readable by others",
-            "Copy it to /etc/etcd, and let only root read it.",
+            "the same content, closed to other users",
+            "kubernetes-key.pem is the private key. Copy it to /etc/etcd, and let only root read it.",
         ),
         (Step::Install, task_name::DISK_SPACE) => (
             "disk space for etcd",
-            "df: at least 300 MB free",
+            "at least 300 MB free",
             "apt keeps every package that it has downloaded.",
         ),
         (Step::Install, task_name::HOLD_BACK) => (
-            "etcd kept from starting",
-            "systemctl show: no process",
-            "Nothing can start a masked unit, not even a package.",
+            "etcd stays off for now",
+            "no etcd process is running",
+            "systemctl can mask a service. Nothing can start it then, not even its package.",
         ),
         (Step::Install, task_name::MEND) => (
             "dpkg has finished",
-            "/var/lib/dpkg/status",
+            "no package is half installed",
             "dpkg can finish an interrupted installation.",
         ),
         (Step::Install, task_name::LISTS) => (
             "apt has package lists",
-            "/var/lib/apt/lists",
+            "apt knows what it can install",
             "apt has to download its package lists first.",
         ),
         (Step::Install, task_name::PACKAGES) => (
             "etcd is installed",
-            "dpkg-query: installed",
+            "both packages are installed",
             "The package has a different name now: apt-cache search etcd.",
         ),
         (Step::Install, task_name::RELEASE) => (
             "etcd allowed to start",
-            "systemctl is-enabled: not masked",
-            "A masked unit has to be unmasked before it can start.",
+            "the service is not masked",
+            "A masked service has to be unmasked before it can start.",
         ),
         (Step::Configure, task_name::ETCDCTL) => (
             "etcdctl is set up",
-            "/etc/profile.d/etcdctl.sh: as planned",
-            "A file in /etc/profile.d sets variables for every login.",
+            "each login gets its address and files",
+            "Every login reads the files in /etc/profile.d. etcdctl.sh belongs there.",
         ),
-        (Step::Configure, task_name::DATA_DIR) => {
-            ("data directory", "stat: etcd 700", "It belongs to etcd, and only etcd has access.")
-        }
+        (Step::Configure, task_name::DATA_DIR) => (
+            "data directory",
+            "only the user etcd has access",
+            "It belongs to etcd, and only etcd has access.",
+        ),
         (Step::Configure, task_name::DATA_ASIDE) => (
             "no other member's data",
-            "od: the log's first bytes",
+            "the data directory is free for this member",
             "Stop etcd, and rename the old data.",
         ),
         (Step::Configure, task_name::KEY) => (
             "etcd can read its key",
-            "runuser -u etcd -- test -r: yes",
-            "Give the key to the group etcd, and let the group read it.",
+            "the user etcd can open the private key",
+            "Give the private key to the group etcd, and let the group read it.",
         ),
         (Step::Configure, task_name::BLANKS) => (
             "blanks filled in",
-            "name, address and state: as planned",
-            "Edit etcd.default with nano. The state is new, or existing for a join. Deleting the file brings its blanks back.",
+            "no blank is left",
+            "Edit etcd.default with nano. The state is new, or existing for a join.",
         ),
         (Step::Configure, task_name::SETTINGS) => (
             "settings as planned",
-            "diff with /etc/default/etcd",
-            "etcd reads /etc/default/etcd. v shows which lines are missing or wrong.",
+            "/etc/default/etcd has the right values",
+            "etcd reads /etc/default/etcd. To start again, delete the file that you have edited.",
         ),
         (Step::Configure, task_name::SNAPSHOT) => (
             "snapshot on this node",
@@ -106,17 +108,17 @@ pub fn checklist_item(id: &TaskId) -> Option<ChecklistItem> {
         ),
         (Step::Configure, task_name::RESTORE) => (
             "snapshot restored",
-            "od: the new IDs are in the log",
+            "the data belongs to the new cluster",
             "Every member restores the same file, with the same new token.",
         ),
         (Step::Configure, task_name::RESTORE_OWNER) => (
             "etcd owns the new data",
-            "find: no file of root's",
+            "every file belongs to the user etcd",
             "You restored it as root, but etcd runs as the user etcd.",
         ),
         (Step::Configure, task_name::STOPPED) => (
             "etcd is stopped",
-            "systemctl is-active: no",
+            "the service is not running",
             "etcd must not have its data open while you exchange it.",
         ),
         (Step::Configure, task_name::OLD_DATA) => (
@@ -126,55 +128,72 @@ pub fn checklist_item(id: &TaskId) -> Option<ChecklistItem> {
         ),
         (Step::Configure, task_name::REPLACE_DATA) => (
             "restored data in place",
-            "od: the new IDs are in the log",
+            "the data belongs to the new cluster",
             "etcd looks for the folder member in its data directory.",
         ),
         (Step::Start, task_name::LOADED) => (
             "settings loaded",
-            "systemctl show: NeedDaemonReload=no",
-            "systemd rereads its unit files only when told to.",
+            "systemd has read its current files",
+            "systemd rereads the files that describe its services only after a daemon-reload.",
         ),
         (Step::Start, task_name::ENABLED) => (
             "starts at boot",
-            "systemctl is-enabled: enabled",
+            "the service is enabled",
             "enable is for the next boot, start is for now.",
         ),
         (Step::Start, task_name::STARTED) => (
             "running",
-            "/proc/PID/environ: as planned",
+            "the process has the planned settings",
             "Start it, or restart it if it is running with old settings.",
         ),
         (Step::Start, task_name::READY) => (
             "has a leader",
-            "etcdctl endpoint status",
+            "this member knows who leads",
             "It is waiting for the others. Press F2, then Enter, to start them.",
         ),
         (Step::Start, task_name::JOINED) => (
             "marked as joined",
-            "quorate rewrote ETCD_INITIAL_CLUSTER",
+            "it will refuse to start without its data",
             "quorate does this once the member has a leader.",
         ),
         (Step::Members, task_name::REMOVE) => (
             "old entry removed",
-            "etcdctl member list: its ID is gone",
+            "its ID has left the member list",
             "`etcdctl member list` shows the ID that `member remove` needs.",
         ),
         (Step::Members, task_name::ADD) => (
             "in the member list",
-            "etcdctl member list: its peer URL",
-            "`etcdctl member add` needs a name and a peer URL. If it is too early, retry.",
+            "the member list has its peer URL",
+            "`etcdctl member add` needs a name, a peer URL, and a flag for a learner. If it is too early, retry.",
         ),
         (Step::Members, task_name::PROMOTE) => (
             "has a vote",
-            "etcdctl member list: not a learner",
+            "it is no longer a learner",
             "`etcdctl member promote` needs the new ID, and a learner that has caught up.",
         ),
         (Step::Verify, task_name::WRITTEN) => (
             "your test value",
-            "etcdctl get quorate/proof",
-            "put writes a value. The key is quorate/proof; choose any value.",
+            "quorate has read it back",
+            "etcdctl put stores a value under a name, its key. Use the key quorate/proof, and any value.",
         ),
         _ => return None,
     };
     Some(ChecklistItem { goal, check, hint })
+}
+
+/// The note below the checklist while a member joins, if it differs from that of a setup.
+#[must_use]
+pub fn join_note(step: Step) -> Option<&'static str> {
+    Some(match step {
+        Step::Members => {
+            "A learner gets the data, but has no vote yet. etcd prints ETCD_ lines for the new \
+             member: copy them for the next part."
+        }
+        Step::Configure => {
+            "Fill in the blanks of /root/etcd.default. You can paste the lines from `member add` \
+             at its end: the last line for a setting wins."
+        }
+        Step::Start => "The state is `existing`, so etcd fetches the data from the leader.",
+        _ => return None,
+    })
 }

@@ -1,17 +1,14 @@
-//! The exercises for practice machines, from one folder each in `assets/exercises`.
-//!
-//! An exercise is a tutorial to do step by step, or a fault to find and repair. CONTRIBUTING.md
-//! describes the files.
+//! An exercise of a course: a tutorial to do step by step, a fault to find and repair, or an exam.
+//! docs/courses.md describes its files.
 
+mod exam;
 mod placeholders;
 mod scripts;
 
-use std::sync::LazyLock;
-
 use serde::Deserialize;
 
-pub use self::placeholders::Placeholders;
-use crate::cluster::EtcdVersion;
+pub use self::{exam::Exam, placeholders::Placeholders};
+use crate::cluster::{EtcdVersion, MemberName};
 
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -27,14 +24,15 @@ pub struct Exercise {
     pub conclusion: String,
     #[serde(default)]
     needs_root: bool,
-    min_etcd: Option<EtcdVersion>,
+    pub min_etcd: Option<EtcdVersion>,
     pub fault: Option<Fault>,
+    pub exam: Option<Exam>,
     #[serde(rename = "step")]
     pub steps: Vec<ExerciseStep>,
     #[serde(skip)]
-    setup: &'static str,
+    pub(super) setup: &'static str,
     #[serde(skip)]
-    cleanup: &'static str,
+    pub(super) cleanup: &'static str,
 }
 
 /// Makes an exercise a fault: its setup takes members down, and it ends when all are up again.
@@ -69,50 +67,25 @@ pub struct ExerciseStep {
     /// How to do it; only in a tutorial.
     #[serde(default)]
     pub hint: String,
-    /// The solution. `None` if it is the fault's [`Repair`].
+    /// The solution. `None` if it is the fault's [`Repair`], and in an exam.
     pub command: Option<String>,
     check: String,
     /// A later step undoes this one, so it is not checked again once it has passed.
     #[serde(default)]
     once: bool,
+    /// In an exam, the check has to pass on one node only, such as the one with a client's key.
+    #[serde(default)]
+    pub any_node: bool,
 }
 
-/// The files of one exercise; a missing one is empty.
-struct Folder {
-    name: &'static str,
-    text: &'static str,
-    setup: &'static str,
-    cleanup: &'static str,
-}
-
-/// `build.rs` writes this list.
-const FOLDERS: &[Folder] = include!(concat!(env!("OUT_DIR"), "/exercises.rs"));
-
-// The files are embedded, and a test checks that each one parses.
-static EXERCISES: LazyLock<Vec<Exercise>> =
-    LazyLock::new(|| FOLDERS.iter().flat_map(Folder::parse).collect());
-
-impl Folder {
-    fn parse(&self) -> Result<Exercise, toml::de::Error> {
-        let name = self.name.trim_start_matches(|c: char| c.is_ascii_digit() || c == '-');
-        Ok(Exercise {
-            name,
-            setup: self.setup,
-            cleanup: self.cleanup,
-            ..toml::from_str(self.text)?
-        })
-    }
-}
-
-/// All exercises, in the order of their folders.
-#[must_use]
-pub fn all() -> &'static [Exercise] {
-    &EXERCISES
-}
-
-#[must_use]
-pub fn named(name: &str) -> Option<&'static Exercise> {
-    all().iter().find(|exercise| exercise.name == name)
+/// The result of checking an exercise's steps in order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Progress {
+    /// How many steps pass before the first that fails.
+    pub passed: usize,
+    /// The last line that the failing check has printed, and on which node. A check of a step that
+    /// is merely not done yet prints nothing.
+    pub finding: Option<(MemberName, String)>,
 }
 
 impl Exercise {
@@ -125,6 +98,16 @@ impl Exercise {
     #[must_use]
     pub fn is_fault(&self) -> bool {
         self.fault.is_some()
+    }
+
+    #[must_use]
+    pub fn is_exam(&self) -> bool {
+        self.exam.is_some()
+    }
+
+    #[must_use]
+    pub fn is_tutorial(&self) -> bool {
+        !self.is_fault() && !self.is_exam()
     }
 
     #[must_use]
@@ -144,7 +127,7 @@ impl Exercise {
         match &self.fault {
             Some(Fault { repair: Some(Repair::Restore), .. }) => usize::MAX,
             Some(Fault { members: Some(members), .. }) => *members,
-            _ => 1,
+            _ => self.exam.as_ref().map_or(1, |exam| exam.members),
         }
     }
 
@@ -158,29 +141,22 @@ impl Exercise {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_folder_is_an_exercise_with_a_name_of_its_own() {
-        for folder in FOLDERS {
-            let exercise = folder.parse().unwrap_or_else(|e| panic!("{}: {e}", folder.name));
-            assert_eq!(named(exercise.name), Some(&exercise), "{}", folder.name);
-        }
-    }
+    use crate::logic::training::course::Course;
 
     #[test]
     fn the_faults_in_stored_logs_keep_their_names() {
         let names = "two-stopped no-data wrong-setting partition full-disk expired-certificate \
                      all-data-lost";
         for name in names.split(' ') {
-            assert!(named(name).is_some_and(Exercise::is_fault), "{name}");
+            assert!(Course::built_in().exercise(name).is_some_and(Exercise::is_fault), "{name}");
         }
     }
 
     #[test]
     fn every_step_has_a_solution_and_every_tutorial_explains_its_steps() {
-        for exercise in all() {
+        for exercise in &Course::built_in().exercises {
             assert!(!exercise.steps.is_empty(), "{}", exercise.name);
-            for step in &exercise.steps {
+            for step in exercise.steps.iter().filter(|_| !exercise.is_exam()) {
                 let is_explained = !step.text.is_empty() && !step.hint.is_empty();
                 assert!(step.command.is_some() || exercise.repair().is_some(), "{step:?}");
                 assert!(exercise.is_fault() || is_explained, "{step:?}");

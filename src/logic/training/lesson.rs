@@ -130,11 +130,21 @@ pub fn behind_change(kind: ChangeKind) -> Option<Lesson<'static>> {
 /// The glossary: ten terms and their meanings.
 #[must_use]
 pub fn glossary() -> &'static [(&'static str, &'static str)] {
-    static GLOSSARY: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
-        let text = include_str!("../../../assets/lessons/words.md");
-        text.lines().filter_map(|line| line.strip_prefix("- ")?.split_once(": ")).collect()
-    });
+    static GLOSSARY: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| glossary_section(0));
     &GLOSSARY
+}
+
+/// The further terms that a student meets.
+#[must_use]
+pub fn lab_glossary() -> &'static [(&'static str, &'static str)] {
+    static GLOSSARY: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| glossary_section(1));
+    &GLOSSARY
+}
+
+fn glossary_section(index: usize) -> Vec<(&'static str, &'static str)> {
+    let section = include_str!("../../../assets/lessons/words.md").split("\n## ").nth(index);
+    let lines = section.unwrap_or_default().lines();
+    lines.filter_map(|line| line.strip_prefix("- ")?.split_once(": ")).collect()
 }
 
 /// Splits a lesson into sections; unknown ones are ignored.

@@ -1,6 +1,6 @@
-//! The questions that a student can answer before a step, from `assets/predictions.toml`.
+//! The questions that a student can answer before a step, from a course's `predictions.toml`.
 
-use std::{sync::LazyLock, time::Duration};
+use std::time::Duration;
 
 use serde::Deserialize;
 
@@ -13,21 +13,16 @@ use crate::{
     logic::script::Script,
 };
 
-const FILE: &str = include_str!("../../../assets/predictions.toml");
-
-#[derive(Debug, Default, Deserialize)]
-struct QuestionFile {
-    question: Vec<Question>,
-}
-
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Question {
-    before: Step,
+    pub before: Step,
     /// Limits a question of the drill to the stop after which this many members are down.
-    down: Option<usize>,
+    pub(super) down: Option<usize>,
     text: String,
     pub answers: Vec<String>,
+    /// Why the cluster answers as it does; shown after a wrong prediction.
+    pub reason: Option<String>,
     pub source: Source,
 }
 
@@ -51,16 +46,6 @@ pub enum Watch {
     Writes,
 }
 
-// The file is embedded, and a test checks that it parses.
-static QUESTIONS: LazyLock<Vec<Question>> =
-    LazyLock::new(|| toml::from_str::<QuestionFile>(FILE).unwrap_or_default().question);
-
-/// The first question for `step`, after which `down` members will have been stopped.
-#[must_use]
-pub fn question(step: Step, down: usize) -> Option<&'static Question> {
-    QUESTIONS.iter().find(|own| own.before == step && own.down.is_none_or(|own| own == down))
-}
-
 impl Question {
     #[must_use]
     pub fn text(&self, down: usize, members: usize) -> String {
@@ -80,13 +65,13 @@ pub fn script(text: &str, members: usize) -> Script {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::logic::training::course::Course;
 
     #[test]
     fn every_step_after_preflight_and_every_stop_has_a_short_question() {
-        toml::from_str::<QuestionFile>(FILE).unwrap();
         let steps = Step::BOOTSTRAP.into_iter().skip(1).map(|step| (step, 0));
         for (step, down) in steps.chain((1..=4).map(|down| (Step::Drill, down))) {
-            let question = question(step, down).unwrap();
+            let question = Course::built_in().prediction(step, down).unwrap();
             let text = question.text(down, 7);
             assert!(text.len() <= 68 && !text.contains('{'), "{text}");
             assert!((2..=3).contains(&question.answers.len()), "{text}");

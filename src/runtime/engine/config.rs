@@ -10,6 +10,7 @@ use crate::{
         reconcile::KnownCluster,
         script::LocalFile,
         steps::{Operation, Request},
+        training::course::Course,
     },
 };
 
@@ -19,10 +20,12 @@ pub struct RunConfig {
     pub cluster: Arc<Cluster>,
     pub vault: Arc<Vault>,
     pub intent: Intent,
-    /// The nodes are practice machines.
+    /// The nodes may be broken for teaching: practice machines, or confirmed disposable ones.
     pub practice: bool,
     /// The name that the practice machines were built for.
     pub student: Option<String>,
+    /// The course that the log names; `None` on live machines.
+    pub course: Option<&'static Course>,
     /// The user has approved changes in advance.
     pub approved: bool,
     /// After its verdict, the run keeps accepting commands until the user leaves.

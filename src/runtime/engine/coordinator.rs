@@ -144,7 +144,8 @@ impl Coordinator {
         let kind = self.config.request.operation.kind();
         let installs_release = self.config.vault.spec().etcd.version.is_some();
         let student = self.config.student.clone();
-        let operation = Detail::Operation { kind, installs_release, student };
+        let course = self.config.course.map(|course| Box::new(course.syllabus.clone()));
+        let operation = Detail::Operation { kind, installs_release, student, course };
         self.emit(Entry::new(RunEvent::RunStarted(started), operation));
         if self.start_workers(connector, cancel, inbox).is_err() {
             self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });

@@ -139,6 +139,10 @@ pub fn before_run(
     let bundles = certificates::bundles(config);
     let expiry = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
     let expiry = expiry.map(|at_unix| Observation::CertificatesEnd { at_unix });
+    // Whatever else the nodes show is the student's work.
+    if surveys.values().any(|node| node.facts.is_in_exam) {
+        return (expiry, vec![findings::found("exam-in-progress", None, &[])]);
+    }
     let mut found = reconcile::findings(
         overview.inputs(config),
         assessment,

@@ -44,13 +44,17 @@ use crate::{
             evidence::{self, Evidence},
         },
         findings::{self, Diagnosis},
-        record::{Detail, Entry},
+        record::{
+            Detail, Entry,
+            mistake::{Mistake, Work},
+        },
         script::{Script, Task, task::probe_passed, task_name},
         steps::{
             self, NodeContext, install::tarball::RelayedArchive, start,
             verify::measurement::Measurement,
         },
         survey::inspect,
+        training::feedback::Feedback,
     },
     runtime::ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
 };
@@ -508,9 +512,12 @@ impl Worker {
             let (passed, probe_output) = (answer.status == 0, output_lines(answer));
             first_open = first_open.or((!passed).then(|| task.id.clone()));
             if self.last_probe.update_task(&task.id, passed, &probe_output) {
-                let (node, task, probe_output) =
-                    (node.clone(), task.id.clone(), probe_output.clone());
-                self.emit(RunEvent::Probed { node, task, holds: passed, says: probe_output });
+                let (id, says) = (task.id.clone(), probe_output.clone());
+                self.emit(RunEvent::Probed { node: node.clone(), task: id, holds: passed, says });
+                for reason in Feedback(&probe_output).mistakes() {
+                    let work = Work::Step { step, task: Some(task.id.name.clone()) };
+                    self.emit(Mistake { node: node.clone(), work, reason });
+                }
             }
             output.extend(probe_output);
         }
@@ -522,6 +529,13 @@ impl Worker {
             &mistake_probe,
         );
         let mistakes = self.last_probe.update_findings(step, mistakes);
+        // In the other steps, the probes themselves tell a mistake from a task that is still open.
+        for found in mistakes.iter().flatten().filter(|_| step == Step::Start) {
+            if found.is_blocker() {
+                let work = Work::Step { step, task: None };
+                self.emit(Mistake { node: node.clone(), work, reason: found.local_headline() });
+            }
+        }
         let wrong = mistakes.as_ref().map(|all| all.iter().map(Diagnosis::finding).collect());
         let detail = mistakes.map(|diagnoses| {
             let local_headlines = diagnoses.iter().map(Diagnosis::local_headline).collect();

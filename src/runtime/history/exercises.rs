@@ -56,6 +56,11 @@ impl ExerciseRecord {
         Self { id, title, nodes, started_at, hints: Vec::new(), steps_passed: 0, end: None }
     }
 
+    #[must_use]
+    pub fn is_done(&self) -> bool {
+        matches!(self.end, Some((Ending::Done(_), _)))
+    }
+
     /// The most help that was opened for a step, or with `None` for a fault as a whole.
     #[must_use]
     pub fn help_for(&self, step: Option<usize>) -> Option<Hint> {
@@ -116,7 +121,7 @@ pub fn list(runs: &[Run]) -> Vec<ExerciseRecord> {
 
 /// The exercises of the [lab](runs::lab) that the next run continues, oldest first.
 pub fn so_far(newest_first: impl Iterator<Item = Run>) -> Vec<ExerciseRecord> {
-    list(&runs::lab(newest_first.take_while(|run| !run.is_reset())))
+    list(&runs::continued_lab(newest_first))
 }
 
 fn in_progress(records: &mut [ExerciseRecord]) -> Option<&mut ExerciseRecord> {

@@ -2,14 +2,14 @@
 //!
 //! All runs of one visit to the screen share a log and its clock, such as a fault and its repair.
 
-use std::{collections::BTreeMap, ffi::OsStr, fs, path::Path, time::Duration};
+use std::{ffi::OsStr, fs, path::Path, time::Duration};
 
 use jiff::Timestamp;
 
 use super::run_log_reader::RunLogReader;
 use crate::{
     base::units::{TimeStyle, utc_time},
-    event::{Ended, Intent, Observation, RunEvent, RunStarted},
+    event::{Ended, Intent, RunEvent, RunStarted},
     logic::{record::Record, run_view::RunView},
 };
 
@@ -39,17 +39,6 @@ impl Run {
     #[must_use]
     pub fn is_reset(&self) -> bool {
         self.started.intent == Intent::Reset && self.succeeded()
-    }
-
-    /// Whether the first survey found nothing of etcd on any node.
-    pub(super) fn began_on_fresh_nodes(&self) -> bool {
-        let mut fresh = BTreeMap::new();
-        for record in &self.events {
-            if let RunEvent::Seen { what: Observation::Node(seen) } = &record.event {
-                fresh.entry(&seen.node).or_insert(seen.there.is_empty());
-            }
-        }
-        fresh.values().filter(|is_fresh| **is_fresh).count() == self.started.members.len()
     }
 
     /// Compares tokens and addresses, because clusters can share a name, and IDs can change.
@@ -108,7 +97,7 @@ pub fn newest_first(log: &Path) -> impl Iterator<Item = Run> + use<> {
 /// fresh, or since the cluster was last reset.
 pub fn lab(mut newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
     let mut lab: Vec<_> = newest_first.next().into_iter().collect();
-    while lab.last().is_some_and(|oldest| !oldest.began_on_fresh_nodes()) {
+    while lab.last().is_some_and(|oldest| !oldest.state.began_on_fresh_nodes()) {
         let is_related =
             |run: &Run| lab.first().is_some_and(|newest| run.has_same_cluster(&newest.started));
         let Some(run) = newest_first.find(is_related).filter(|run| !run.is_reset()) else { break };
@@ -116,6 +105,11 @@ pub fn lab(mut newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
     }
     lab.reverse();
     lab
+}
+
+/// The [`lab`] that the next run continues: none, after a reset.
+pub fn continued_lab(newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
+    lab(newest_first.take_while(|run| !run.is_reset()))
 }
 
 #[cfg(test)]

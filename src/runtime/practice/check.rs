@@ -54,7 +54,8 @@ pub fn check(options: &Options) -> Vec<Check> {
     let running = |status: &super::Status| status.state == super::State::Running;
     let statuses = super::status(options).unwrap_or_default();
     let running = statuses.iter().filter(|status| running(status)).count();
-    let to_boot = options.machines.or(settings.as_ref().map(|s| s.machines)).unwrap_or(5);
+    let named = options.course.as_ref().map(|course| course.names.len()).filter(|named| *named > 0);
+    let to_boot = options.machines.or(settings.as_ref().map(|s| s.machines)).or(named).unwrap_or(5);
     let to_boot = to_boot.saturating_sub(running);
     let bridge = lab_dir.map(|p| network::bridge_name(&p)).unwrap_or_default();
     let machines = ok(MACHINES_LABEL, format!("{running} of {} are running", statuses.len()));

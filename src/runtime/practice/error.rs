@@ -50,6 +50,10 @@ pub enum Error {
     SettingConflict { setting: &'static str, existing: String, requested: String },
     #[error("cannot create {0} machines; choose 3, 5 or 7")]
     InvalidCount(usize),
+    #[error(
+        "the course names only {0} machines; leave out --machines, or add names to its course.toml"
+    )]
+    TooFewNames(usize),
     #[error("{0} is not a /24 network; the last number must be 0, as in 198.18.30.0")]
     InvalidSubnet(Ipv4Addr),
     #[error(
@@ -129,6 +133,7 @@ impl Error {
                 | Self::RootlessAsRoot
                 | Self::SettingConflict { .. }
                 | Self::InvalidCount(_)
+                | Self::TooFewNames(_)
                 | Self::InvalidSubnet(_)
                 | Self::NoSuchMachine { .. }
         )

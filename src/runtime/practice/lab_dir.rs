@@ -34,6 +34,12 @@ pub(super) struct Settings {
     pub(super) token: Token,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) student: Option<Student>,
+    /// The names that a course gave the machines; empty for the default ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) names: Vec<MemberName>,
+    /// The folder of that course.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) course: Option<PathBuf>,
 }
 
 /// The practice directory. A value from [`LabDir::acquire`] keeps it locked until dropped.

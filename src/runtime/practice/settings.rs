@@ -20,6 +20,8 @@ pub(super) fn settings(lab_dir: &LabDir) -> Result<Settings, Error> {
         subnet: DEFAULT_SUBNET,
         token: DEFAULT_TOKEN.parse()?,
         student: None,
+        names: Vec::new(),
+        course: None,
     };
     Ok(lab_dir.settings().unwrap_or(defaults))
 }
@@ -28,6 +30,10 @@ pub(super) fn settings(lab_dir: &LabDir) -> Result<Settings, Error> {
 pub(super) fn validate(options: &Options) -> Result<(), Error> {
     if let Some(count) = options.machines.filter(|count| ![3, 5, 7].contains(count)) {
         return Err(Error::InvalidCount(count));
+    }
+    let named = options.course.as_ref().map_or(0, |course| course.names.len());
+    if options.machines.is_some_and(|machines| (1..machines).contains(&named)) {
+        return Err(Error::TooFewNames(named));
     }
     let is_valid = |subnet: &Ipv4Addr| {
         subnet.octets()[3] == 0 && !subnet.is_loopback() && !subnet.is_multicast()
@@ -41,7 +47,13 @@ pub(super) fn validate(options: &Options) -> Result<(), Error> {
 /// Fills in unset options, and fails if an option conflicts with the existing machines.
 pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Settings, Error> {
     let existing = lab_dir.settings();
-    let base = settings(lab_dir)?;
+    let mut base = settings(lab_dir)?;
+    if let Some(course) = options.course.as_ref().filter(|_| existing.is_none()) {
+        (base.names, base.course) = (course.names.clone(), Some(course.folder.clone()));
+        if !base.names.is_empty() {
+            base.machines = base.names.len();
+        }
+    }
     let token = options.student.as_ref().map(Student::token).or(options.token.as_ref());
     let requested = Settings {
         release: options.release.unwrap_or(base.release),
@@ -49,6 +61,8 @@ pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Se
         subnet: options.subnet.unwrap_or(base.subnet),
         token: token.cloned().unwrap_or(base.token),
         student: options.student.clone().or(base.student),
+        names: base.names,
+        course: base.course,
     };
     if let Some(existing) = existing {
         let ensure_same = |setting, existing: String, requested: String| {
@@ -96,6 +110,23 @@ mod tests {
         LabDir::acquire(dir.path(), true).unwrap().unwrap().save_settings(&ada).unwrap();
         assert_eq!(resolve_in(dir.path(), &Options::default()), Ok(ada));
         assert!(resolve_in(dir.path(), &named("Bob")).unwrap_err().starts_with("the token"));
+    }
+
+    #[test]
+    fn a_course_names_new_machines_and_existing_ones_keep_their_names() {
+        let dir = tempfile::tempdir().unwrap();
+        let for_course = |names: [&str; 3]| {
+            let names = names.map(|name| name.parse().unwrap()).into();
+            let course =
+                crate::runtime::practice::CourseOptions { folder: "/course".into(), names };
+            Options { course: Some(course), ..Options::default() }
+        };
+        let first = resolve_in(dir.path(), &for_course(["a", "b", "c"])).unwrap();
+        assert_eq!((first.machines, first.names[2].as_str()), (3, "c"));
+        LabDir::acquire(dir.path(), true).unwrap().unwrap().save_settings(&first).unwrap();
+        assert_eq!(resolve_in(dir.path(), &for_course(["x", "y", "z"])), Ok(first));
+        let five = Options { machines: Some(5), ..for_course(["a", "b", "c"]) };
+        assert!(matches!(validate(&five), Err(Error::TooFewNames(3))));
     }
 
     #[test]

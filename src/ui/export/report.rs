@@ -1,20 +1,33 @@
 //! Exports a lab report to hand in or attach to a ticket. It covers all runs of the lab: the result,
 //! who did each step, the predictions, the help, the exercises, and questions with space for answers.
 
+pub mod answers;
+mod cells;
 mod checksums;
 mod commands;
 mod drill;
 mod effort;
 mod help;
+mod ids;
+pub mod marks;
+mod mistakes;
 mod predictions;
+mod required;
+pub mod statement;
+pub mod totals;
 pub mod verify;
 mod work;
 
-use std::fmt::Write;
+use std::{collections::BTreeSet, fmt::Write};
 
 use jiff::Timestamp;
 
-use self::effort::Effort;
+use self::{
+    effort::Effort,
+    required::Standing,
+    statement::{COURSE_ROW, COURSE_VERSION_ROW, SUMMARY_COLUMNS},
+    totals::Totals,
+};
 use super::{
     markdown::{escape_markdown, row, table_header},
     run_record::RunRecord,
@@ -22,18 +35,21 @@ use super::{
 };
 use crate::{
     base::units::{TimeStyle, utc_time},
-    cluster::{Address, MemberId, MemberName},
-    event::{Ended, RunStarted, Step, observation::KnownMember},
+    event::{Ended, RunStarted},
     logic::{
         findings::{Tag, has_tag},
-        record::Record,
+        record::{Record, syllabus::Syllabus},
+        run_view::lab_work::LabWork,
+        training::course::Course,
     },
-    runtime::history::runs::{self, Run},
-    ui::screen::widgets::member_table,
+    runtime::history::{
+        exercises::{self, ExerciseRecord},
+        runs::{self, Run},
+    },
 };
 
-/// The report's questions, with one section for each step ID.
-const QUESTIONS: &str = include_str!("../../../assets/report/questions.md");
+/// How much of the digest of a course's files a report shows.
+const COURSE_VERSION_DIGITS: usize = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
@@ -53,16 +69,30 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
         |r: &&RunRecord| r.state.went || r.state.nodes.iter().any(|n| n.member.is_some());
     let latest = records.iter().rfind(is_conclusive).or(records.last());
     let (Some(first), Some(latest)) = (runs.first(), latest) else { return String::new() };
-    let effort = effort::measure(&runs);
-    let help_uses = help::uses(&records);
-    let mut out = render_header(&first.started, &runs, latest);
-    out.push_str(&render_summary(&runs, &records, &effort, help_uses.len()));
+    let work = LabWork::of(runs.iter().map(|run| &run.state));
+    let (effort, exercises) = (effort::measure(&runs), exercises::list(&runs));
+    let (syllabus, steps) = (syllabus(&runs), work::steps(&records));
+    let questions = syllabus.questions.iter().filter(|question| steps.contains(&question.step));
+    let questions: Vec<_> = questions.map(|question| question.text.as_str()).collect();
+    let mut totals = count_totals(&runs, &work, &exercises, questions.len());
+    // An operator's report has no course.
+    let is_lab = runs.iter().any(|run| run.started.practice || run.state.course.is_some());
+    let course = is_lab.then_some(syllabus);
+    let mut out = render_header(&first.started, &runs, latest, course);
+    out.push_str(&render_summary(&runs, &work, &effort));
+    if let Some(Syllabus { required, .. }) = course {
+        let standing = Standing::new(required, &work, totals.predictions_answered, &exercises);
+        (totals.missing, totals.questions_required) = (standing.missing.len(), required.questions);
+        out.push_str(&standing.render(questions.len()));
+    }
     let is_up = matches!(latest.state.ended, Some(Ended::Well | Ended::WithFindings));
     let _ = write!(out, "## Result\n\n{} ", if is_up { '✓' } else { '✗' });
     out.push_str(&render_result(latest));
-    out.push_str(&work::render_steps(&records, &effort));
+    out.push_str(&work::render_steps(&records, &work, &effort));
     out.push_str(&predictions::render(&runs));
-    out.push_str(&help::render(help_uses));
+    out.push_str(&help::render(help::uses(&records)));
+    let mistakes = mistakes::list(&runs);
+    out.push_str(&mistakes::render(&mistakes, &exercises));
     out.push_str(&work::render_exercises(&runs));
     out.push_str(&work::render_changes(&runs));
     out.extend(runs.iter().map(|run| drill::render_drills(&run.events)));
@@ -73,23 +103,32 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     // The user has accepted a plan's costs.
     problems.retain(|(_, finding)| !has_tag(&finding.id, Tag::Cost));
     if problems.is_empty() {
-        out.push_str("None.\n\n");
+        out.push_str(if mistakes.is_empty() { "None.\n\n" } else { "None are left.\n\n" });
     } else {
         let _ = writeln!(out, "{}", render_findings(&problems));
     }
-    out.push_str(&render_ids(&first.started, &member_table::members(&latest.state).0));
+    out.push_str(&ids::render(&first.started, &runs, &latest.state));
+    // In the section of the IDs, so that they cannot be copied without another student's token.
+    if is_lab || work.summary().is_some() {
+        let _ = writeln!(out, "{totals}\n");
+    }
+    if detail == Detail::Summary {
+        out.push_str("To add every command that ran: `quorate report --commands`\n\n");
+    }
     let _ = writeln!(out, "{}", checksums::render(&out));
-    out.push_str(&render_questions(&work::steps(&records)));
-    match detail {
-        Detail::Summary => {
-            out.push_str("To add every command that ran: `quorate report --commands`\n");
-        }
-        Detail::Commands => out.push_str(&commands::render(&runs, &records)),
+    out.push_str(&answers::render(&questions));
+    if detail == Detail::Commands {
+        out.push_str(&commands::render(&runs, &records));
     }
     out
 }
 
-fn render_header(first: &RunStarted, runs: &[Run], latest: &RunRecord) -> String {
+fn render_header(
+    first: &RunStarted,
+    runs: &[Run],
+    latest: &RunRecord,
+    course: Option<&Syllabus>,
+) -> String {
     let name = escape_markdown(first.cluster.as_str());
     let mut out = format!("# Report: {name}\n\n{}", table_header(&["", ""]));
     let start = |run: Option<&Run>| {
@@ -110,6 +149,11 @@ fn render_header(first: &RunStarted, runs: &[Run], latest: &RunRecord) -> String
     ] {
         out.push_str(&row([name, &value]));
     }
+    if let Some(Syllabus { title, digest, .. }) = course {
+        let version: String = digest.as_str().chars().take(COURSE_VERSION_DIGITS).collect();
+        out.push_str(&row([COURSE_ROW, &escape_markdown(title)]));
+        out.push_str(&row([COURSE_VERSION_ROW, &version]));
+    }
     out
 }
 
@@ -118,77 +162,52 @@ fn format_start(started: &RunStarted) -> String {
 }
 
 /// What a teacher looks at first. An operator's report has none of it.
-fn render_summary(
-    runs: &[Run],
-    records: &[RunRecord],
-    effort: &Effort,
-    help_uses: usize,
-) -> String {
+fn render_summary(runs: &[Run], work: &LabWork, effort: &Effort) -> String {
     let cells = [
-        work::summary(records, effort),
+        work::summary(work, effort),
         predictions::summary(runs),
-        help::summary(runs, help_uses),
+        help::summary(runs, work.help_uses),
     ];
     if cells.iter().all(Option::is_none) {
         return "\n".to_owned();
     }
     let cells = cells.map(|cell| cell.unwrap_or_else(|| "none".to_owned()));
-    format!("\n{}{}\n", table_header(&["done by hand", "predictions", "help used"]), row(cells))
+    format!("\n{}{}\n", table_header(&SUMMARY_COLUMNS), row(cells))
 }
 
 fn format_time(time: Option<Timestamp>) -> String {
     time.map(|time| utc_time(time, TimeStyle::IsoMinute)).unwrap_or_default()
 }
 
-/// Lists the IDs with their inputs, so that a reader can recompute them.
-fn render_ids(started: &RunStarted, listed: &[KnownMember]) -> String {
-    let mut out = "## IDs\n\n".to_owned();
-    out.push_str(&table_header(&["what", "name", "address", "ID"]));
-    if let Some(token) = &started.token {
-        out.push_str(&row(["token", &format!("`{token}`"), "", ""]));
-    }
-    let cluster = format!("`{}`", started.cluster_id);
-    out.push_str(&row(["cluster", started.cluster.as_str(), "", &cluster]));
-    for member in &started.members {
-        let (address, id) = (member.address.ip().to_string(), format!("`{}`", member.id));
-        out.push_str(&row(["member", member.name.as_str(), &address, &id]));
-    }
-    // etcd derives the ID of a member that joins later from the time of its join.
-    for known in listed.iter().filter(|known| known.id != MemberId::NONE) {
-        let address = known.peer_urls.first().and_then(|url| Address::in_url(url));
-        let Some((name, address)) = known.name.parse::<MemberName>().ok().zip(address) else {
-            continue;
-        };
-        let kind = match started.members.iter().find(|member| member.name == name) {
-            Some(member) if (member.id, member.address) == (known.id, address) => continue,
-            Some(_) => "rejoined",
-            None => "joined",
-        };
-        let (address, id) = (address.ip().to_string(), format!("`{}`", known.id));
-        out.push_str(&row([kind, name.as_str(), &address, &id]));
-    }
-    out.push_str(if started.token.is_some() {
-        "\nThe IDs follow from the token and the addresses. To check them: `quorate report --verify \
-         FILE`\n\n"
-    } else {
-        "\nThe log of this run does not contain the token, so the IDs cannot be checked.\n\n"
-    });
-    out
+/// The course that the lab followed last. Logs that name none get the built-in one.
+fn syllabus(runs: &[Run]) -> &Syllabus {
+    let logged = runs.iter().rev().find_map(|run| run.state.course.as_deref());
+    logged.unwrap_or(&Course::built_in().syllabus)
 }
 
-fn render_questions(steps: &[Step]) -> String {
-    let mut out = "## Questions\n\n".to_owned();
-    let mut number = 0;
-    for section in QUESTIONS.split("## ").skip(1) {
-        let Some((id, body)) = section.split_once('\n') else { continue };
-        if !steps.iter().any(|step| step.id() == id.trim()) {
-            continue;
-        }
-        for question in body.split("\n- ").skip(1) {
-            number += 1;
-            let question = question.split_whitespace().collect::<Vec<_>>().join(" ");
-            let _ = writeln!(out, "{number}. {question}\n\n   Answer:\n");
-        }
+/// The numbers for marking.
+fn count_totals(
+    runs: &[Run],
+    work: &LabWork,
+    exercises: &[ExerciseRecord],
+    questions: usize,
+) -> Totals {
+    let predictions = predictions::list(runs);
+    let distinct = |is_counted: fn(&&ExerciseRecord) -> bool| {
+        exercises.iter().filter(is_counted).map(|own| &own.id.name).collect::<BTreeSet<_>>().len()
+    };
+    Totals {
+        steps_by_hand: work.steps.len(),
+        procedures_by_hand: work.procedures.iter().filter(|own| own.is_complete()).count(),
+        help_uses: work.help_uses + exercises.iter().map(|own| own.hints.len()).sum::<usize>(),
+        mistakes: mistakes::are_logged(runs).then(|| mistakes::list(runs).len()),
+        predictions_right: predictions.iter().filter(|own| own.is_right() == Some(true)).count(),
+        predictions_answered: predictions.iter().filter(|own| own.predicted.is_some()).count(),
+        predictions_asked: predictions.len(),
+        exercises_done: distinct(|own| own.is_done()),
+        exercises_begun: distinct(|_| true),
+        missing: 0,
+        questions,
+        questions_required: false,
     }
-    out
 }

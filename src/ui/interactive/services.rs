@@ -15,6 +15,7 @@ use crate::{
         exercises::{Attempt, ExerciseError, PracticeMachines},
         launch::run_config,
         recordings,
+        report_file::{self, SavedReport},
     },
     base::{parallel::in_parallel, sanitize},
     event::Intent,
@@ -33,7 +34,7 @@ use crate::{
         ssh::Cancel,
     },
     ui::{
-        export::report::{self, Detail},
+        export::report::{self, Detail, answers, verify},
         screen::{
             Artifact, Job, JobProgress, JobResult, ReplaySource,
             live::{
@@ -122,6 +123,18 @@ impl RunServices {
         applications::connect(&self.loaded, request).map(Box::new)
     }
 
+    /// Saves the report in a new file, with the answers of the lab's earlier reports beside it.
+    fn save_report(&self) -> Result<SavedReport> {
+        let blank = report::markdown(&recordings::lab_events(&self.log), Detail::Summary);
+        let (path, text) = report_file::save_new(&self.log, &blank, |text, earlier| {
+            verify::is_same_cluster(text, earlier).then(|| answers::carry_over(text, earlier))
+        })?;
+        Ok(SavedReport {
+            path,
+            unanswered: answers::unanswered(&text, None).map(|left| left.len()),
+        })
+    }
+
     /// Returns the artifact's path, which is empty for certificates.
     fn save_artifact(&self, artifact: &Artifact) -> Result<PathBuf> {
         Ok(match artifact {
@@ -192,10 +205,7 @@ impl Services for RunServices {
                 self.connect(client).map_err(|error| sanitize::text(&error.to_string())),
             ),
             Job::Report => JobResult::ReportWritten(
-                recordings::save_report(&self.log, |records| {
-                    report::markdown(records, Detail::Summary)
-                })
-                .map_err(|error| format!("Cannot write the report: {error}.")),
+                self.save_report().map_err(|error| format!("Cannot write the report: {error}.")),
             ),
             // Only the wizard starts these jobs.
             Job::Scan { .. }
@@ -223,15 +233,19 @@ impl Services for RunServices {
 }
 
 fn run_exercise(machines: &PracticeMachines, job: &ExerciseJob) -> ExerciseReport {
-    let (ExerciseJob::SetUp(own) | ExerciseJob::Check(own, _) | ExerciseJob::CleanUp(own)) = job;
+    let (ExerciseJob::SetUp(own)
+    | ExerciseJob::Check(own, _)
+    | ExerciseJob::Grade(own)
+    | ExerciseJob::CleanUp(own)) = job;
     let attempt = Attempt { exercise: own.exercise, record: &own.record };
     let describe = |error: ExerciseError| error.to_string();
     match job {
         ExerciseJob::SetUp(_) => ExerciseReport::SetUp(machines.set_up(attempt).map_err(describe)),
         ExerciseJob::Check(_, node) => {
-            let passed = machines.check(attempt, node);
-            ExerciseReport::Checked { exercise: own.exercise, node: node.clone(), passed }
+            let progress = machines.check(attempt, node);
+            ExerciseReport::Checked { exercise: own.exercise, node: node.clone(), progress }
         }
+        ExerciseJob::Grade(_) => ExerciseReport::Graded(machines.grade(attempt).map_err(describe)),
         ExerciseJob::CleanUp(_) => {
             ExerciseReport::CleanedUp(machines.clean_up(attempt).map_err(describe))
         }

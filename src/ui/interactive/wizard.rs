@@ -16,7 +16,8 @@ use super::{SharedLogin, building, next_run::NextAction, replay::play_demo, run_
 use crate::{
     app::{
         Error, Exit, FailedTo, Result,
-        cluster_file::{self, CLUSTER_FILE, find_file},
+        cluster_file::{self, CLUSTER_FILE, LoadedCluster, find_file},
+        course::{ChosenCourse, CourseRequestError},
         known_clusters,
         launch::run_config,
         machines::options_if_all_off,
@@ -35,8 +36,14 @@ use crate::{
 };
 
 /// Opens the wizard, optionally with the practice machines selected.
-pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
+pub(crate) fn open(
+    options: &Options,
+    course: Option<&ChosenCourse>,
+    select_practice: bool,
+) -> Result<Exit> {
     let mut model = initial_model(options, select_practice);
+    let syllabus = course.map(|chosen| &chosen.course.syllabus);
+    model.notice = syllabus.map(|syllabus| format!("Course: {}", syllabus.title));
     let mut terminal = terminal::Session::default();
     // The wizard and the run share one login, so that each question is asked only once.
     let relay = Arc::new(PrompterSlot::default());
@@ -69,10 +76,10 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
         let choice = model.menu_choice.take().filter(|_| exit == screen::Exit::MenuChoice);
         let next = match choice {
             None => return save_draft_and_exit(&mut terminal, &model, exit),
-            Some(MenuItem::Practice) => run_practice(&mut terminal, options, &model)?,
+            Some(MenuItem::Practice) => run_practice(&mut terminal, options, course, &mut model)?,
             Some(MenuItem::KnownCluster(name, resume)) => {
                 let intent = if resume { Intent::Up } else { Intent::Check };
-                run_known_cluster(&mut terminal, &name, intent, &mut model)?
+                run_known_cluster(&mut terminal, &name, intent, course, &mut model)?
             }
             Some(MenuItem::NewCluster(path)) => run_new_cluster(&mut terminal, &path, &login)?,
             Some(MenuItem::Imported(path)) => {
@@ -107,6 +114,8 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
     });
     let saved = draft::load().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
     model.pages.welcome.unfinished = saved;
+    let named = options.course.as_ref().map(|course| course.names.len());
+    model.pages.welcome.machines = options.machines.or(named).unwrap_or_default();
     model.pages.welcome.has_token = options.student.is_some() || options.token.is_some();
     // The command line asked for practice, so keep it selected.
     model.pages.welcome.touched = select_practice;
@@ -157,7 +166,8 @@ fn save_draft_and_exit(
 fn run_practice(
     terminal: &mut terminal::Session,
     options: &Options,
-    model: &Model,
+    course: Option<&ChosenCourse>,
+    model: &mut Model,
 ) -> Result<NextAction> {
     let student = model.student.clone().or_else(|| options.student.clone());
     match building::build(terminal, &Options { student, ..options.clone() }, model)? {
@@ -166,14 +176,14 @@ fn run_practice(
         building::BuildOutcome::Quit => return Ok(NextAction::Exit(Exit::Stopped)),
     }
     let loaded = find_file(&options.dir.join(CLUSTER_FILE))?;
-    let config = run_config(&loaded, Intent::Up)?;
-    run_loop(terminal, &loaded, &config, false, Some((OpenedFrom::Welcome, None)))
+    open_from_welcome(terminal, Ok(loaded), Intent::Up, course, model)
 }
 
 fn run_known_cluster(
     terminal: &mut terminal::Session,
     name: &ClusterName,
     intent: Intent,
+    course: Option<&ChosenCourse>,
     model: &mut Model,
 ) -> Result<NextAction> {
     // Use the file that the page shows: the name `practice` may mean other machines.
@@ -187,12 +197,28 @@ fn run_known_cluster(
             building::BuildOutcome::Quit => return Ok(NextAction::Exit(Exit::Stopped)),
         }
     }
-    let opened =
-        loaded.and_then(|loaded| run_config(&loaded, intent).map(|config| (loaded, config)));
+    open_from_welcome(terminal, loaded, intent, course, model)
+}
+
+fn open_from_welcome(
+    terminal: &mut terminal::Session,
+    loaded: Result<LoadedCluster>,
+    intent: Intent,
+    course: Option<&ChosenCourse>,
+    model: &mut Model,
+) -> Result<NextAction> {
+    let opened = loaded.and_then(|loaded| {
+        course.map(|chosen| chosen.assign_to(&loaded)).transpose()?;
+        run_config(&loaded, intent).map(|config| (loaded, config))
+    });
     match opened {
         Ok((loaded, config)) => {
             run_loop(terminal, &loaded, &config, false, Some((OpenedFrom::Welcome, None)))
         }
+        // The status line has no room for a path and a mistake, and the remedy is a command.
+        Err(
+            error @ Error::Course(CourseRequestError::Gone(_) | CourseRequestError::Mistake { .. }),
+        ) => Err(error),
         // Show the error on the Welcome page, where the user can choose something else.
         Err(error) => {
             model.notice = Some(error.to_string());

@@ -21,12 +21,13 @@ use crate::{
     cluster::EtcdVersion,
     event::{Ended, Intent, Step, state::NodeState},
     logic::{
-        run_view::{RunView, cluster::ClusterState},
+        run_view::{RunView, cluster::ClusterState, lab_work::LabWork},
         spec::{Application, Spec},
         steps::Request,
         student::Student,
+        training::course::Course,
     },
-    runtime::ssh::host_keys::EntryLocation,
+    runtime::{history::by_hand::EarlierWork, ssh::host_keys::EntryLocation},
 };
 
 /// The kind of machines that a run targets.
@@ -35,7 +36,7 @@ pub enum RunMode {
     /// The user's own machines; every change needs confirmation.
     #[default]
     Live,
-    /// Disposable machines on this computer.
+    /// Machines that may be broken for teaching.
     Practice,
     /// A recorded run, with its date and time.
     Replay(String),
@@ -155,13 +156,19 @@ pub struct Context {
     pub offset: Option<Offset>,
     pub appearance: Appearance,
     pub mode: RunMode,
+    /// The source of the exercises and predictions.
+    pub course: &'static Course,
     /// The folder of the practice machines, if it is not the default one.
     pub practice_dir: Option<PathBuf>,
+    /// The machines are a course's own, so quorate cannot stop or delete them.
+    pub is_disposable: bool,
     /// The practice machines run in a user namespace.
     pub is_rootless: bool,
     pub capabilities: Capabilities,
     pub page: PageId,
     pub run: RunView,
+    /// What the user has done by hand in the earlier runs of this lab.
+    pub earlier_lab_work: LabWork,
     /// When the first event arrived. The elapsed time keeps running between events.
     pub run_started_at: Option<Duration>,
     /// How long the run took to reach its verdict. The time on the screen after that does not count.
@@ -201,6 +208,7 @@ pub struct Context {
     pub backups: backups::State,
     pub applications: applications::State,
     pub predicting: predictions::State,
+    pub earlier_work: EarlierWork,
     /// The name to build practice machines for.
     pub student: Option<Student>,
     /// The drill opens once this run has found the cluster healthy.
@@ -279,6 +287,12 @@ impl Context {
         }
     }
 
+    /// Whether the checklist of a step shows a command only when the user asks for it.
+    pub(crate) fn hides_commands(&self) -> bool {
+        let chosen = self.run.by_hand.hides_commands.or(self.earlier_work.hides_commands);
+        self.practice() && chosen.unwrap_or(false)
+    }
+
     /// Whether the user follows the course's lab: on practice machines, or with the lab's names.
     pub(crate) fn follows_lab(&self) -> bool {
         let has_lab_name = |node: &NodeState| node.plan.name.as_str().starts_with("icc-etcd-");
@@ -342,6 +356,12 @@ impl Context {
         self.run.started.is_some() && !self.run.over && !self.engine_exited
     }
 
+    /// What the user has done by hand in this lab, including this run.
+    #[must_use]
+    pub fn lab_work(&self) -> LabWork {
+        self.earlier_lab_work.clone().with(&self.run)
+    }
+
     /// A path with `~` for the user's home directory.
     #[must_use]
     pub fn path(&self, path: &Path) -> String {
@@ -387,6 +407,13 @@ impl Context {
     #[must_use]
     pub fn succeeded(&self) -> bool {
         matches!(self.run.ended, Some(Ended::Well | Ended::WithFindings))
+    }
+
+    /// Whether the run ended only because the user chose to stop it.
+    pub(crate) fn was_stopped(&self) -> bool {
+        self.run.ended == Some(Ended::Stopped)
+            && self.run.stopping
+            && !self.run.nodes.iter().any(NodeState::failed)
     }
 
     /// Formats a time in the user's time zone, or in UTC if that is unknown.

@@ -11,6 +11,7 @@ use super::{
     DrillStep, Effect, Exit, Model, RunCommand,
     answers::nodes::PastedMembers,
     input::{key_hints::KeyHint, keymap::Command},
+    live::exercise::exam::ExamChoice,
 };
 use crate::{
     app::confirmation,
@@ -67,12 +68,16 @@ pub enum DialogKind {
     EnableTls,
     /// Confirms resetting the practice machines.
     StartOver,
+    /// Confirms that a course may break the cluster's machines.
+    Disposable,
     /// Asks for the name that new practice machines are built for.
     Student,
     /// Asks for a bookmark's name.
     Bookmark,
     /// Asks which fault to inject.
     InjectFault(Vec<Choice>),
+    /// Confirms starting an exam on these nodes, or asks what to do about the one in progress.
+    Exam { nodes: Vec<MemberName>, choices: Vec<Choice> },
     /// Confirms stopping a member that the quorum needs.
     LoseQuorum { node: MemberName },
     /// Asks the user to verify a host key.
@@ -215,6 +220,12 @@ impl Dialog {
         Self::Input { kind: DialogKind::EnableTls, name, input: TextInput::default() }
     }
 
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn disposable(name: String) -> Self {
+        Self::Input { kind: DialogKind::Disposable, name, input: TextInput::default() }
+    }
+
     #[must_use]
     pub fn bookmark() -> Self {
         Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
@@ -245,7 +256,10 @@ impl Dialog {
             {
                 &[Choice::Cancel]
             }
-            Self::Choose { kind: DialogKind::InjectFault(choices), .. } => choices,
+            Self::Choose {
+                kind: DialogKind::InjectFault(choices) | DialogKind::Exam { choices, .. },
+                ..
+            } => choices,
             Self::Choose { kind: DialogKind::Undo { .. }, .. } => &[Choice::Cancel, Choice::Undo],
             Self::Choose { kind: DialogKind::StartRun, .. } => &[Choice::Cancel, Choice::StartRun],
             Self::Choose { kind: DialogKind::Install { .. }, .. } => {
@@ -270,6 +284,7 @@ impl Dialog {
                     | DialogKind::ChangeCa
                     | DialogKind::EnableTls
                     | DialogKind::StartOver
+                    | DialogKind::Disposable
                     | DialogKind::Student
                     | DialogKind::Bookmark,
                 ..
@@ -289,6 +304,14 @@ impl Dialog {
             && let Some((_, first)) = rows.first()
         {
             return format!("{title}: {first} and {} more", rows.len() - 1);
+        }
+        if let (
+            Self::Choose { kind: DialogKind::Exam { nodes, .. }, .. },
+            Choice::Exam(ExamChoice::Shell(index)),
+        ) = (self, choice)
+            && let Some(node) = nodes.get(index)
+        {
+            return format!("{} on {node}", choice.title());
         }
         choice.title().to_owned()
     }
@@ -321,6 +344,7 @@ impl Dialog {
                 Self::Input { kind: DialogKind::ChangeCa, .. } => "change the CA",
                 Self::Input { kind: DialogKind::EnableTls, .. } => "move to TLS",
                 Self::Input { kind: DialogKind::StartOver, .. } => "start over",
+                Self::Input { kind: DialogKind::Disposable, .. } => "confirm",
                 Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
                 Self::Input { kind: DialogKind::Bookmark, .. } => "save",
                 Self::Prompt(_) if self.takes_text() => "continue",
@@ -466,6 +490,7 @@ fn confirm_name(
             forward_answer(model, kind, Choice::StartRun)
         }
         DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
+        DialogKind::Disposable => forward_answer(model, kind, Choice::Submit),
         _ => Vec::new(),
     }
 }

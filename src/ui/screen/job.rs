@@ -12,6 +12,7 @@ use super::{
     },
 };
 use crate::{
+    app::report_file::SavedReport,
     app::{
         certificates::sorting::{FolderContents, FolderRequest},
         edits::{EditJob, EditReport},
@@ -159,7 +160,7 @@ pub enum JobResult {
     /// The error is a lower-case clause, and can have more lines.
     Connected(Result<Box<Outcome>, String>),
     /// The path of the saved report.
-    ReportWritten(Result<PathBuf, String>),
+    ReportWritten(Result<SavedReport, String>),
 }
 
 /// A node to log in to, as entered in the wizard.

@@ -7,7 +7,7 @@ pub mod outlook;
 pub mod repair_shell;
 pub mod vitals;
 
-use std::time::Duration;
+use std::{path::PathBuf, time::Duration};
 
 pub use self::{exercise::Attempt, repair_shell::RepairShell};
 pub use crate::logic::status::{Health, MemberStatus, Status};
@@ -20,8 +20,13 @@ use crate::{
     logic::{
         run_view::{FRESH_MS, cluster::ClusterHealth},
         status::DownCause,
+        training::{course::Course, exercise::Exercise},
     },
-    runtime::history::exercises::{self, ExerciseRecord},
+    runtime::history::{
+        exercises::{self, ExerciseRecord},
+        progress::LabProgress,
+        runs::Run,
+    },
     ui::screen::{Context, Effect, Job, PageId, RunCommand},
 };
 
@@ -38,6 +43,12 @@ pub struct State {
     pub exercise: Option<Attempt>,
     /// The earlier exercises of this lab, oldest first.
     pub history: Vec<ExerciseRecord>,
+    /// What else the student has done in the earlier runs of this lab.
+    pub earlier: LabProgress,
+    /// The report that was saved last.
+    pub report: Option<PathBuf>,
+    /// The cluster is back from an exam, which only a new run can confirm.
+    pub awaits_check: bool,
     /// A sentence about how the last exercise ended.
     pub last_result: Option<String>,
     /// Set while a shell is open to repair a member, or to do an exercise.
@@ -50,9 +61,29 @@ pub struct State {
 impl State {
     /// Starts with the exercises of earlier runs. The last one may be in progress.
     #[must_use]
-    pub fn resume(mut history: Vec<ExerciseRecord>) -> Self {
-        let exercise = history.pop_if(|record| record.end.is_none()).and_then(Attempt::resume);
+    pub fn resume(course: &'static Course, mut history: Vec<ExerciseRecord>) -> Self {
+        let unfinished = history.pop_if(|record| record.end.is_none());
+        let exercise = unfinished.and_then(|record| Attempt::resume(course, record));
         Self { exercise, history, ..Self::default() }
+    }
+
+    /// Starts with everything that the student has done in these runs.
+    #[must_use]
+    pub fn after(course: &'static Course, lab: &[Run]) -> Self {
+        let earlier = lab.iter().fold(LabProgress::default(), |all, run| all.with(&run.state));
+        Self { earlier, ..Self::resume(course, exercises::list(lab)) }
+    }
+
+    /// The exercise in progress, if it is an exam.
+    #[must_use]
+    pub fn exam(&self) -> Option<&Attempt> {
+        self.exercise.as_ref().filter(|attempt| attempt.exercise.is_exam())
+    }
+
+    /// Whether an exam keeps this run from knowing the cluster's state.
+    #[must_use]
+    pub fn is_set_aside(&self) -> bool {
+        self.exam().is_some() || self.awaits_check
     }
 
     /// The exercise in progress, if it is a fault.
@@ -64,7 +95,7 @@ impl State {
     /// The exercise in progress, if it is a tutorial.
     #[must_use]
     pub fn tutorial(&self) -> Option<&Attempt> {
-        self.exercise.as_ref().filter(|attempt| !attempt.exercise.is_fault())
+        self.exercise.as_ref().filter(|attempt| attempt.exercise.is_tutorial())
     }
 
     /// Whether the user is still searching for the cause of a fault.
@@ -76,7 +107,7 @@ impl State {
 
 /// Whether the current page shows the status.
 fn is_visible(cx: &Context) -> bool {
-    let has_source = cx.capabilities.refresh || cx.live.is_recorded;
+    let has_source = (cx.capabilities.refresh || cx.live.is_recorded) && !cx.live.is_set_aside();
     let pages = [
         PageId::Cluster,
         PageId::Changes,
@@ -144,7 +175,7 @@ fn time_until_poll(cx: &Context) -> Duration {
 
 pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
     cx.live.poll_pending = false;
-    if is_drilling(cx) && cx.page == PageId::Drill {
+    if is_drilling(cx) && cx.page == PageId::Drill || cx.live.is_set_aside() {
         return Vec::new();
     }
     if cx.live.hides_cause() {
@@ -177,8 +208,11 @@ pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
 
 /// Shows the status and the exercise that a recorded run has at this moment.
 pub(crate) fn follow_recording(cx: &mut Context) {
-    let exercise = cx.run.status.as_ref().and_then(|_| exercises::in_replay(&cx.run));
-    cx.live = State { is_recorded: true, ..State::resume(Vec::from_iter(exercise)) };
+    let exercise = exercises::in_replay(&cx.run).filter(|record| {
+        cx.run.status.is_some()
+            || cx.course.exercise(&record.id.name).is_some_and(Exercise::is_exam)
+    });
+    cx.live = State { is_recorded: true, ..State::resume(cx.course, Vec::from_iter(exercise)) };
 }
 
 /// Whether the planner has a change for the fault that the polls show.
@@ -233,6 +267,18 @@ pub(crate) fn select_down_member(cx: &mut Context) {
         down.iter().any(|member| Some(member.name.as_str()) == name)
     };
     cx.node = [cx.node].into_iter().chain(0..cx.run.nodes.len()).find(is_down).unwrap_or(cx.node);
+}
+
+/// The cluster's state and what it means, without the cause of a fault that the user is to find.
+#[must_use]
+pub fn sentences(cx: &Context, status: &Status) -> [String; 2] {
+    if cx.live.hides_cause() { status.symptoms() } else { status.sentences() }
+}
+
+/// The [`sentences`] on one line.
+#[must_use]
+pub fn headline(cx: &Context, status: &Status) -> String {
+    sentences(cx, status).join(" ").trim_end().to_owned()
 }
 
 /// Why the member is down; hidden while the user searches for an injected fault.

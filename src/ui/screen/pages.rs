@@ -9,6 +9,7 @@ pub mod changes;
 pub mod clients;
 pub mod cluster;
 pub mod connect;
+pub mod disposable;
 pub mod drill;
 pub mod edit;
 pub mod etcd;
@@ -85,6 +86,8 @@ pages! {
     Import in import,
     /// A file that became unusable between two runs.
     Unreadable in unreadable,
+    /// Confirms that a course may break the cluster's machines.
+    Disposable in disposable,
 }
 
 #[expect(

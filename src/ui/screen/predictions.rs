@@ -11,11 +11,14 @@ use crate::{
     logic::{
         record::prediction::{AskedQuestion, PredictionEvent},
         run_view::predictions::Prediction,
-        training::predictions::question,
+        training::predictions::Question,
     },
 };
 
 pub(crate) use self::observe::on_script_ended;
+
+/// A smaller window shows no questions: the page needs all its rows.
+const MIN_WINDOW: (u16, u16) = (80, 24);
 
 const ANSWER_KEYS: &[Command] = &[Command::Member(1), Command::Member(2), Command::Member(3)];
 
@@ -97,7 +100,7 @@ fn due_question(model: &Model) -> Option<AskedQuestion> {
             (is_setup && !has_begun).then_some(0)?
         }
     };
-    let question = question(step, down)?;
+    let question = model.course.prediction(step, down)?;
     let (text, answers) = (question.text(down, run.nodes.len()), question.answers.clone());
     Some(AskedQuestion { step, down, text, answers })
 }
@@ -119,8 +122,27 @@ pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>)
 }
 
 fn open_question(model: &Model) -> Option<&AskedQuestion> {
-    let open = shown(model).1.filter(|next| can_ask(model) && !next.has_begun)?;
+    let open = shown(model).1.filter(|next| can_ask(model) && next.is_open())?;
     Some(&open.question)
+}
+
+/// Whether a question about `step` is waiting for its answer, which the page must not give away.
+pub(crate) fn awaits_answer(cx: &Context, step: Step) -> bool {
+    let last = cx.run.predictions.all().last();
+    let is_open = last.is_some_and(|last| last.question.step == step && last.is_open());
+    // A question on its way through the log would let the answer show for a moment.
+    let is_coming = cx.predicting == State::Recording && !last.is_some_and(Prediction::is_pending);
+    let has_room = cx.window.0 >= MIN_WINDOW.0 && cx.window.1 >= MIN_WINDOW.1;
+    can_ask(cx) && has_room && (is_open || is_coming)
+}
+
+/// Why the cluster has answered as it did, if the student has predicted something else.
+pub(crate) fn reason(cx: &Context, prediction: &Prediction) -> Option<&'static str> {
+    let asked = &prediction.question;
+    // A replay can be of another course.
+    let is_same = |own: &&Question| own.text(asked.down, cx.run.nodes.len()) == asked.text;
+    let question = cx.course.prediction(asked.step, asked.down).filter(is_same)?;
+    question.reason.as_deref().filter(|_| prediction.is_right() == Some(false))
 }
 
 /// The keys that answer the open question. The question itself names them.
@@ -131,7 +153,8 @@ pub(crate) fn key_hint(model: &Model) -> Option<KeyHint> {
     Some(KeyHint::new(keys, "").with_help(help))
 }
 
-/// Records the answer with this number, counted from one. Until the step begins, it can be changed.
+/// Records the answer with this number, counted from one. It is final, because the page then explains
+/// the step.
 pub(crate) fn answer(model: &Model, number: u8) -> Option<Effect> {
     let answer = open_question(model)?.answers.get(usize::from(number).checked_sub(1)?)?.clone();
     Some(Effect::Send(RunCommand::Record(vec![PredictionEvent::Predicted { answer }.into()])))

@@ -123,8 +123,8 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             pages.by_hand.on_output(&bytes);
             return pages.by_hand.on_prompt(cx);
         }
-        Msg::ShellFinding(finding) => return pages::by_hand::on_shell_finding(cx, &finding),
-        Msg::ShellEnded(result) => pages.by_hand.ended = Some(result),
+        Msg::ShellFinding(finding) => return pages.by_hand.on_finding(cx, &finding),
+        Msg::ShellEnded(result) => pages.by_hand.on_ended(result),
         Msg::Redraw => return vec![Effect::Redraw],
         Msg::Suspend => return vec![Effect::Suspend],
         Msg::Interrupt => return on_command(model, Command::Interrupt),
@@ -217,6 +217,9 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     }
     model.notice = None;
     if model.shell_has_focus() && !matches!(key.code, KeyCode::F(2..=4)) {
+        if key.code == KeyCode::Enter && model.pages.by_hand.continues_with_enter(&model.cx) {
+            return model.pages.by_hand.leave(&mut model.cx);
+        }
         let application_cursor = model.pages.by_hand.shell.screen().application_cursor();
         let bytes = pages::by_hand::encode_key(key, application_cursor);
         return model.pages.by_hand.send_input(&model.cx, bytes);

@@ -17,7 +17,7 @@ pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
         for line in lines(&block).iter().filter(|line| line.needs == Needs::Machines) {
             let mut words: Vec<&str> = line.words.iter().skip(1).map(String::as_str).collect();
             // Making and deleting machines is what the other tests here do all the time.
-            if matches!(words.as_slice(), ["practice", ..]) {
+            if matches!(words.as_slice(), ["practice" | "course", ..]) {
                 continue;
             }
             let into = lab.state().join(format!("files-{ran}")).display().to_string();

@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path, process::Command};
 
-use quorate::logic::training::exercise;
+use quorate::logic::training::course::Course;
 
 use crate::{
     machines::{
@@ -10,10 +10,7 @@ use crate::{
             lab::{Lab, program, wait_until},
             user::{User, output_of},
         },
-        tui::{
-            exercises::{self, Machines},
-            guided,
-        },
+        tui::{exercises, guided},
     },
     support::session::Session,
 };
@@ -80,13 +77,10 @@ pub(crate) fn every_exercise_that_is_offered_works_without_root(lab: &Lab) {
     let user = User::create(lab);
     let set_up = format!("quorate practice --plain --yes --machines 3 --subnet {}", lab.subnet());
     user.sh(&set_up).assert_exit(0);
-    let run = |node: &str, script: &str| {
-        user.sh(&format!("quorate shell {node} practice <<'END'\n{script}END")).code == 0
-    };
     let version = Some(lab.release().etcd());
-    let offered: Vec<_> = exercise::all().iter().filter(|e| e.works_with(false, version)).collect();
-    let machines = Machines { dir: &user.home.join(OWN_DIR), run: &run };
-    exercises::do_all(&|| exercises::open_known(user.terminal("quorate")), &machines, &offered);
+    let offered: Vec<_> =
+        Course::built_in().exercises.iter().filter(|e| e.works_with(false, version)).collect();
+    exercises::do_all(&|| exercises::open_known(user.terminal("quorate")), &offered);
     user.sh("quorate practice delete").assert_exit(0);
 }
 

@@ -25,7 +25,7 @@ fn confirmation(goal: &str) -> &'static str {
         "key copied, private" => {
             "k=kubernetes-key.pem; cmp /root/$k /etc/etcd/$k && ! runuser -u nobody -- cat /etc/etcd/$k"
         }
-        "etcd kept from starting" | "etcd is stopped" => "! grep -qsx etcd /proc/[0-9]*/comm",
+        "etcd stays off for now" | "etcd is stopped" => "! grep -qsx etcd /proc/[0-9]*/comm",
         "apt has package lists" => "apt-cache show etcd-server",
         "etcd is installed" => "/usr/bin/etcd --version && /usr/bin/etcdctl version",
         "etcd allowed to start" => "! systemctl is-enabled etcd | grep masked",

@@ -99,11 +99,11 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
     let (hold, release) = ("systemctl mask etcd", "systemctl unmask etcd");
     session.press(&format!("apt-get update; {hold}\r"));
     session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
-    session.wait_longer("✓ etcd kept from starting", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("✓ etcd stays off for now", STEP_TIMEOUT_FACTOR);
     let no_package = Mistake {
         command: &lab_commands(Step::Install),
         exits: true,
-        undo: &[(release, "✗ etcd kept from starting"), (hold, "✓ etcd kept from starting")],
+        undo: &[(release, "✗ etcd stays off for now"), (hold, "✓ etcd stays off for now")],
         explanation: "has no package etcd",
     };
     assert_diagnosed(lab, &mut session, &no_package);
@@ -130,6 +130,8 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
     };
     assert_diagnosed(lab, &mut session, &closed);
     // Configure the node correctly, so that only the start is wrong.
+    session.press("clear; rm /etc/default/etcd\r");
+    session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
     do_step(lab, &mut session);
     run_step(&mut session, "Start");
 

@@ -10,7 +10,10 @@ use quorate::{
     event::RunEvent,
     logic::{
         record::Record,
-        training::exercise::{self, Exercise, Repair},
+        training::{
+            course::Course,
+            exercise::{Exercise, Repair},
+        },
     },
     pki::expired_certificate,
     ui::export::{
@@ -32,7 +35,7 @@ use crate::{
 };
 
 fn faults() -> impl Iterator<Item = &'static Exercise> {
-    exercise::all().iter().filter(|exercise| exercise.is_fault())
+    Course::built_in().exercises.iter().filter(|exercise| exercise.is_fault())
 }
 
 pub(crate) fn every_fault_is_detected_and_can_be_repaired(lab: &Lab) {
@@ -130,7 +133,7 @@ pub(super) fn every_fault_is_repaired_and_reported(lab: &Lab, state: &Path) {
         if fault.repair().is_some() {
             repair_by_quorate(&mut session, fault);
         } else {
-            repair_by_hand(&mut session, fault, &mut |_, _, _| ());
+            repair_by_hand(&mut session, fault);
         }
         session.wait_longer(&format!("The fault: {}.", fault.title), STEP_TIMEOUT_FACTOR);
         assert!(session.text().contains(" HEALTHY  checked"), "{}", session.text());

@@ -1,6 +1,6 @@
 //! Guided mode follows the plan: a rejoin and a restore, by quorate and by hand.
 
-use quorate::logic::training::exercise;
+use quorate::logic::training::course::Course;
 use serde_json::Value;
 
 use super::{
@@ -22,18 +22,18 @@ const FIRST: &str = "icc-etcd-1";
 const LOST: &str = "icc-etcd-3";
 pub(crate) const LOSE_DATA: &str = "systemctl stop etcd; rm -r /var/lib/etcd/member\n";
 
-fn open(lab: &Lab, args: &[&str]) -> Session {
+pub(super) fn open(lab: &Lab, args: &[&str]) -> Session {
     Session::start_with_env(&program(), args, (80, 24), &[("QUORATE_STATE", lab.state())])
 }
 
-fn choose_guided(session: &mut Session) {
+pub(super) fn choose_guided(session: &mut Session) {
     session.wait_longer("Guided, step by step", STEP_TIMEOUT_FACTOR);
     session.choose(RIGHT, "Enter guided");
     session.press("\r");
 }
 
 /// Waits until the run pauses with this choice in its menu, and takes it.
-fn take(session: &mut Session, choice: &str) {
+pub(super) fn take(session: &mut Session, choice: &str) {
     session.wait_until(choice, STEP_TIMEOUT_FACTOR, |screen| {
         let is_offered = |line: &str| line.trim_start_matches([' ', '▸']).starts_with(choice);
         screen.contains("Nothing happens until you press Enter.") && screen.lines().any(is_offered)
@@ -42,11 +42,11 @@ fn take(session: &mut Session, choice: &str) {
     session.press("\r");
 }
 
-fn wait_for_step(session: &mut Session, step: &str) {
+pub(super) fn wait_for_step(session: &mut Session, step: &str) {
     session.wait_longer(&format!("Step {step}. Nothing happens until"), STEP_TIMEOUT_FACTOR);
 }
 
-fn verify(session: &mut Session) {
+pub(super) fn verify(session: &mut Session) {
     take(session, "Verify the cluster");
     session.wait_longer(" HEALTHY  checked", STEP_TIMEOUT_FACTOR);
     session.wait_longer("q quit", STEP_TIMEOUT_FACTOR);
@@ -199,19 +199,22 @@ pub(crate) fn lost_data_is_repaired_by_hand_from_the_faults_shell(lab: &Lab) {
     session.wait_longer("Enter verify", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("Break something", STEP_TIMEOUT_FACTOR);
-    let fault =
-        exercise::all().iter().find(|exercise| exercise.name == "no-data").expect("a fault");
+    let fault = Course::built_in()
+        .exercises
+        .iter()
+        .find(|exercise| exercise.name == "no-data")
+        .expect("a fault");
     break_with(&mut session, fault);
     session.press("hh");
     session.wait_for("Answer: ");
     session.press("s");
     let node = shell_node(&mut session);
-    session.wait_longer("✗ old entry removed", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("✗ no stale member entry", STEP_TIMEOUT_FACTOR);
     session.press(&format!(
         "etcdctl member remove $(etcdctl member list | grep {node} | cut -d, -f1)\r"
     ));
-    session.wait_longer("✓ old entry removed", STEP_TIMEOUT_FACTOR);
-    session.wait_for("✗ added again");
+    session.wait_longer("✓ no stale member entry", STEP_TIMEOUT_FACTOR);
+    session.wait_for("✗ ready to join");
     session.press(&format!("{F2}w"));
     session.wait_for("forgotten which votes it cast");
     session.press("wg");
@@ -257,7 +260,7 @@ pub(crate) fn a_package_that_started_etcd_gets_no_tick_and_the_next_visit_resume
     session.press("\r");
     wait_for_step(&mut session, "3 of 6");
     open_shell(&mut session);
-    session.wait_longer("✗ etcd kept from starting  etcd is running", STEP_TIMEOUT_FACTOR);
-    let goals = ["etcd kept from starting", "etcd allowed to start"];
+    session.wait_longer("✗ etcd stays off for now   etcd is running", STEP_TIMEOUT_FACTOR);
+    let goals = ["etcd stays off for now", "etcd allowed to start"];
     do_by_hand(&mut session, FIRST, &inspector(lab), &goals);
 }

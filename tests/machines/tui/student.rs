@@ -4,7 +4,13 @@ use std::fs;
 
 use tempfile::TempDir;
 
-use super::by_hand::{F3, STEP_TIMEOUT_FACTOR, leave_shell, open_shell};
+use super::{
+    by_hand::{F3, STEP_TIMEOUT_FACTOR, leave_shell, open_shell, run_step, start_guided},
+    checklist::{ETCDCTL, follow_checklist},
+    guided::{
+        LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand, wait_for_step,
+    },
+};
 use crate::{
     machines::support::lab::{Lab, program},
     support::session::Session,
@@ -99,4 +105,83 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
     assert!(verdict.assert_exit(0).stdout.contains("✓ The token is that of Zoë O'Neil."));
     fs::write(&file, report.replace("by quorate", "by hand")).expect("written");
     lab.quorate(&["report", "--verify", &file]).assert_exit(1);
+}
+
+/// Reaches the first pause of Start, with three predictions, one step by hand, and one mistake.
+fn begin_lab(lab: &Lab) -> Session {
+    let mut session = start_guided(lab, lab.state(), (80, 24));
+    predict(&mut session, "read the private key?", ("2", "no"));
+    open_shell(&mut session);
+    session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);
+    session.press("mkdir /etc/etcd; install -m 0644 kubernetes-key.pem /etc/etcd/\r");
+    session.wait_longer("1 of 4 done", STEP_TIMEOUT_FACTOR);
+    follow_checklist(&mut session, "icc-etcd-1", &inspector(lab));
+    session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
+    leave_shell(&mut session);
+    run_step(&mut session, "Install");
+    predict(&mut session, "once it is installed?", ("2", "no"));
+    run_step(&mut session, "Configure");
+    predict(&mut session, "settings name?", ("3", "all"));
+    run_step(&mut session, "Start");
+    session
+}
+
+pub(crate) fn the_screen_and_the_report_count_the_work_of_all_visits(lab: &Lab) {
+    let inspect = inspector(lab);
+    begin_lab(lab).close();
+    let mut session = open(lab, &["up", &lab.file()]);
+    session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    wait_for_step(&mut session, "5 of 6");
+    run_step(&mut session, "Verify");
+    open_shell(&mut session);
+    follow_checklist(&mut session, "icc-etcd-1", &inspect);
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    leave_shell(&mut session);
+    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_longer("Done by you: 2 of 5 steps on icc-etcd-1, with", STEP_TIMEOUT_FACTOR);
+    session.close();
+
+    lab.run_on("icc-etcd-3", LOSE_DATA);
+    let mut session = open(lab, &["up", &lab.file()]);
+    rejoin_by_hand(&mut session, &inspect);
+    session.wait_for("2 of 5 steps on icc-etcd-1 and a rejoin, with");
+    session.close();
+    let report = lab.quorate(&["report"]).assert_exit(0).stdout.clone();
+    assert_eq!(report.matches("| rejoined | icc-etcd-3 |").count(), 1, "{report}");
+
+    lab.run_on("icc-etcd-1", &format!("{ETCDCTL}ctl put note kept-value\n"));
+    let snapshot = backup_path(&lab.quorate(&["backup", &lab.file(), "--json"]));
+    let mut session = open(lab, &["restore", &snapshot, &lab.file()]);
+    restore_by_hand(&mut session, &inspect);
+    session.wait_for("icc-etcd-1, a rejoin and a restore");
+    session.close();
+    assert_report_counts_all_visits(lab);
+}
+
+fn assert_report_counts_all_visits(lab: &Lab) {
+    let file = lab.state().join("report.md").display().to_string();
+    lab.quorate(&["report", "-o", &file]).assert_exit(0).assert_prints("7 questions to answer");
+    let report = fs::read_to_string(&file).expect("a report");
+    let rows = |parts: &[&str]| {
+        report.lines().filter(|line| parts.iter().all(|part| line.contains(part))).count()
+    };
+    for (parts, expected) in [
+        (&["| 2 steps, in ", "; a rejoin; a restore | 3 right, 2 skipped |"][..], 1),
+        (&["| Install | Will etcd be running"], 1),
+        (&["| icc-etcd-3 | by quorate", "**by hand in a rejoin**"], 1),
+        (&["old entry", "**done by hand on icc-etcd-1**"], 1),
+        (&["as a learner", "**done by hand on icc-etcd-1 and icc-etcd-3**"], 1),
+        (&["Restore the snapshot", "**done by hand on icc-etcd-1**"], 1),
+        (&["| icc-etcd-1 | Certificates | "], 1),
+        (&["| restored |"], 3),
+        (&["| rejoined |"], 0),
+        (&["| missing | Install by hand |"], 1),
+        (&["| missing | 2 of 5 predictions |"], 1),
+        (&["steps=2 procedures=2 ", "mistakes=1 "], 1),
+    ] {
+        assert_eq!(rows(parts), expected, "{parts:?}\n{report}");
+    }
+    lab.quorate(&["report", "--verify", &file]).assert_exit(0);
 }

@@ -234,8 +234,24 @@ pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeI
     };
     facts.settings_lines.iter().any(is_generated)
         && wanted.iter().any(|(key, value)| {
-            is_compared(key) && !facts.settings_lines.contains(&format!("{key}={value}"))
+            let actual = self::value(facts, key).map(|actual| meaning(key, actual));
+            is_compared(key) && actual != Some(meaning(key, value))
         })
+}
+
+/// One form for all spellings of a value that mean the same to etcd, as in `compare.sh`.
+fn meaning(key: &str, value: &str) -> Vec<String> {
+    let value = match key {
+        "ETCD_DATA_DIR" => value.trim_end_matches('/').to_owned(),
+        "ETCD_LISTEN_CLIENT_URLS" => value.replace("/127.0.0.1:", "/localhost:"),
+        _ if key.ends_with("_CERT_AUTH") && ["1", "t", "T", "True", "TRUE"].contains(&value) => {
+            "true".to_owned()
+        }
+        _ => value.to_owned(),
+    };
+    let mut items: Vec<_> = value.split(',').map(str::to_owned).collect();
+    items.sort();
+    items
 }
 
 /// The address from the advertised peer URL in a node's file.
@@ -566,6 +582,34 @@ mod tests {
     }
 
     /// With this flag, etcd would remove all other members at its next start.
+    #[test]
+    fn other_spellings_of_a_value_are_accepted_by_the_probe_and_by_preflight() {
+        for (key, old, new, is_same) in [
+            ("ETCD_CLIENT_CERT_AUTH", "true", "1", true),
+            ("ETCD_CLIENT_CERT_AUTH", "true", "yes", false),
+            ("ETCD_DATA_DIR", "/data", "/data/", true),
+            ("ETCD_LISTEN_CLIENT_URLS", "localhost", "127.0.0.1", true),
+            ("ETCD_LISTEN_CLIENT_URLS", "localhost", "0.0.0.0", false),
+            (INITIAL_CLUSTER, "", "", true),
+            (INITIAL_CLUSTER, "icc-etcd-2", "other", false),
+        ] {
+            let mut node = Node::new("");
+            for (own, value) in settings(&node.cluster, &node.cluster.members[0]) {
+                let value = if own == key { value.replace(old, new) } else { value };
+                let reversed: Vec<_> = value.rsplit(',').collect();
+                node.facts.settings_lines.push(format!("{own}={}", reversed.join(",")));
+            }
+            fs::write(node.dir.path().join("etcd"), node.facts.settings_lines.join("\n")).unwrap();
+            assert_eq!(node.differs().0 == 0, is_same, "{key} {new}");
+            let member = &node.cluster.members[0];
+            assert_eq!(
+                differs(&node.cluster, member, &node.facts, &node.inputs),
+                !is_same,
+                "{new}"
+            );
+        }
+    }
+
     #[test]
     fn a_leftover_force_flag_is_reported_and_removed() {
         let node = Node::new("");

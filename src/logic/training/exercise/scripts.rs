@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::Exercise;
+use super::{Exam, Exercise, exam};
 use crate::{
     cluster::{Cluster, Member},
     logic::{
@@ -20,12 +20,14 @@ fn prelude(cluster: &Cluster, member: &Member) -> ScriptBuilder {
     data_dir::prelude(cluster)
         .var("address", member.address)
         .var("other_addresses", others.join(" "))
+        .include(include_str!("common.sh"))
         .include(include_str!("functions.sh"))
 }
 
 impl Exercise {
     /// Sets the exercise up on `member`, after cleaning up an earlier attempt. `issue_expired` is
-    /// called only for a script that reads `$expired_certificate`.
+    /// called only for a script that reads `$expired_certificate`. An exam needs this on every
+    /// member, and [`Exam::connect_script`] afterwards.
     ///
     /// # Errors
     /// If the expired certificate cannot be issued.
@@ -35,6 +37,10 @@ impl Exercise {
         member: &Member,
         issue_expired: impl FnOnce() -> Result<String, E>,
     ) -> Result<Script, E> {
+        if let Some(exam) = &self.exam {
+            let script = exam.prelude(cluster, member).include(exam.set_aside(cluster, member));
+            return Ok(script.include(self.setup).build().with_timeout(exam::TIMEOUT));
+        }
         let mut script = prelude(cluster, member).include(self.cleanup);
         if self.setup.contains("$expired_certificate") {
             script = script.var("expired_certificate", issue_expired()?);
@@ -45,10 +51,17 @@ impl Exercise {
     /// Runs when the exercise is done or given up.
     #[must_use]
     pub fn cleanup_script(&self, cluster: &Cluster, member: &Member) -> Option<Script> {
+        if let Some(exam) = &self.exam {
+            let own = exam.prelude(cluster, member).subshell(self.cleanup, "");
+            let has_own = !self.cleanup.is_empty() && exam.includes(cluster, member);
+            let script = Script::builder().include_if(has_own, own);
+            let script = script.include(Exam::bring_back(cluster));
+            return Some(script.build().with_timeout(exam::TIMEOUT));
+        }
         (!self.cleanup.is_empty()).then(|| prelude(cluster, member).include(self.cleanup).build())
     }
 
-    /// The read-only check of each step, with its index. Of the first `reached` steps, those that
+    /// The check of each step, with its index. Of the first `reached` steps, those that
     /// count once are left out.
     #[must_use]
     pub fn checks(
@@ -57,10 +70,16 @@ impl Exercise {
         member: &Member,
         reached: usize,
     ) -> Vec<(usize, Script)> {
+        let script = |check: &str| match &self.exam {
+            Some(exam) => {
+                exam.prelude(cluster, member).line(check).build().with_timeout(exam::TIMEOUT)
+            }
+            None => prelude(cluster, member).line(check).build(),
+        };
         let steps = self.steps.iter().enumerate();
         steps
             .filter(|(index, step)| !step.once || *index >= reached)
-            .map(|(index, step)| (index, prelude(cluster, member).line(step.check.trim()).build()))
+            .map(|(index, step)| (index, script(step.check.trim())))
             .collect()
     }
 }

@@ -34,6 +34,9 @@ const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 type LogIn = fn(&HostSpec, &KeyCache, &dyn Prompter, &Cancel) -> Result<SshHost, ConnectError>;
 
+/// Decides, from a member and the fingerprint of its host key, whether a login may be used.
+pub type MachineGuard = Arc<dyn Fn(&Member, &str) -> bool + Send + Sync>;
+
 pub struct SshConnector {
     login: Login,
     keys: KeyCache,
@@ -47,6 +50,8 @@ pub struct SshConnector {
     network: Network,
     /// The cluster file's jump host.
     jump: Option<String>,
+    /// Only for machines that were confirmed as disposable.
+    guard: Option<MachineGuard>,
 }
 
 impl SshConnector {
@@ -66,6 +71,7 @@ impl SshConnector {
             powered_off: off,
             network: Network::Host,
             jump: None,
+            guard: None,
         }
     }
 
@@ -94,6 +100,12 @@ impl SshConnector {
         Self { jump, ..self }
     }
 
+    /// Refuses each login that `guard` does not allow, before any script runs.
+    #[must_use]
+    pub fn with_guard(self, guard: Option<MachineGuard>) -> Self {
+        Self { guard, ..self }
+    }
+
     #[must_use]
     pub fn network(&self) -> &Network {
         &self.network
@@ -112,13 +124,19 @@ impl SshConnector {
             powered_off: (Vec::new(), String::new()),
             network: self.network.clone(),
             jump: self.jump.clone(),
+            guard: self.guard.clone(),
         }
     }
 
     /// Returns a connector that shares the SSH credentials, but not the login for etcd.
     #[must_use]
     pub fn for_another_cluster(&self) -> Self {
-        Self { etcd_login: Arc::default(), jump: None, ..self.with_login(self.login.clone()) }
+        Self {
+            etcd_login: Arc::default(),
+            jump: None,
+            guard: None,
+            ..self.with_login(self.login.clone())
+        }
     }
 
     /// Returns a connector that uses the cached credentials and never prompts.
@@ -178,7 +196,15 @@ impl SshConnector {
         let prompter = LoginPrompter { cache: &self.prompter, cancel };
         let ssh = log_in(&spec, &self.keys, &prompter, cancel);
         self.prompter.finish_login(ssh.is_ok());
-        ssh.map_err(|error| Box::new(failures::connect_failed(&member.name, &error)))
+        let ssh = ssh.map_err(|error| Box::new(failures::connect_failed(&member.name, &error)))?;
+        if self
+            .guard
+            .as_ref()
+            .is_some_and(|allows| !allows(member, &ssh.connection_info.fingerprint))
+        {
+            return Err(Box::new(failures::not_disposable(&member.name)));
+        }
+        Ok(ssh)
     }
 
     fn with_etcd_login(&self, ssh: SshHost, cancel: &Cancel) -> Box<dyn Host> {

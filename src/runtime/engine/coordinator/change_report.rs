@@ -4,7 +4,7 @@ use crate::{
     cluster::{Cluster, MemberName},
     event::{Observation, RunEvent},
     logic::{
-        plan::{Change, MemberEntry, formatter::PlanFormatter},
+        plan::{Change, ChangeKind, MemberEntry, formatter::PlanFormatter},
         reconcile::Assessment,
         record::{
             Detail, Entry,
@@ -59,6 +59,30 @@ fn name(cluster: &Cluster, assessment: &Assessment, member: &MemberEntry) -> Opt
     node.map(|node| node.name.clone()).or_else(|| member.id.to_string().parse().ok())
 }
 
+/// A user can add a member by hand without `--learner`. The log must then not claim a learner.
+pub(super) fn retitle_if_voter(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    join: &Change,
+    reviewed: &mut [(Change, PlannedChange)],
+) {
+    let reports = assessment.observed.reports.iter().filter(|report| report.consistent);
+    let mut entries = reports.flat_map(|report| report.members.iter().flatten());
+    let is_voter = entries.any(|entry| {
+        !entry.started && !entry.learner && entry.node.is_some_and(|node| join.nodes == [node])
+    });
+    let planned = reviewed.iter_mut().find(|(change, _)| {
+        (change.kind, &change.nodes) == (ChangeKind::JoinAsLearner, &join.nodes)
+    });
+    let member = join.nodes.first().and_then(|node| cluster.members.get(*node));
+    if let Some(((_, planned), member)) = planned.zip(member)
+        && is_voter
+        && join.kind == ChangeKind::JoinAsLearner
+    {
+        planned.title = format!("Add {} as a voter", member.name);
+    }
+}
+
 /// The unfinished changes, the current one first. The order can differ from the review, because the
 /// leader can change. A cleanup can come on top, and is added to `reviewed`.
 pub(super) fn remaining(
@@ -99,7 +123,7 @@ pub(super) fn remaining(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{cluster::file::tests::lab, logic::plan::ChangeKind};
+    use crate::cluster::file::tests::lab;
 
     #[test]
     fn the_current_change_comes_first_even_if_it_was_not_reviewed() {

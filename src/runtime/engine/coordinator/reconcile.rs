@@ -204,6 +204,14 @@ impl Coordinator {
     fn report_changes(&mut self, overview: &Overview, next: Option<&Change>) {
         let (Some(reconciler), cluster) = (&self.reconciler, &self.config.cluster) else { return };
         let (finished, current) = (reconciler.finished(), reconciler.current().or(next));
+        if let Some(join) = reconciler.current() {
+            change_report::retitle_if_voter(
+                cluster,
+                &overview.assessment,
+                join,
+                &mut self.reviewed,
+            );
+        }
         let mut remaining =
             change_report::remaining(cluster, &mut self.reviewed, finished, current);
         // What was planned after a failed move to TLS no longer applies.

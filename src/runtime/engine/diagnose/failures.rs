@@ -47,6 +47,13 @@ pub(crate) fn switched_off(node: &MemberName, start_command: &str) -> ConnectFai
     ConnectFailure { reason, retryable: false, finding }
 }
 
+/// The machines are no longer those that the user has confirmed as disposable.
+pub(crate) fn not_disposable(node: &MemberName) -> ConnectFailure {
+    let reason = "the machines are not those that you confirmed as disposable".to_owned();
+    let finding = found("no-way-in/not-disposable", Some(node), &[]);
+    ConnectFailure { reason, retryable: false, finding }
+}
+
 /// The survey script failed, or its output could not be parsed.
 pub(crate) fn survey_failed(node: &MemberName, reason: &str) -> Diagnosis {
     found("no-way-in/survey", Some(node), &[("reason", &reason)])

@@ -101,6 +101,9 @@ impl RunProgress {
         let mode = if is_open { mode } else { ManualMode::Watch };
         let tasks = self.build_tasks(config, node, |context| match mode {
             ManualMode::Probe => reconcile::tasks(step, context),
+            ManualMode::Assist if step == Step::Certificates && config.vault.spec().disposable => {
+                [manual::certificate_starters(context), manual::tasks(step, context, true)].concat()
+            }
             _ => manual::tasks(step, context, mode == ManualMode::Assist),
         });
         let Some(tasks) = tasks else { return Vec::new() };

@@ -151,6 +151,7 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
         intent: Intent::Up,
         practice: false,
         student: None,
+        course: None,
         approved: true,
         keep_open: false,
         request: Arc::default(),

@@ -4,7 +4,9 @@
 //! is no secret key: these checksums reveal an edit, but not a forgery by someone who recomputes
 //! them. Reports are verified with this code, so what it computes must never change.
 
-use super::verify::cells;
+use std::collections::BTreeSet;
+
+use super::cells::{cells, is_row};
 use crate::cluster::Digest;
 
 /// Begins the line with the checksums. They cover what is above it.
@@ -17,45 +19,79 @@ const DIGITS: usize = 6;
 
 /// The lines that close `report`.
 pub(super) fn render(report: &str) -> String {
-    let sums: Vec<_> = sections(report.lines()).into_iter().map(|(_, sum)| sum).collect();
+    let sums: Vec<_> = sections(report.lines()).iter().map(Section::checksum).collect();
     format!("{LABEL} `{}`\n{NOTE}\n", sums.join(" "))
 }
 
-/// A sentence about each edit; `None` if the report has no checksums.
-pub(super) fn find_edits(report: &str) -> Option<Vec<String>> {
-    let (end, line) = report.lines().enumerate().find(|(_, line)| line.contains(LABEL))?;
-    let (_, listed) = line.split_once(LABEL)?;
-    let listed: Vec<_> = listed.split(['`', ' ']).filter(|sum| !sum.is_empty()).collect();
-    let sections = sections(report.lines().take(end));
-    let edited = sections.iter().filter(|(_, sum)| !listed.contains(&sum.as_str()));
-    let mut edits: Vec<_> = edited.map(|(title, _)| format!("{title} was edited")).collect();
-    if edits.is_empty() && !sections.iter().map(|(_, sum)| sum).eq(&listed) {
-        edits.push("a section was removed, repeated or moved".to_owned());
-    }
-    Some(edits)
+/// What the checksums of a report show.
+pub(super) struct Comparison<'a> {
+    /// A sentence about each edit.
+    pub(super) edits: Vec<String>,
+    /// The lines of the sections that match their checksums.
+    pub(super) intact: Vec<&'a str>,
 }
 
-/// Each section's name and checksum. A title or a note above the first table does not count.
-fn sections<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<(String, String)> {
-    let mut sections = vec![("the table at the top".to_owned(), String::new())];
-    for line in lines.skip_while(|line| cells(line).is_none()) {
-        if let Some(title) = line.strip_prefix("## ") {
-            sections.push((format!("the section {:?}", title.trim()), String::new()));
-        }
-        let is_blank_row =
-            cells(line).is_some_and(|row| row.first().is_some_and(|c| c == BLANK_ROW));
-        if let Some((_, content)) = sections.last_mut().filter(|_| !is_blank_row) {
-            content.push_str(&significant_text(line));
+/// The index of the line with the checksums. A table can quote anything that the user has typed.
+pub(super) fn position(report: &str) -> Option<usize> {
+    report.lines().position(|line| line.contains(LABEL) && !is_row(line))
+}
+
+/// `None` if the report has no checksums.
+pub(super) fn compare(report: &str) -> Option<Comparison<'_>> {
+    let end = position(report)?;
+    let (_, listed) = report.lines().nth(end)?.split_once(LABEL)?;
+    let listed: Vec<_> = listed.split(['`', ' ']).filter(|sum| !sum.is_empty()).collect();
+    let known: BTreeSet<_> = listed.iter().copied().collect();
+    let sections = sections(report.lines().take(end));
+    let sums: Vec<_> = sections.iter().map(Section::checksum).collect();
+    let (mut edits, mut intact) = (Vec::new(), Vec::new());
+    for (section, sum) in sections.into_iter().zip(&sums) {
+        if known.contains(sum.as_str()) {
+            intact.extend(section.lines);
+        } else {
+            edits.push(format!("{} was edited", section.name));
         }
     }
-    let sum =
-        |content: String| Digest::of(content.as_bytes()).as_str().chars().take(DIGITS).collect();
-    sections.into_iter().map(|(title, content)| (title, sum(content))).collect()
+    if edits.is_empty() && sums != listed {
+        edits.push("a section was removed, repeated or moved".to_owned());
+    }
+    Some(Comparison { edits, intact })
+}
+
+struct Section<'a> {
+    name: String,
+    lines: Vec<&'a str>,
+}
+
+impl Section<'_> {
+    fn checksum(&self) -> String {
+        let content: String = self.lines.iter().map(|line| significant_text(line)).collect();
+        Digest::of(content.as_bytes()).as_str().chars().take(DIGITS).collect()
+    }
+}
+
+/// A title or a note above the first table belongs to no section, and neither does the blank row.
+fn sections<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Section<'a>> {
+    let mut sections = vec![Section { name: "the table at the top".to_owned(), lines: Vec::new() }];
+    for line in lines.skip_while(|line| !is_row(line)) {
+        if let Some(title) = line.strip_prefix("## ") {
+            let name = format!("the section {:?}", title.trim());
+            sections.push(Section { name, lines: Vec::new() });
+        }
+        if let Some(section) = sections.last_mut().filter(|_| !is_blank_row(line)) {
+            section.lines.push(line);
+        }
+    }
+    sections
+}
+
+pub(super) fn is_blank_row(line: &str) -> bool {
+    cells(line).is_some_and(|row| row.first().is_some_and(|cell| cell == BLANK_ROW))
 }
 
 /// The ASCII letters and digits of a line, and the punctuation inside numbers such as `1.2`. A
 /// checksum covers only these, so that it survives an editor that reformats the report.
-fn significant_text(line: &str) -> String {
+pub(super) fn significant_text(line: &str) -> String {
     let words = line.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | ':'));
     words.map(|word| word.trim_matches(['.', ':'])).collect()
 }

@@ -12,13 +12,15 @@ use super::{
 };
 use crate::{base::units::elapsed, event::TaskOutcome, runtime::history::runs::Run};
 
+/// Begins the heading of each run.
+pub(super) const HEADING: &str = "## Commands of";
+
 /// Renders each run's machines, commands and problems.
 pub(super) fn render(runs: &[Run], records: &[RunRecord]) -> String {
     let mut out = String::new();
     for (run, record) in runs.iter().zip(records) {
         let intent = format!("{:?}", run.started.intent).to_lowercase();
-        let _ =
-            writeln!(out, "## Commands of `quorate {intent}`, {} UTC\n", format_time(run.time(0)));
+        let _ = writeln!(out, "{HEADING} `quorate {intent}`, {} UTC\n", format_time(run.time(0)));
         let machines = render_machines(record);
         if !machines.is_empty() {
             let _ = write!(out, "The machines before the first change:\n\n{machines}");

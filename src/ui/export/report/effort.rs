@@ -13,10 +13,11 @@ use crate::{
 /// Milliseconds, for each node and step.
 pub(super) type Effort = BTreeMap<(MemberName, Step), u64>;
 
-/// Adds up the times in which the step's shell was open and the step not done, over all runs.
+/// Adds up the times in which the step's shell was open and the step not done, over all runs of
+/// the setup.
 pub(super) fn measure(runs: &[Run]) -> Effort {
     let mut effort = Effort::new();
-    for run in runs {
+    for run in runs.iter().filter(|run| run.state.changes.is_empty()) {
         // Release 0.1 did not log which page was open, but only that quorate watched a step.
         let has_views = run.events.iter().any(|record| matches!(record.event, RunEvent::Looked(_)));
         let (mut open, mut done, mut last_ms) = (None, BTreeSet::new(), 0);

@@ -5,8 +5,8 @@ use super::super::{
     run_record::RunRecord,
 };
 use crate::{
-    cluster::MemberName,
-    event::{Hint, Step, TaskId, words::count},
+    event::{Hint, words::count},
+    logic::run_view::lab_work::Help,
     runtime::history::{exercises, runs::Run},
 };
 
@@ -14,25 +14,18 @@ use crate::{
 pub(super) fn uses(records: &[RunRecord]) -> Vec<[String; 3]> {
     let mut rows = Vec::new();
     for record in records {
-        let cells = |node: &MemberName, id: &TaskId, help: &str| {
+        for (node, id, help) in record.state.help_uses() {
             let task = record.tasks.iter().find(|task| task.id == *id);
             let task = task.map_or_else(|| id.to_string(), |task| task.title.clone());
-            [node.as_str(), &task, help].map(escape_markdown)
-        };
-        for node in &record.state.nodes {
-            for (id, hint) in node.hints.iter().filter(|(id, _)| id.step != Step::Drill) {
-                let help = match hint {
-                    Hint::Hint => "a hint",
-                    Hint::Line => "the full command",
-                    Hint::Done => "done by quorate",
-                };
-                rows.push(cells(&node.plan.name, id, help));
-            }
+            let help = match help {
+                Help::Hint(Hint::Hint) => "a hint",
+                Help::Hint(Hint::Line) => "the full command",
+                Help::Hint(Hint::Done) => "done by quorate",
+                Help::Revealed => "asked for the command",
+                Help::Typed => "typed with F3",
+            };
+            rows.push([node.as_str(), &task, help].map(escape_markdown));
         }
-        let typed = record.state.typed_commands.iter();
-        rows.extend(
-            typed.filter_map(|(node, id)| Some(cells(node, id.as_ref()?, "typed with F3"))),
-        );
     }
     rows
 }

@@ -3,9 +3,22 @@
 use super::super::markdown::{escape_markdown, row, table_header};
 use crate::{logic::run_view::predictions::Prediction, runtime::history::runs::Run};
 
-/// The questions whose step has begun.
-fn list(runs: &[Run]) -> Vec<&Prediction> {
-    runs.iter().flat_map(|run| run.state.predictions.all()).filter(|own| own.has_begun).collect()
+/// Each question whose step has begun, once. A later visit or drill can ask it again, so the first
+/// attempt with a result counts, or else the first one with an answer.
+pub(super) fn list(runs: &[Run]) -> Vec<&Prediction> {
+    let rank = |own: &Prediction| (own.is_right().is_some(), own.predicted.is_some());
+    let mut listed: Vec<&Prediction> = Vec::new();
+    for own in runs.iter().flat_map(|run| run.state.predictions.all()).filter(|own| own.has_begun) {
+        let is_same = |known: &&mut &Prediction| {
+            (known.question.step, &known.question.text) == (own.question.step, &own.question.text)
+        };
+        match listed.iter_mut().find(is_same) {
+            Some(known) if rank(own) > rank(known) => *known = own,
+            Some(_) => {}
+            None => listed.push(own),
+        }
+    }
+    listed
 }
 
 /// `3 right, 1 wrong, 2 skipped`; `None` if no question was asked.

@@ -6,7 +6,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use super::{checksums, format_start};
+use super::{cells::cells, checksums, format_start, statement::Statement};
 use crate::{
     cluster::{Address, ClusterId, Identity, MemberId, MemberName, Token},
     event::RunStarted,
@@ -31,6 +31,8 @@ pub enum ParseError {
 pub struct Verdict {
     /// The token found in the report.
     pub token: Token,
+    /// The ID of the cluster as it was set up.
+    pub cluster: ClusterId,
     /// The number of members checked.
     pub members: usize,
     /// One sentence for each ID that does not match.
@@ -41,16 +43,32 @@ pub struct Verdict {
     pub edits: Option<Vec<String>>,
     /// The report is that of the recorded run, which comes with quorate.
     pub is_demo: bool,
+    /// What the report says about the work.
+    pub statement: Statement,
 }
 
 impl Verdict {
     /// Whether every check that could be made has passed.
     #[must_use]
     pub fn has_passed(&self) -> bool {
-        self.mismatches.is_empty()
-            && self.student.as_ref().is_none_or(|student| *student.token() == self.token)
-            && self.edits.as_ref().is_none_or(Vec::is_empty)
-            && !self.is_demo
+        self.failures().is_empty()
+    }
+
+    /// A clause for each check that has failed.
+    #[must_use]
+    pub fn failures(&self) -> Vec<String> {
+        let mut failures = Vec::new();
+        if self.is_demo {
+            failures.push("the report of quorate's demo".to_owned());
+        }
+        if let Some(first) = self.mismatches.first() {
+            failures.push(format!("the IDs do not match the token: {first}"));
+        }
+        if let Some(student) = self.student.as_ref().filter(|own| *own.token() != self.token) {
+            failures.push(format!("the token {} is not that of {student}", self.token));
+        }
+        failures.extend(self.edits.iter().flatten().cloned());
+        failures
     }
 }
 
@@ -122,7 +140,7 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
                     return Err(ParseError::InvalidCell(name, message));
                 }
             }
-            ["joined" | "rejoined", name, address, id, ..] => {
+            ["joined" | "rejoined" | "restored", name, address, id, ..] => {
                 joined.insert(parse(name, name)?, (parse(name, address)?, parse(name, id)?));
             }
             // A row of the member list that etcd returned.
@@ -161,20 +179,24 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
     }
     let had_checksums = student.is_some() || report.contains(checksums::NOTE);
     let removed = || vec!["the checksums were removed".to_owned()];
-    let edits = checksums::find_edits(report).or_else(|| had_checksums.then(removed));
+    let comparison = checksums::compare(report);
+    let statement = Statement::read(report, comparison.as_ref().map(|own| own.intact.as_slice()));
+    let edits = comparison.map(|own| own.edits).or_else(|| had_checksums.then(removed));
     let is_demo = is_demo || cluster == demo.cluster_id;
-    Ok(Verdict { token, members: members.len(), mismatches, student, edits, is_demo })
+    let members = members.len();
+    Ok(Verdict { token, cluster, members, mismatches, student, edits, is_demo, statement })
 }
 
-/// Splits a table row into cells, without padding or markup.
-pub(super) fn cells(line: &str) -> Option<Vec<String>> {
-    let line = line.trim_start_matches([' ', '>', '\t']).trim_end();
-    let inside = line.strip_prefix('|')?;
-    let inside = inside.strip_suffix('|').unwrap_or(inside);
-    let strip_markup = |cell: &str| {
-        cell.trim_matches(|c: char| c.is_whitespace() || c == '`' || c == '*').replace('\\', "")
+/// Whether two reports name the same cluster ID.
+#[must_use]
+pub fn is_same_cluster(report: &str, other: &str) -> bool {
+    let id = |report: &str| {
+        report.lines().filter_map(cells).find_map(|row| match row.as_slice() {
+            [kind, _, _, id, ..] if kind == "cluster" => id.parse::<ClusterId>().ok(),
+            _ => None,
+        })
     };
-    Some(inside.split('|').map(strip_markup).collect())
+    id(report).is_some_and(|own| Some(own) == id(other))
 }
 
 fn parse<T: std::str::FromStr<Err: fmt::Display>>(row: &str, cell: &str) -> Result<T, ParseError> {

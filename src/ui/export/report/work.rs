@@ -15,9 +15,13 @@ use crate::{
     base::units::precise_duration,
     cluster::MemberName,
     event::{
-        Intent, Observation, RunEvent, Step, StepOutcome,
+        Intent, Step, StepOutcome,
         state::NodeState,
-        words::{capitalize, count, number},
+        words::{capitalize, count, list, number},
+    },
+    logic::run_view::{
+        changes::{ChangeRow, ChangeStatus},
+        lab_work::LabWork,
     },
     runtime::history::{exercises, runs::Run},
 };
@@ -30,22 +34,19 @@ pub(super) fn steps(records: &[RunRecord]) -> Vec<Step> {
     steps
 }
 
-/// `3 steps, in 12:40`; `None` if quorate did every step.
-pub(super) fn summary(records: &[RunRecord], effort: &Effort) -> Option<String> {
-    let nodes = records.iter().flat_map(|record| &record.state.nodes);
-    let done =
-        nodes.flat_map(|node| node.by_hand.iter().map(|step| (node.plan.name.clone(), *step)));
-    let done: BTreeSet<_> = done.collect();
-    let ms = done.iter().try_fold(0, |total: u64, work| total.checked_add(*effort.get(work)?));
-    match (done.len(), ms) {
+/// `3 steps, in 12:40; a rejoin`; `None` if quorate did everything.
+pub(super) fn summary(work: &LabWork, effort: &Effort) -> Option<String> {
+    let ms = work.steps.iter().try_fold(0, |total: u64, own| total.checked_add(*effort.get(own)?));
+    let steps = match (work.steps.len(), ms) {
         (0, _) => None,
         (steps, Some(ms)) => Some(format!("{}, in {}", count(steps, "step"), precise_duration(ms))),
         (steps, None) => Some(count(steps, "step")),
-    }
+    };
+    steps.into_iter().chain(work.describe_procedures()).reduce(|all, part| format!("{all}; {part}"))
 }
 
 /// Renders a table of nodes and steps.
-pub(super) fn render_steps(records: &[RunRecord], effort: &Effort) -> String {
+pub(super) fn render_steps(records: &[RunRecord], work: &LabWork, effort: &Effort) -> String {
     let steps = steps(records);
     let mut nodes: Vec<&MemberName> = Vec::new();
     for node in records.iter().flat_map(|record| &record.state.nodes) {
@@ -56,52 +57,76 @@ pub(super) fn render_steps(records: &[RunRecord], effort: &Effort) -> String {
     let mut out = "## Who did what\n\n".to_owned();
     let names: Vec<_> = ["node"].into_iter().chain(steps.iter().map(|s| s.title())).collect();
     out.push_str(&table_header(&names));
-    let mut by_hand = 0;
     for name in nodes {
         let history: Vec<_> = records.iter().filter_map(|record| record.state.node(name)).collect();
-        let is_by_hand = |step: &&Step| history.iter().any(|node| node.by_hand.contains(step));
-        by_hand += steps.iter().filter(is_by_hand).count();
-        let cells = steps
-            .iter()
-            .map(|step| step_cell(&history, *step, effort.get(&(name.clone(), *step)).copied()));
+        let cells =
+            steps.iter().map(|step| step_cell(&history, &(name.clone(), *step), work, effort));
         out.push_str(&row([name.to_string()].into_iter().chain(cells)));
     }
-    let sentence = match by_hand {
+    let steps = match work.steps.len() {
+        0 => None,
+        1 => Some("one step".to_owned()),
+        many => Some(format!("{} steps", number(many))),
+    };
+    let parts: Vec<_> = steps.into_iter().chain(work.describe_procedures()).collect();
+    let sentence = match work.steps.len() + work.procedures.len() {
         0 => "quorate did every step.".to_owned(),
-        1 => "One step was done by hand. quorate checked the result.".to_owned(),
-        n => format!(
-            "{} steps were done by hand. quorate checked the results.",
-            capitalize(&number(n))
-        ),
+        1 => format!("{} was done by hand. quorate checked the result.", capitalize(&list(&parts))),
+        _ => {
+            format!("{} were done by hand. quorate checked the results.", capitalize(&list(&parts)))
+        }
     };
     let _ = writeln!(out, "\n{sentence}\n");
     out
 }
 
-/// Describes the run that did the step on a node: by hand, or else first, or else last.
-fn step_cell(history: &[&NodeState], step: Step, effort_ms: Option<u64>) -> String {
-    let attempts = history.iter().filter_map(|node| {
-        let (_, outcome, took_ms) = node.ended.iter().rfind(|(ended, ..)| *ended == step)?;
-        Some((node.by_hand.contains(&step), *outcome, *took_ms))
-    });
-    let attempts: Vec<_> = attempts.collect();
-    let attempt = attempts.iter().find(|(by_hand, ..)| *by_hand);
-    let attempt = attempt.or_else(|| attempts.iter().find(|a| a.1 == StepOutcome::Done));
-    let Some((by_hand, outcome, took_ms)) = attempt.or(attempts.last()) else {
-        return match step {
-            _ if history.iter().any(|node| node.step == Some(step)) => "not finished",
-            // One node changes the member list for all.
-            Step::Members => "",
-            _ => "not reached",
-        }
-        .to_owned();
+/// Says who did a step on a node first, and in which later procedures the user did it.
+fn step_cell(
+    history: &[&NodeState],
+    place: &(MemberName, Step),
+    work: &LabWork,
+    effort: &Effort,
+) -> String {
+    let step = place.1;
+    let first = if work.steps.contains(place) {
+        let hidden = if work.had_hidden_commands(place) { " with hidden commands" } else { "" };
+        let time = effort.get(place).map(|ms| format!(", {}", precise_duration(*ms)));
+        let outcome = step_outcome_label(step, StepOutcome::Done);
+        Some(format!("**by hand{hidden}, {outcome}{}**", time.unwrap_or_default()))
+    } else {
+        by_quorate(history, step)
     };
-    let outcome = step_outcome_label(step, *outcome);
-    match (by_hand, effort_ms) {
-        (true, Some(ms)) => format!("**by hand, {outcome}, {}**", precise_duration(ms)),
-        (true, None) => format!("**by hand, {outcome}**"),
-        (false, _) => format!("by quorate, {outcome}, {}", precise_duration(*took_ms)),
+    let mut later = Vec::new();
+    for own in work.procedures.iter().filter(|own| own.steps.contains(place)) {
+        let phrase = format!("a {}", own.procedure.noun());
+        if !later.contains(&phrase) {
+            later.push(phrase);
+        }
     }
+    let later = (!later.is_empty()).then(|| format!("**by hand in {}**", list(&later)));
+    // The setup has no such step, so the first attempt may be the user's own.
+    let first = first.filter(|_| step != Step::Members || later.is_none());
+    first
+        .into_iter()
+        .chain(later)
+        .reduce(|first, later| format!("{first}; {later}"))
+        .unwrap_or_else(|| match step {
+            _ if history.iter().any(|node| node.step == Some(step)) => "not finished".to_owned(),
+            // One node changes the member list for all.
+            Step::Members => String::new(),
+            _ => "not reached".to_owned(),
+        })
+}
+
+/// Describes the first run in which quorate did the step on a node, or else the last that tried.
+fn by_quorate(history: &[&NodeState], step: Step) -> Option<String> {
+    let attempts = history.iter().filter(|node| !node.by_hand.contains(&step));
+    let attempts: Vec<_> =
+        attempts.filter_map(|node| node.ended.iter().rfind(|(ended, ..)| *ended == step)).collect();
+    let done = attempts.iter().find(|(_, outcome, _)| *outcome == StepOutcome::Done);
+    let (_, outcome, took_ms) = done.or(attempts.last())?;
+    let outcome = step_outcome_label(step, *outcome);
+    Some(format!("by quorate, {outcome}, {}", precise_duration(*took_ms)))
 }
 
 /// Renders a table of the exercises; nothing if there were none.
@@ -129,20 +154,34 @@ pub(super) fn render_exercises(runs: &[Run]) -> String {
     render_table("Exercises", &["started (UTC)", "exercise", "on", "help", "result"], &rows)
 }
 
-/// Renders a table of the runs that changed the running cluster; nothing if there were none.
+/// Renders a table of the changes to the running cluster; nothing if there were none.
 pub(super) fn render_changes(runs: &[Run]) -> String {
     let mut rows = String::new();
     for run in runs.iter().filter(|run| run.started.intent == Intent::Up && run.state.went) {
-        let changes = run.events.iter().find_map(|record| match &record.event {
-            RunEvent::Seen { what: Observation::Changes { changes } } => Some(changes.join("; ")),
-            _ => None,
-        });
-        if let Some(changes) = changes.filter(|changes| !changes.is_empty()) {
-            let result = if run.succeeded() { "done" } else { "not finished" };
-            rows.push_str(&row([&format_time(run.time(0)), &escape_markdown(&changes), result]));
+        let changes: Vec<_> =
+            run.state.changes.rows().iter().map(|own| (own, change_result(run, own))).collect();
+        for group in changes.chunk_by(|(_, result), (_, next)| result == next) {
+            let titles: Vec<_> = group.iter().map(|(own, _)| own.change.to_string()).collect();
+            let result = group.first().map_or("", |(_, result)| result);
+            let titles = escape_markdown(&titles.join("; "));
+            rows.push_str(&row([&format_time(run.time(0)), &titles, result]));
         }
     }
-    render_table("Changes by quorate", &["started (UTC)", "plan", "result"], &rows)
+    render_table("Changes to the cluster", &["started (UTC)", "changes", "result"], &rows)
+}
+
+fn change_result(run: &Run, change: &ChangeRow) -> String {
+    let steps = run.state.credits.steps.iter();
+    let own = steps.filter(|own| own.change == Some(change.change.serial));
+    let nodes: BTreeSet<_> = own.map(|own| &own.node).collect();
+    let nodes = list(&nodes.into_iter().collect::<Vec<_>>());
+    match (change.is_done() || run.succeeded(), nodes.is_empty()) {
+        _ if change.status == ChangeStatus::NotNeeded => "not needed".to_owned(),
+        (true, true) => "done by quorate".to_owned(),
+        (true, false) => format!("**done by hand on {nodes}**"),
+        (false, true) => "not finished".to_owned(),
+        (false, false) => format!("**begun by hand on {nodes}**, not finished"),
+    }
 }
 
 fn render_table(title: &str, columns: &[&str], rows: &str) -> String {

@@ -1,6 +1,6 @@
 //! The answers that a dialog can offer.
 
-use crate::logic::training::exercise::Exercise;
+use crate::{logic::training::exercise::Exercise, ui::screen::live::exercise::exam::ExamChoice};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {
@@ -29,6 +29,7 @@ pub enum Choice {
     InjectFault(&'static Exercise),
     /// Inject a fault without saying which.
     Surprise,
+    Exam(ExamChoice),
     /// Take the pasted list with this index.
     List(usize),
     /// Submit the text input.
@@ -64,6 +65,7 @@ impl Choice {
             Self::StopOneByOne => "Stop members one by one",
             Self::InjectFault(fault) => &fault.title,
             Self::Surprise => "Surprise me",
+            Self::Exam(choice) => choice.title(),
             Self::List(_) => "This list",
             Self::Submit => "Continue",
         }

@@ -1,5 +1,6 @@
 //! The exercise in progress: how it begins, and how it ends.
 
+pub mod exam;
 pub mod help;
 
 use crate::{
@@ -7,8 +8,14 @@ use crate::{
     cluster::MemberName,
     event::{By, Hint, RunEvent, TaskOutcome},
     logic::{
-        record::exercise::{ExerciseAction, ExerciseId},
-        training::exercise::{self, Exercise, Placeholders},
+        record::{
+            exercise::{ExerciseAction, ExerciseId},
+            mistake::{Mistake, Work},
+        },
+        training::{
+            course::Course,
+            exercise::{Exercise, Placeholders, Progress},
+        },
     },
     runtime::history::exercises::{Ending, ExerciseRecord, repaired_by},
     ui::screen::{Context, Destination, Effect, Job, PageId, RunCommand},
@@ -25,6 +32,8 @@ pub struct Attempt {
     pub exercise: &'static Exercise,
     pub record: ExerciseRecord,
     phase: Phase,
+    /// The result of the last time that an exam was handed in.
+    pub grade: Option<Progress>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,6 +45,10 @@ enum Phase {
         polls: u8,
     },
     Running,
+    /// An exam was handed in, and its checks are running.
+    Grading,
+    /// An exam is over once the lab's cluster is back.
+    BringingBack,
 }
 
 /// Runs an exercise's scripts on the practice machines.
@@ -43,6 +56,7 @@ enum Phase {
 pub enum ExerciseJob {
     SetUp(Attempt),
     Check(Attempt, MemberName),
+    Grade(Attempt),
     CleanUp(Attempt),
 }
 
@@ -53,16 +67,22 @@ pub enum ExerciseReport {
     Checked {
         exercise: &'static Exercise,
         node: MemberName,
-        /// How many steps pass before the first that fails; `None` if the node cannot be reached.
-        passed: Option<usize>,
+        /// `None` if the node cannot be reached.
+        progress: Option<Progress>,
     },
+    Graded(Result<Progress, String>),
     CleanedUp(Result<(), String>),
 }
 
 impl Attempt {
-    /// Continues an exercise from an earlier run. `None` if this version does not know it.
-    pub(super) fn resume(record: ExerciseRecord) -> Option<Self> {
-        Some(Self { exercise: exercise::named(&record.id.name)?, record, phase: Phase::Running })
+    /// Continues an exercise from an earlier run. `None` if the course does not have it.
+    pub(super) fn resume(course: &'static Course, record: ExerciseRecord) -> Option<Self> {
+        Some(Self {
+            exercise: course.exercise(&record.id.name)?,
+            record,
+            phase: Phase::Running,
+            grade: None,
+        })
     }
 
     #[must_use]
@@ -80,7 +100,14 @@ impl Attempt {
 /// The exercises that work on these machines.
 pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> {
     let (has_root, version) = (!cx.is_rootless, cx.version());
-    exercise::all().iter().filter(move |exercise| exercise.works_with(has_root, version))
+    // Bare nodes have no version, and the list must not change because of that.
+    let is_unknown = cx.live.is_set_aside() && version.is_none();
+    let nodes = cx.run.nodes.len();
+    cx.course.exercises.iter().filter(move |exercise| {
+        let has_nodes = !exercise.is_exam() || exercise.node_count() <= nodes;
+        has_nodes
+            && exercise.works_with(has_root, if is_unknown { exercise.min_etcd } else { version })
+    })
 }
 
 /// Why no exercise can begin now.
@@ -88,6 +115,10 @@ pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> 
 pub fn obstacle(cx: &Context) -> Option<&'static str> {
     match &cx.live.exercise {
         Some(attempt) if attempt.exercise.is_fault() => Some("Repair the current fault first."),
+        Some(attempt) if attempt.exercise.is_exam() => {
+            Some("Hand the exam in first, or give it up.")
+        }
+        None if cx.live.awaits_check => Some("Your lab's cluster is back. Press Esc to check it."),
         Some(_) => Some("An exercise is in progress. Finish it, or give it up under Exercises."),
         None => super::if_unhealthy(cx).map(|_| "An exercise needs a healthy cluster."),
     }
@@ -106,14 +137,17 @@ pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Ve
     let Some(exercise) = exercise.or_else(|| draw(&mut faults, &mut seed)) else {
         return Vec::new();
     };
-    let mut names = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    let mut names: Vec<_> = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
+    if exercise.is_exam() {
+        names.truncate(exercise.node_count());
+    }
     let drawn = std::iter::from_fn(|| draw(&mut names, &mut seed));
     let mut nodes: Vec<_> = drawn.take(exercise.node_count()).collect();
     nodes.sort();
     let is_tutorial = !exercise.is_fault();
     let id = ExerciseId { name: exercise.name.to_owned(), is_surprise, is_tutorial };
     let record = ExerciseRecord::new(id, exercise.title.clone(), nodes, cx.timestamp());
-    let attempt = Attempt { exercise, record, phase: Phase::SettingUp };
+    let attempt = Attempt { exercise, record, phase: Phase::SettingUp, grade: None };
     (cx.live.exercise, cx.live.last_result) = (Some(attempt.clone()), None);
     let kind = if is_tutorial { "Exercise" } else { "Fault" };
     let bookmark = RunCommand::Bookmark(format!("{kind}: {}", exercise.title));
@@ -131,10 +165,16 @@ pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect>
     match report {
         ExerciseReport::SetUp(Ok(())) => return on_set_up(cx),
         ExerciseReport::SetUp(Err(error)) => fail(cx, &error),
-        ExerciseReport::Checked { exercise, node, passed } => {
-            if repair_shell::on_probed(cx, exercise, &node, passed) {
-                return passed.map(|passed| on_steps_passed(cx, passed)).unwrap_or_default();
+        ExerciseReport::Checked { exercise, node, progress } => {
+            let is_news = repair_shell::on_probed(cx, exercise, &node, progress.as_ref());
+            if let Some(progress) = progress.filter(|_| is_news && cx.live.tutorial().is_some()) {
+                let mistake = record_mistake(cx, &progress);
+                return mistake.into_iter().chain(on_steps_passed(cx, progress.passed)).collect();
             }
+        }
+        ExerciseReport::Graded(result) => return exam::on_graded(cx, result),
+        ExerciseReport::CleanedUp(result) if exam::is_bringing_back(cx) => {
+            return exam::on_brought_back(cx, result);
         }
         ExerciseReport::CleanedUp(Ok(())) => {}
         ExerciseReport::CleanedUp(Err(error)) => {
@@ -145,6 +185,8 @@ pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect>
 }
 
 fn fail(cx: &mut Context, reason: &str) {
+    // The members were stopped, and are starting again.
+    cx.live.awaits_check = cx.live.exam().is_some();
     (cx.live.exercise, cx.notice) = (None, Some(format!("Not started: {reason}.")));
 }
 
@@ -170,9 +212,9 @@ pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
     vec![Effect::Open(Destination::Shell)]
 }
 
-/// Whether the selected node has a tutorial to work on.
+/// Whether the selected node has a tutorial or an exam to work on.
 pub(crate) fn has_tutorial_on_selected(cx: &Context) -> bool {
-    cx.live.tutorial().zip(cx.selected()).is_some_and(|(attempt, node)| {
+    cx.live.tutorial().or(cx.live.exam()).zip(cx.selected()).is_some_and(|(attempt, node)| {
         !attempt.is_setting_up() && attempt.record.nodes.contains(&node.plan.name)
     })
 }
@@ -197,6 +239,16 @@ fn record(cx: &mut Context, action: &ExerciseAction) -> Option<Effect> {
     let is_over = record.end.is_some() || *action == ExerciseAction::SetupFailed;
     let nodes = record.nodes.iter().take(if is_over { usize::MAX } else { 1 });
     Some(Effect::Send(RunCommand::Record(nodes.map(entry).collect())))
+}
+
+/// Logs what a failing check has found, unless this run has it already.
+fn record_mistake(cx: &Context, progress: &Progress) -> Option<Effect> {
+    let (node, reason) = progress.finding.clone()?;
+    let name = cx.live.exercise.as_ref()?.record.id.name.clone();
+    let mistake =
+        Mistake { node, work: Work::Exercise { name, step: Some(progress.passed) }, reason };
+    let is_new = !cx.run.by_hand.mistakes.contains(&mistake);
+    is_new.then(|| Effect::Send(RunCommand::Record(vec![mistake.into()])))
 }
 
 fn on_steps_passed(cx: &mut Context, passed: usize) -> Vec<Effect> {
@@ -235,7 +287,7 @@ pub(super) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
 pub(crate) fn on_surveyed(cx: &mut Context) {
     let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
     if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
-        (cx.live.exercise, cx.live.history) = (None, Vec::new());
+        (cx.live.exercise, cx.live.history, cx.live.earlier) = Default::default();
     }
 }
 
@@ -268,6 +320,7 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
     let (took, title) = (units::elapsed(ms.unwrap_or_default()), &attempt.exercise.title);
     let (result, subject) = match ending {
         Ending::GivenUp => ("Given up".to_owned(), "exercise"),
+        Ending::Done(_) if attempt.exercise.is_exam() => ("Passed".to_owned(), "exam"),
         Ending::Done(By::Person) if attempt.record.id.is_tutorial => {
             ("Done".to_owned(), "exercise")
         }
@@ -275,8 +328,10 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
     };
     cx.live.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));
     cx.live.history.push(attempt.record.clone());
-    let cleanup = Effect::Job(Job::Exercise(ExerciseJob::CleanUp(attempt)));
-    vec![Effect::Send(RunCommand::Bookmark(result)), cleanup]
+    // An exam is cleaned up before it ends.
+    let cleanup = (!attempt.exercise.is_exam()).then(|| ExerciseJob::CleanUp(attempt));
+    let cleanup = cleanup.map(|job| Effect::Job(Job::Exercise(job)));
+    [Effect::Send(RunCommand::Bookmark(result))].into_iter().chain(cleanup).collect()
 }
 
 /// Fills in the names and addresses for a shell on `node`.
@@ -295,6 +350,8 @@ pub fn status_line(cx: &Context) -> Option<&'static str> {
             "Breaking it now. It takes a moment to show."
         }
         Phase::Running if super::if_unhealthy(cx).is_none() => "Asking the members how they are.",
-        Phase::Running => "Find out what is wrong: s opens a shell there. Press h for help.",
+        Phase::Running | Phase::Grading | Phase::BringingBack => {
+            "Find out what is wrong: s opens a shell there. Press h for help."
+        }
     })
 }

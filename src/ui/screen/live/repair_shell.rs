@@ -4,7 +4,7 @@ use super::exercise::{self, ExerciseJob};
 use crate::{
     cluster::MemberName,
     event::state::NodeState,
-    logic::training::exercise::{Exercise, ExerciseStep, Repair},
+    logic::training::exercise::{Exercise, ExerciseStep, Progress, Repair},
     ui::screen::{Context, Effect, Job},
 };
 
@@ -15,6 +15,8 @@ pub struct RepairShell {
     exercise: Option<&'static Exercise>,
     /// How many of its steps pass before the first that fails; `None` if that is not known.
     passed: Option<usize>,
+    /// What the check that fails has found.
+    finding: Option<String>,
     probe_pending: bool,
 }
 
@@ -24,13 +26,13 @@ pub struct Check {
     pub goal: &'static str,
     /// `None` until it was checked.
     pub passed: Option<bool>,
-    /// What is wrong, as a lower-case clause; can be empty.
+    /// What is wrong, in a few words; can be empty.
     pub problem: String,
 }
 
 impl RepairShell {
     pub(crate) fn new(node: MemberName) -> Self {
-        Self { node, exercise: None, passed: None, probe_pending: false }
+        Self { node, exercise: None, passed: None, finding: None, probe_pending: false }
     }
 }
 
@@ -39,8 +41,10 @@ pub(crate) fn probe(cx: &mut Context) -> Option<Effect> {
     let shell = cx.live.shell.as_mut().filter(|shell| !shell.probe_pending)?;
     let attempt = cx.live.exercise.as_ref();
     let attempt = attempt.filter(|a| !a.hides_cause() && a.record.nodes.contains(&shell.node))?;
-    (shell.exercise, shell.probe_pending) = (Some(attempt.exercise), true);
-    Some(Effect::Job(Job::Exercise(ExerciseJob::Check(attempt.clone(), shell.node.clone()))))
+    // An exam is checked only when it is handed in.
+    (shell.exercise, shell.probe_pending) = (Some(attempt.exercise), !attempt.exercise.is_exam());
+    let check = || ExerciseJob::Check(attempt.clone(), shell.node.clone());
+    shell.probe_pending.then(|| Effect::Job(Job::Exercise(check())))
 }
 
 /// Returns false if the result is for a shell that has been closed.
@@ -48,18 +52,25 @@ pub(super) fn on_probed(
     cx: &mut Context,
     exercise: &Exercise,
     node: &MemberName,
-    passed: Option<usize>,
+    progress: Option<&Progress>,
 ) -> bool {
     let shell = cx.live.shell.as_mut();
     let Some(shell) = shell.filter(|shell| shell.node == *node && shell.exercise == Some(exercise))
     else {
         return false;
     };
-    (shell.passed, shell.probe_pending) = (passed, false);
+    (shell.passed, shell.probe_pending) = (progress.map(|own| own.passed), false);
+    shell.finding = progress.and_then(|own| Some(own.finding.as_ref()?.1.clone()));
     true
 }
 
-/// The tutorial that is done in this shell.
+/// What the check of the open step has found.
+#[must_use]
+pub fn finding(cx: &Context) -> Option<&str> {
+    cx.live.shell.as_ref()?.finding.as_deref()
+}
+
+/// The tutorial or the exam that is done in this shell.
 #[must_use]
 pub fn tutorial(cx: &Context) -> Option<&'static Exercise> {
     cx.live.shell.as_ref()?.exercise.filter(|exercise| !exercise.is_fault())
@@ -96,14 +107,14 @@ pub fn checklist(cx: &Context) -> Vec<Check> {
     let own = steps.enumerate().map(|(index, step)| Check {
         goal: &step.goal,
         passed: passed.filter(|passed| index <= *passed).map(|passed| index < passed),
-        problem: String::new(),
+        problem: shell.finding.clone().filter(|_| passed == Some(index)).unwrap_or_default(),
     });
     let answers = member.map(|member| member.response.is_ok());
     let problem = member.and_then(|member| super::describe_problem(cx, member)).unwrap_or_default();
     let (unanswered, isolated) =
         if answers == Some(true) { (String::new(), problem) } else { (problem, String::new()) };
     let common = [
-        Check { goal: "answers clients", passed: answers, problem: unanswered },
+        Check { goal: "accepts connections", passed: answers, problem: unanswered },
         Check { goal: "is part of the quorum", passed: is_up, problem: isolated },
     ];
     own.chain(common.into_iter().filter(|_| is_repair)).collect()

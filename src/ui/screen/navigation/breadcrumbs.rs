@@ -42,7 +42,7 @@ fn for_change(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let is_changed = cx.run.changes.rows().iter().all(ChangeRow::is_finished);
     let current = if cx.succeeded() { titles.len() } else { 1 + usize::from(is_changed) };
     let status = |index| match StepStatus::for_index(index, current) {
-        StepStatus::Current if cx.run.ended.is_some() => StepStatus::Failed,
+        StepStatus::Current if cx.run.ended.is_some() && !cx.was_stopped() => StepStatus::Failed,
         status => status,
     };
     titles.into_iter().enumerate().map(|(index, title)| (status(index), title)).collect()
@@ -70,7 +70,7 @@ fn status(cx: &Context, step: Step, current: Option<Step>) -> StepStatus {
         // Members that were still waiting for their turn have not failed.
         StepStatus::Pending
     } else if current == Some(step) {
-        if stopped { StepStatus::Failed } else { StepStatus::Current }
+        if stopped && !cx.was_stopped() { StepStatus::Failed } else { StepStatus::Current }
     } else {
         StepStatus::Pending
     }

@@ -2,6 +2,7 @@
 //!
 //! This page only holds the terminal emulator. The engine probes the node and diagnoses mistakes.
 
+mod help;
 mod keys;
 mod recording;
 mod repair;
@@ -22,15 +23,19 @@ use crate::{
         words::number,
     },
     logic::{
-        findings::Diagnosis,
-        record::{Detail, Entry, Record, guidance::Part},
+        findings::{Diagnosis, Tag},
+        record::{
+            Detail, Entry, Record,
+            guidance::Part,
+            mistake::{Mistake, Work},
+        },
         run_view::guidance::Checklist,
-        training::{checklist::checklist_item, exercise::Repair},
+        training::{checklist::checklist_item, exercise::Repair, feedback::Feedback},
     },
     ui::screen::{
         Context, Destination, Dialog, Effect, Exit, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
-        live::{RepairShell, exercise::help, repair_shell},
+        live::{RepairShell, exercise::help as exercise_help, repair_shell},
         widgets::{
             layout::{Extras, Parts, split_top},
             lesson,
@@ -72,6 +77,10 @@ pub struct ByHand {
     pub is_replay: bool,
     pub is_enlarged: bool,
     has_prompted: bool,
+    /// The shell's current line is not empty.
+    has_typed: bool,
+    /// The mistake that the last command's output has shown.
+    shell_mistake: Option<Finding>,
     /// Set while the shell's screen goes into the log.
     pub recording: Option<recording::Recording>,
     pub shell: Emulator,
@@ -119,7 +128,10 @@ impl ByHand {
 
     /// Opens a shell on the node, and starts checking the step there.
     pub(crate) fn open(&mut self, cx: &mut Context, node: MemberName, step: Step) -> Vec<Effect> {
-        self.open_shell(cx, node, Some(step))
+        let hides_commands = cx.hides_commands();
+        let opened = Detail::ChecklistOpened { node: node.clone(), step, hides_commands };
+        let opened = (cx.running() && step.has_hands()).then(|| record(opened));
+        self.open_shell(cx, node, Some(step)).into_iter().chain(opened).collect()
     }
 
     /// Opens a shell on the selected node, with the checklist for getting its member back up.
@@ -140,12 +152,18 @@ impl ByHand {
         let from = std::mem::replace(&mut cx.page, PageId::ByHand);
         cx.overlay = None;
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
-        *self = Self { node: Some(node), step, return_to: from, in_shell: true, ..Self::default() };
+        *self = Self { node: Some(node), step, return_to: from, ..Self::default() };
+        self.reopen_shell(cx).into_iter().chain(self.watch(cx)).collect()
+    }
+
+    /// Starts a new shell below the same checklist.
+    fn reopen_shell(&mut self, cx: &Context) -> Vec<Effect> {
         let (rows, columns) = self.shell_size(cx);
         self.shell = Emulator(vt100::Parser::new(rows, columns, 0));
+        (self.ended, self.in_shell) = (None, true);
+        (self.has_output, self.has_prompted, self.has_typed) = (false, false, false);
         let node = self.node.clone();
-        let shell = node.map(|node| Effect::OpenShell { node, rows, columns });
-        shell.into_iter().chain(self.watch(cx)).collect()
+        node.map(|node| Effect::OpenShell { node, rows, columns }).into_iter().collect()
     }
 
     fn watch(&self, cx: &Context) -> Option<Effect> {
@@ -170,13 +188,41 @@ impl ByHand {
         self.shell.0.process(bytes);
     }
 
-    /// Types the first command of a repair, once the shell has printed its first prompt.
-    pub(crate) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
+    pub(crate) fn on_ended(&mut self, reason: String) {
+        (self.ended, self.in_shell) = (Some(reason), false);
+    }
+
+    fn is_at_prompt(&self) -> bool {
         let screen = self.shell.screen();
         let (row, column) = screen.cursor_position();
-        if self.has_prompted
-            || !screen.contents_between(row, 0, row, column).trim_end().ends_with('#')
-        {
+        let line = screen.contents_between(row, 0, row, column);
+        !screen.alternate_screen() && line.trim_end().ends_with('#')
+    }
+
+    /// Once a step is done, Enter on an empty line leaves its shell.
+    pub(crate) fn continues_with_enter(&self, cx: &Context) -> bool {
+        self.step.is_some() && !self.has_typed && self.is_at_prompt() && self.done(cx)
+    }
+
+    /// Records a mistake found in the shell's output: through the engine, or locally after the run.
+    pub(crate) fn on_finding(&mut self, cx: &mut Context, found: &Diagnosis) -> Vec<Effect> {
+        let entry = Entry::overheard(found);
+        self.shell_mistake = Some(found.finding()).filter(|_| !found.has_tag(Tag::Symptom));
+        if !cx.running() {
+            cx.run.apply(&Record::new(cx.run.ms, entry));
+            return Vec::new();
+        }
+        let work = self.node.clone().zip(self.step).filter(|_| self.shell_mistake.is_some());
+        let mistake = work.map(|(node, step)| {
+            let work = Work::Step { step, task: None };
+            Mistake { node, work, reason: found.local_headline() }.into()
+        });
+        vec![Effect::Send(RunCommand::Record([entry].into_iter().chain(mistake).collect()))]
+    }
+
+    /// Types the first command of a repair, once the shell has printed its first prompt.
+    pub(crate) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
+        if self.has_prompted || !self.is_at_prompt() {
             return Vec::new();
         }
         self.has_prompted = true;
@@ -214,10 +260,13 @@ impl ByHand {
     }
 
     /// Sends input to the shell. Enter may have completed a task, so it triggers a check.
-    pub(crate) fn send_input(&self, cx: &Context, bytes: Vec<u8>) -> Vec<Effect> {
+    pub(crate) fn send_input(&mut self, cx: &Context, bytes: Vec<u8>) -> Vec<Effect> {
         if bytes.is_empty() {
             return Vec::new();
         }
+        // Enter and Ctrl-C both begin a new line.
+        self.has_typed = !matches!(bytes.last(), Some(b'\r' | 0x03));
+        self.shell_mistake.take_if(|_| bytes.contains(&b'\r'));
         let submitted = bytes.contains(&b'\r') && self.watch_state(cx).is_some();
         let recheck = submitted.then_some(Effect::Send(RunCommand::Recheck { delayed: true }));
         std::iter::once(Effect::ShellInput(bytes)).chain(recheck).collect()
@@ -266,7 +315,7 @@ impl ByHand {
     #[must_use]
     pub fn next_command<'a>(&self, cx: &'a Context) -> Option<&'a str> {
         let task = self.open_task(cx).filter(|_| self.is_current(cx))?;
-        self.checklist(cx)?.command(&task.plan.id.name)
+        Feedback(&task.says).command().or(self.checklist(cx)?.command(&task.plan.id.name))
     }
 
     /// The script of the first open task, if it is the user's, and needs no file from this computer.
@@ -312,7 +361,7 @@ impl ByHand {
     /// The keys to press once the step is done.
     #[must_use]
     pub fn continue_hint(&self) -> &'static str {
-        match (self.in_shell, &self.return_to) {
+        match (self.in_shell && self.step.is_none(), &self.return_to) {
             (true, PageId::Cluster) => "Press F2, then Enter, to go back.",
             (true, _) => "Press F2, then Enter, to continue.",
             (false, PageId::Cluster) => "Press Enter to go back.",
@@ -330,11 +379,13 @@ impl ByHand {
 
     /// The problems found, the latest from the shell's output first.
     #[must_use]
-    pub fn problems<'a>(&self, cx: &'a Context) -> Vec<&'a Finding> {
+    pub fn problems<'a>(&'a self, cx: &'a Context) -> Vec<&'a Finding> {
         let Some(node) = self.node(cx) else { return Vec::new() };
         let findings = self.watch_state(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
         let findings = findings.iter().filter(|f| f.id != "start-waits");
-        node.overheard.iter().rev().take(2).chain(findings).collect()
+        // A new tick clears the run's findings, but the last command's error is still on the screen.
+        let last = self.shell_mistake.iter().filter(|last| !node.overheard.contains(last));
+        last.chain(node.overheard.iter().rev().take(2)).chain(findings).collect()
     }
 
     /// The members still to be started, if this one is waiting for them.
@@ -363,36 +414,6 @@ impl ByHand {
             && self.step.is_some_and(Step::has_tasks)
     }
 
-    /// Escalates from a hint to quorate doing the step. The last level is
-    /// unavailable once the step has ended, until it is undone or retried.
-    fn next_hint(&self, cx: &Context) -> Option<Hint> {
-        match self.hint {
-            None => Some(Hint::Hint),
-            Some(Hint::Hint | Hint::Line) => (!self.ended(cx)).then_some(Hint::Done),
-            Some(Hint::Done) => None,
-        }
-    }
-
-    /// Helps with the first open task. quorate runs Start and Verify on all nodes, because one
-    /// member alone never becomes ready.
-    fn hint(&mut self, cx: &mut Context) -> Vec<Effect> {
-        let Some(task) = self.open_task(cx).map(|t| t.plan.id.clone()) else { return Vec::new() };
-        let (Some(node), Some(step)) = (self.node.clone(), self.step) else {
-            return Vec::new();
-        };
-        let Some(hint) = self.next_hint(cx) else { return Vec::new() };
-        (self.hint, self.hinted_task) = (Some(hint), Some(task.to_string()));
-        let mut effects =
-            vec![Effect::Send(RunCommand::RecordHint { node: node.clone(), task, hint })];
-        if hint == Hint::Done {
-            let all = cx.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
-            let needs_all_nodes = matches!(step, Step::Start | Step::Verify);
-            let nodes = if needs_all_nodes { all } else { vec![node] };
-            effects.push(Effect::Send(RunCommand::RunUntil { nodes, step }));
-        }
-        effects
-    }
-
     /// The commands for the first open task.
     fn command(&self, cx: &Context) -> Option<String> {
         let line =
@@ -404,17 +425,28 @@ impl ByHand {
     fn type_command(&mut self, cx: &Context) -> Vec<Effect> {
         self.in_shell = true;
         let Some(command) = self.command(cx) else { return Vec::new() };
+        self.has_typed = true;
         let task = self.open_task(cx).map(|task| task.plan.id.clone());
-        let typed = self
-            .node
-            .clone()
-            .map(|node| Entry::new(RunEvent::Unknown, Detail::CommandTyped { node, task }));
-        let record = typed.map(|entry| Effect::Send(RunCommand::Record(vec![entry])));
+        let record = self.node.clone().map(|node| record(Detail::CommandTyped { node, task }));
         // Readline garbles a paste that is taller than the terminal, so a script goes line by line.
         std::iter::once(Effect::ShellInput(encode_paste(&command, false))).chain(record).collect()
     }
 
-    fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
+    /// Stops the run, whose end then closes the screen. Asks first, unless nothing can be harmed.
+    fn quit(&self, cx: &mut Context) -> Vec<Effect> {
+        if !cx.running() {
+            return vec![Effect::CloseShell, Effect::Exit(Exit::Quit)];
+        }
+        let is_busy =
+            |node: &NodeState| node.undoing.is_some() || node.tasks.iter().any(|task| task.running);
+        if cx.practice() && self.watch_state(cx).is_some() && !cx.run.nodes.iter().any(is_busy) {
+            return vec![Effect::Send(RunCommand::Stop { at_once: false })];
+        }
+        cx.dialogs.push_front(Dialog::stop());
+        Vec::new()
+    }
+
+    pub(crate) fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
         let step = self.step;
         cx.live.shell = None;
         // Keep checking a start that waits for the others, so that it counts as done by the user.
@@ -433,7 +465,10 @@ impl Page for ByHand {
             && self.ended.is_none()
             && !self.done(cx)
             && self.command(cx).is_some())
-        .then(|| KeyHint::new(&[Command::TypeCommand], "type next command"));
+        .then(|| {
+            let help = self.next_hint(cx).filter(|_| self.hides_command(cx));
+            KeyHint::new(&[Command::TypeCommand], help.map_or("type next command", help::label))
+        });
         let resize =
             KeyHint::new(&[Command::Enlarge], if self.is_enlarged { "shrink" } else { "enlarge" });
         if self.in_shell {
@@ -446,16 +481,16 @@ impl Page for ByHand {
             0 => "back".to_owned(),
             n => format!("start the other {}", number(n)),
         };
+        let shell = if self.ended.is_some() { "new shell" } else { "shell" };
         let mut key_hints =
-            vec![KeyHint::new(&[Command::Enter], label), KeyHint::new(&[Command::Focus], "shell")];
+            vec![KeyHint::new(&[Command::Enter], label), KeyHint::new(&[Command::Focus], shell)];
         if self.watch_state(cx).is_some()
             && self.open_task(cx).is_some()
             && let Some(hint) = self.next_hint(cx)
         {
-            let label = if hint == Hint::Done { "do it for you" } else { "hint" };
-            key_hints.push(KeyHint::new(&[Command::Hint], label));
+            key_hints.push(KeyHint::new(&[Command::Hint], help::label(hint)));
         }
-        let help = help::next_label(cx).filter(|_| cx.live.shell.is_some());
+        let help = exercise_help::next_label(cx).filter(|_| cx.live.shell.is_some());
         key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
         if repair_shell::guided_repair(cx).is_some() && !self.done(cx) {
             key_hints.push(KeyHint::new(&[Command::Guided], "step by step"));
@@ -466,7 +501,9 @@ impl Page for ByHand {
             if self.can_undo(cx) {
                 key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
             }
-            key_hints.push(KeyHint::new(&[Command::Script], "commands"));
+            if !self.hides_command(cx) {
+                key_hints.push(KeyHint::new(&[Command::Script], "commands"));
+            }
         }
         if self.watch_state(cx).is_some() {
             key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
@@ -478,12 +515,14 @@ impl Page for ByHand {
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.push(resize);
         key_hints.push(KeyHint::new(&[Command::Back], "back"));
-        key_hints.push(KeyHint::new(&[Command::Quit], "stop"));
+        key_hints.push(KeyHint::new(&[Command::Quit], if cx.running() { "stop" } else { "quit" }));
         key_hints
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
+            Command::Focus if self.ended.is_some() => return self.reopen_shell(cx),
+            Command::TypeCommand if self.hides_command(cx) => return self.hint(cx),
             Command::Focus => self.in_shell = !self.in_shell,
             Command::Guided => {
                 let next = match repair_shell::guided_repair(cx) {
@@ -501,7 +540,7 @@ impl Page for ByHand {
                 return self
                     .type_command(cx)
                     .into_iter()
-                    .chain(help::on_command_typed(cx))
+                    .chain(exercise_help::on_command_typed(cx))
                     .collect();
             }
             Command::Enter if !self.unstarted_peers(cx).is_empty() => {
@@ -510,7 +549,10 @@ impl Page for ByHand {
             }
             Command::Enter | Command::Back => return self.leave(cx),
             Command::Hint if cx.live.shell.is_some() => {
-                return help::give(cx).into_iter().chain(repair_shell::probe(cx)).collect();
+                return exercise_help::give(cx)
+                    .into_iter()
+                    .chain(repair_shell::probe(cx))
+                    .collect();
             }
             Command::Hint => return self.hint(cx),
             Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
@@ -520,7 +562,7 @@ impl Page for ByHand {
                     cx.dialogs.push_front(undo);
                 }
             }
-            Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
+            Command::Quit | Command::Interrupt => return self.quit(cx),
             _ => {}
         }
         Vec::new()
@@ -529,7 +571,7 @@ impl Page for ByHand {
     fn status_line(&self, cx: &Context) -> String {
         let name = self.node.as_ref().map(ToString::to_string).unwrap_or_default();
         if let Some(reason) = &self.ended {
-            return format!("The shell on {name} {reason}. Press F2, then Enter, to go back.");
+            return format!("The shell on {name} {reason}. Press Enter to go back.");
         }
         if cx.live.shell.is_some() {
             return repair::status_line(cx, &name);
@@ -595,12 +637,6 @@ impl Page for ByHand {
     }
 }
 
-/// Records a mistake found in the shell's output: through the engine, or locally after the run.
-pub(crate) fn on_shell_finding(cx: &mut Context, mistake: &Diagnosis) -> Vec<Effect> {
-    let entry = Entry::overheard(mistake);
-    if cx.running() {
-        return vec![Effect::Send(RunCommand::Record(vec![entry]))];
-    }
-    cx.run.apply(&Record::new(cx.run.ms, entry));
-    Vec::new()
+fn record(detail: Detail) -> Effect {
+    Effect::Send(RunCommand::Record(vec![Entry::new(RunEvent::Unknown, detail)]))
 }

@@ -8,14 +8,13 @@ mod problem;
 mod selection;
 pub(crate) mod view;
 
-use std::path::PathBuf;
-
 use ratatui::buffer::Buffer;
 
 use self::failure::FailurePanel;
 use crate::{
-    event::{Step, words::number},
-    logic::{run_view::RunView, steps::Operation},
+    app::report_file::SavedReport,
+    event::{Step, words::count},
+    logic::steps::Operation,
     ui::screen::{
         Artifact, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, OpenedFrom,
         Overlay, Page, PageId, ReplaySource,
@@ -343,30 +342,14 @@ pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, String>) -> Ve
 }
 
 /// Shows the report's path, or the error.
-pub(crate) fn on_report_written(cx: &mut Context, result: Result<PathBuf, String>) {
+pub(crate) fn on_report_written(cx: &mut Context, result: Result<SavedReport, String>) {
+    cx.live.report = result.as_ref().ok().map(|saved| saved.path.clone());
     cx.notice = Some(match result {
-        Ok(path) => format!("Report saved: {}", path.display()),
+        Ok(SavedReport { path, unanswered }) => {
+            let to_do = unanswered.filter(|left| *left > 0 && cx.practice());
+            let to_do = to_do.map(|left| format!("{} to answer. ", count(left, "question")));
+            format!("{}Report saved: {}", to_do.unwrap_or_default(), cx.path(&path))
+        }
         Err(message) => message,
     });
-}
-
-/// Summarizes the manual steps: `3 of 5 steps on icc-etcd-1, with three hints`.
-#[must_use]
-pub fn manual_work_summary(run: &RunView) -> Option<String> {
-    let steps = run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
-    let total = steps.iter().filter(|step| **step != Step::Preflight).count();
-    let manual_nodes = run.nodes.iter().filter(|n| !n.by_hand.is_empty());
-    let summaries = manual_nodes.map(|n| {
-        let (name, steps) = (&n.plan.name, n.by_hand.len());
-        let typed = run.typed_commands.iter().filter(|(node, task)| node == name && task.is_some());
-        let hints = n.hints.iter().filter(|(task, _)| task.step != Step::Drill);
-        let hints = match hints.count() + typed.count() {
-            0 => "without hints".to_owned(),
-            1 => "with one hint".to_owned(),
-            many => format!("with {} hints", number(many)),
-        };
-        format!("{steps} of {total} steps on {name}, {hints}")
-    });
-    let summaries: Vec<_> = summaries.collect();
-    (!summaries.is_empty()).then(|| summaries.join("; "))
 }

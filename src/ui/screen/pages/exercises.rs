@@ -1,16 +1,20 @@
-//! The Exercises page: what is done, and what comes next.
+//! The Exercises page: the whole course in one list, from the setup to the report.
 
+mod entry;
 mod view;
 
 use ratatui::buffer::Buffer;
 
+use self::entry::{Entry, Section, entries, next};
 use crate::{
     logic::training::exercise::Exercise,
-    runtime::history::exercises::{Ending, ExerciseRecord},
     ui::screen::{
-        Context, Destination, Effect, Exit, Page, PageId,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, Page, PageId,
         input::{key_hints::KeyHint, keymap::Command},
-        live::{Attempt, exercise},
+        live::exercise::{
+            self,
+            exam::{self, ExamChoice},
+        },
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -19,55 +23,6 @@ use crate::{
 pub struct Exercises {
     /// The row that the user has moved to. Without one, the pointer follows the progress.
     choice: Option<usize>,
-}
-
-/// A row of the list.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Entry {
-    Exercise(&'static Exercise),
-    Surprise,
-}
-
-fn entries(cx: &Context) -> Vec<Entry> {
-    exercise::offered(cx).map(Entry::Exercise).chain([Entry::Surprise]).collect()
-}
-
-/// The exercise in progress, or else the first that is not done.
-fn next(cx: &Context) -> Entry {
-    let open = || entries(cx).into_iter().find(|entry| entry.result(cx).is_none());
-    cx.live.exercise.as_ref().map(Entry::of).or_else(open).unwrap_or(Entry::Surprise)
-}
-
-impl Entry {
-    fn of(attempt: &Attempt) -> Self {
-        if attempt.record.id.is_surprise {
-            Self::Surprise
-        } else {
-            Self::Exercise(attempt.exercise)
-        }
-    }
-
-    fn exercise(self) -> Option<&'static Exercise> {
-        match self {
-            Self::Exercise(exercise) => Some(exercise),
-            Self::Surprise => None,
-        }
-    }
-
-    fn is_fault(self) -> bool {
-        self.exercise().is_none_or(Exercise::is_fault)
-    }
-
-    fn attempt(self, cx: &Context) -> Option<&Attempt> {
-        cx.live.exercise.as_ref().filter(|attempt| Self::of(attempt) == self)
-    }
-
-    /// The latest attempt that succeeded.
-    fn result(self, cx: &Context) -> Option<&ExerciseRecord> {
-        let name = self.exercise()?.name;
-        let is_done = |record: &ExerciseRecord| matches!(record.end, Some((Ending::Done(_), _)));
-        cx.live.history.iter().rfind(|record| record.id.name == name && is_done(record))
-    }
 }
 
 impl Exercises {
@@ -81,65 +36,138 @@ impl Exercises {
 
     fn enter(&mut self, cx: &mut Context) -> Vec<Effect> {
         let entry = self.selected(cx);
-        let mut effects = Vec::new();
-        if entry.attempt(cx).is_none() {
-            effects = exercise::begin(cx, entry.exercise());
+        match (entry, exercise::obstacle(cx).filter(|_| entry.attempt(cx).is_none())) {
+            (Entry::Setup(_) | Entry::Predictions, _) => Vec::new(),
+            (Entry::Report, _) => vec![Effect::Job(Job::Report)],
+            (_, Some(obstacle)) => {
+                cx.notice = Some(obstacle.to_owned());
+                Vec::new()
+            }
+            (Entry::Drill, _) if cx.succeeded() && !cx.engine_exited => {
+                vec![Effect::Open(Destination::Drill { breaks_quorum: false })]
+            }
+            (Entry::Drill, _) => vec![Effect::Exit(Exit::CheckForDrill)],
+            (Entry::Exercise(exercise), _) if exercise.is_exam() => ask_about_exam(cx, exercise),
+            (Entry::Exercise(_) | Entry::Surprise, _) => {
+                let mut effects = Vec::new();
+                if entry.attempt(cx).is_none() {
+                    effects = exercise::begin(cx, entry.exercise());
+                }
+                self.choice = None;
+                effects.extend(exercise::resume(cx));
+                effects
+            }
         }
-        if entry.attempt(cx).is_some() {
-            self.choice = None;
-            effects.extend(exercise::resume(cx));
-        }
-        effects
     }
+}
+
+fn ask_about_exam(cx: &mut Context, exercise: &Exercise) -> Vec<Effect> {
+    let nodes = cx.run.nodes.iter().take(exercise.node_count());
+    let nodes: Vec<_> = nodes.map(|node| node.plan.name.clone()).collect();
+    let choices = match cx.live.exam() {
+        None => vec![Choice::Cancel, Choice::Exam(ExamChoice::Start)],
+        Some(_) if exam::activity(cx).is_some() => return Vec::new(),
+        Some(attempt) if attempt.has_passed() => return exam::bring_lab_back(cx),
+        Some(_) => {
+            let shells = (0..nodes.len()).map(ExamChoice::Shell);
+            shells.chain([ExamChoice::HandIn, ExamChoice::GiveUp]).map(Choice::Exam).collect()
+        }
+    };
+    cx.dialogs
+        .push_front(Dialog::Choose { kind: DialogKind::Exam { nodes, choices }, selected: 0 });
+    Vec::new()
 }
 
 impl Page for Exercises {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let entry = self.selected(cx);
-        let enter = match (entry.attempt(cx), entry.result(cx)) {
-            (Some(_), _) => "continue",
+        let enter = match entry {
+            Entry::Setup(_) | Entry::Predictions => "",
+            Entry::Report => "save the report",
+            _ if exam::activity(cx).is_some() => "",
+            _ if entry.attempt(cx).is_some() => "continue",
             _ if exercise::obstacle(cx).is_some() => "",
-            (None, Some(_)) => "do it again",
-            (None, None) => "start",
+            _ if entry.is_done(cx) => "do it again",
+            _ => "start",
         };
         let mut key_hints =
             vec![KeyHint::new(&[Command::Enter], enter), KeyHint::arrows_up_down("choose")];
         if cx.live.tutorial().is_some_and(|attempt| !attempt.is_setting_up()) {
             key_hints.push(KeyHint::new(&[Command::Undo], "give up"));
         }
+        key_hints.push(KeyHint::new(
+            &[Command::Last],
+            if entry == Entry::Report { "" } else { "report" },
+        ));
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        if cx.live.exam().is_none() {
+            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        }
         key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
         key_hints
     }
 
     fn status_line(&self, cx: &Context) -> String {
+        if let Some(activity) = exam::activity(cx) {
+            return activity.to_owned();
+        }
         let entry = self.selected(cx);
         let line = match (entry.attempt(cx), exercise::obstacle(cx), &cx.live.last_result) {
             (Some(attempt), ..) if attempt.is_setting_up() => "Setting it up.",
-            (Some(_), ..) => "You can quit, and continue another day.",
-            (None, Some(obstacle), _) => obstacle,
-            (None, None, Some(result)) if self.choice.is_none() => result,
-            _ if entry.is_fault() => {
-                "You see the symptoms first. The cause stays hidden until you ask."
+            (Some(attempt), ..) if attempt.exercise.is_exam() && attempt.has_passed() => {
+                "Passed. Press Enter to bring your lab's cluster back."
             }
-            _ => "You work in a shell, and quorate checks each step.",
+            (Some(_), ..) => "You can quit, and continue another day.",
+            (None, Some(obstacle), _) if entry != Entry::Report || cx.live.awaits_check => obstacle,
+            (None, None, Some(result)) if self.choice.is_none() => result,
+            _ => match entry.section() {
+                Section::Setup if entry.is_done(cx) => "This part is done.",
+                Section::Setup => "To do the setup again, choose Start over on the cluster's page.",
+                Section::Tutorials if entry == Entry::Drill => {
+                    "A stopped member restarts by itself."
+                }
+                Section::Tutorials => "You work in a shell, and quorate checks each step.",
+                Section::Faults => {
+                    "You see the symptoms first. The cause stays hidden until you ask."
+                }
+                Section::Finish if entry == Entry::Report => "You can save a report at any time.",
+                Section::Finish => "Your lab's cluster is set aside meanwhile. quorate asks first.",
+            },
         };
         line.to_owned()
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let index = self.selected_index(cx);
+        let (index, last) = (self.selected_index(cx), entries(cx).len() - 1);
         match command {
             Command::Up => self.choice = Some(index.saturating_sub(1)),
-            Command::Down => self.choice = Some((index + 1).min(entries(cx).len() - 1)),
+            Command::Down => self.choice = Some((index + 1).min(last)),
+            Command::Last => self.choice = Some(last),
             Command::Enter => return self.enter(cx),
             Command::Undo => return exercise::give_up(cx),
+            Command::Back if cx.live.awaits_check => return vec![Effect::Exit(Exit::Check)],
             Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             _ => {}
         }
         Vec::new()
+    }
+
+    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
+        let (Choice::Exam(choice), Some(exercise)) = (choice, self.selected(cx).exercise()) else {
+            return Vec::new();
+        };
+        // The pointer stays on the exam, whose result is shown there.
+        self.choice = Some(self.selected_index(cx));
+        match choice {
+            ExamChoice::Start => exercise::begin(cx, Some(exercise)),
+            ExamChoice::Shell(index) => {
+                cx.node = index;
+                vec![Effect::Open(Destination::Shell)]
+            }
+            ExamChoice::HandIn => exam::hand_in(cx),
+            ExamChoice::GiveUp => exam::bring_lab_back(cx),
+        }
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
@@ -157,6 +185,9 @@ impl Page for Exercises {
 
     fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let lines = [
+            "A lab is your work on these machines, from the setup to the report. This list has all \
+             of it, and marks what your course requires.",
+            "",
             "You work in a shell on one of the machines. quorate checks the machine, so your own \
              way counts too.",
             "",

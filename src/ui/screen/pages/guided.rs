@@ -8,8 +8,12 @@ use ratatui::buffer::Buffer;
 use super::PageId;
 use crate::{
     cluster::MemberName,
-    event::{Intent, RunEvent, Step, state::NodeState, words::number},
-    logic::record::{Detail, Record, guidance::Pause},
+    event::{
+        Intent, RunEvent, Step,
+        state::{Link, NodeState},
+        words::number,
+    },
+    logic::record::{Detail, Entry, Record, guidance::Pause},
     ui::screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
         input::{key_hints::KeyHint, keymap::Command},
@@ -30,6 +34,8 @@ pub struct Guided {
     pub choice: usize,
     /// The user has begun a change by hand, and the engine is looking for its first part.
     awaits_part: bool,
+    /// The setup was begun earlier, so the nodes are probed for the first step that is not done.
+    is_resuming: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,7 +85,7 @@ impl Guided {
                 .chain([GuidedChoice::RunRemaining])
                 .collect();
         };
-        if self.is_running(cx) {
+        if self.is_running(cx) || self.is_checking(cx) {
             return Vec::new();
         }
         // A member that waits for the others has already been started.
@@ -121,6 +127,22 @@ impl Guided {
                     && n.outcome(step).is_none()
         };
         cx.run.nodes.iter().any(busy)
+    }
+
+    /// Whether the probes have yet to tell if the step shown was done on an earlier visit.
+    fn is_checking(&self, cx: &Context) -> bool {
+        let step = self.step(cx);
+        let is_unknown = |node: &NodeState| {
+            let name = &node.plan.name;
+            let is_checked = cx.run.guidance.checklist(name, step).is_some_and(|c| c.is_checked);
+            let is_open = node.tasks.iter().any(|t| cx.run.is_planned(name, step, t) && !t.holds);
+            let has_answered = node.outcome(step).is_some() || is_checked && is_open;
+            !has_answered && !node.failed() && !matches!(node.link, Link::Lost(_))
+        };
+        self.is_resuming
+            && self.step.is_none()
+            && step.has_tasks()
+            && cx.run.nodes.iter().any(is_unknown)
     }
 
     /// The node that `u` undoes: the selected one, or else the first that has done the step.
@@ -243,6 +265,13 @@ impl Page for Guided {
         if !choices.is_empty() {
             key_hints.push(KeyHint::new(&[Command::Log], "log"));
         }
+        let is_by_hand = |choice: &GuidedChoice| {
+            matches!(choice, GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_))
+        };
+        if cx.practice() && choices.iter().any(is_by_hand) {
+            let label = if cx.hides_commands() { "show commands" } else { "hide commands" };
+            key_hints.push(KeyHint::new(&[Command::Hint], label));
+        }
         key_hints.push(KeyHint::new(&[Command::Quit], "stop"));
         key_hints
     }
@@ -264,6 +293,11 @@ impl Page for Guided {
                 return choice.map(|choice| self.run_choice(cx, choice)).unwrap_or_default();
             }
             Command::Shell => return self.shell(cx).into_iter().collect(),
+            Command::Hint => {
+                let choice = Detail::CommandsChosen { are_hidden: !cx.hides_commands() };
+                let entry = Entry::new(RunEvent::Unknown, choice);
+                return vec![Effect::Send(RunCommand::Record(vec![entry]))];
+            }
             Command::Undo => {
                 if let Some(node) = self.undo_node(cx) {
                     cx.node = node;
@@ -292,6 +326,9 @@ impl Page for Guided {
         }
         if is_change(cx) {
             return change::status_line(cx);
+        }
+        if self.is_checking(cx) {
+            return "Checking what is done already.".to_owned();
         }
         let nodes = number(total);
         match done {
@@ -351,7 +388,7 @@ impl Page for Guided {
             self.step = cx.step();
             cx.pause_after_step()
         } else if is_setup_begun(cx) {
-            // The page follows the probes to the first step that is not done.
+            self.is_resuming = true;
             let nodes = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
             vec![Effect::Send(RunCommand::Probe { nodes, step: Step::Certificates })]
         } else {

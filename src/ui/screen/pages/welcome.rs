@@ -31,6 +31,8 @@ pub struct Welcome {
     pub checks: Vec<Check>,
     /// Start practice as soon as the checks are done.
     pub practice_pending: bool,
+    /// How many practice machines the command line or the course asks for; 0 if neither does.
+    pub machines: usize,
     /// Whether the user has moved the selection, which turns off automatic selection.
     pub touched: bool,
     /// The command line has set the practice cluster's token, so no name is asked for.

@@ -6,7 +6,7 @@ use crate::{
     logic::{
         record::prediction::{AskedQuestion, ObservedAnswer, PredictionEvent},
         run_view::cluster::ClusterHealth,
-        training::predictions::{Source, Watch, question, script},
+        training::predictions::{Source, Watch, script},
     },
     ui::screen::{Context, Effect, Job},
 };
@@ -21,7 +21,7 @@ fn pending(cx: &Context) -> Option<&AskedQuestion> {
 /// Starts the question's script, or records the answer, as soon as that is possible.
 pub(super) fn advance(cx: &mut Context) -> Option<Effect> {
     let asked = pending(cx)?;
-    let observed = match &question(asked.step, asked.down)?.source {
+    let observed = match &cx.course.prediction(asked.step, asked.down)?.source {
         Source::Script(text) => match witness(cx, asked.step) {
             Some(node) => {
                 let (node, script) = (node.plan.name.clone(), script(text, cx.run.nodes.len()));
@@ -37,9 +37,10 @@ pub(super) fn advance(cx: &mut Context) -> Option<Effect> {
     Some(record(cx, PredictionEvent::Observed(observed)))
 }
 
-/// A node that has done `step`, and nothing after it.
+/// A node that has done `step`, and nothing after it. The student's own work comes first.
 fn witness(cx: &Context, step: Step) -> Option<&NodeState> {
-    cx.run.nodes.iter().find(|node| node.is_past(step)).filter(|_| !has_moved_on(cx, step))
+    let done = cx.run.nodes.iter().filter(|node| node.is_past(step));
+    done.min_by_key(|node| !node.by_hand.contains(&step)).filter(|_| !has_moved_on(cx, step))
 }
 
 /// Whether a later step may have changed what the question is about.

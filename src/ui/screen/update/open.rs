@@ -12,6 +12,12 @@ use crate::{
 pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
     let cx = &mut model.cx;
     let id = match destination {
+        // The Cluster page would advise repairs for a cluster that is stopped on purpose.
+        Destination::Page(PageId::Cluster) | Destination::BackTo { page: PageId::Cluster, .. }
+            if cx.live.is_set_aside() =>
+        {
+            PageId::Exercises
+        }
         Destination::Page(id) => id,
         Destination::Next => return wizard::go_forward(cx),
         Destination::Previous => return wizard::go_back(cx),

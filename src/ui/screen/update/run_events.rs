@@ -74,6 +74,9 @@ fn is_reset(model: &Model) -> bool {
 }
 
 fn show_result(model: &mut Model) -> Vec<Effect> {
+    if model.page == PageId::ByHand && model.run.stopping && model.replay.is_none() {
+        return vec![Effect::CloseShell, Effect::Exit(Exit::Quit)];
+    }
     // Keep an open shell; the result appears when the user leaves it.
     if model.page == PageId::ByHand {
         model.pages.by_hand.return_to = PageId::Cluster;

@@ -87,7 +87,7 @@ fn change_row<'a>(cx: &Context, change: &'a ChangeRow) -> Row<'a> {
         ChangeStatus::Done { took_ms } => {
             (StepStatus::Done, took_ms.map(units::seconds).unwrap_or_default())
         }
-        ChangeStatus::NotNeeded => (StepStatus::Done, "not needed".to_owned()),
+        ChangeStatus::NotNeeded => (StepStatus::Pending, "not needed".to_owned()),
     };
     (status, &change.change.title, note)
 }

@@ -10,7 +10,7 @@ use ratatui::{
 use super::{field, header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     cluster::MemberName,
-    event::Remedy,
+    event::{Remedy, words::list},
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt},
     ui::screen::{Dialog, DialogKind, Model},
 };
@@ -132,6 +132,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             ],
         ),
         Dialog::Choose { kind: DialogKind::PastedLists(_), .. } => lists_text(),
+        Dialog::Choose { kind: DialogKind::Exam { nodes, .. }, .. } | Dialog::Input { kind: DialogKind::Exam { nodes, .. }, .. } => exam_text(model, nodes),
         Dialog::Choose { kind: DialogKind::InjectFault(_), .. } => (
             "Break something",
             vec!["Then find out what is wrong, and repair it.".to_owned()],
@@ -172,16 +173,40 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 format!("To confirm, type {name}:"),
             ],
         ),
-        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore | DialogKind::ChangeCa | DialogKind::EnableTls | DialogKind::StartOver, .. }
+        Dialog::Input { kind: DialogKind::Disposable, name, .. } => disposable_text(name),
+        Dialog::Choose { kind: DialogKind::Disposable | DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore | DialogKind::ChangeCa | DialogKind::EnableTls | DialogKind::StartOver, .. }
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }
+}
+
+fn disposable_text(name: &str) -> (&'static str, Vec<String>) {
+    let warning = "A course can destroy all data on these machines.".to_owned();
+    ("Use them for a course?", vec![warning, format!("To confirm, type {name}:")])
 }
 
 fn student_text() -> (&'static str, Vec<String>) {
     let reason = "If you hand in a report, type your name. The cluster's token and all its IDs are \
                   derived from it, so it cannot be added later.";
     ("Your name", vec![reason.to_owned()])
+}
+
+fn exam_text(model: &Model, nodes: &[MemberName]) -> (&'static str, Vec<String>) {
+    if model.live.exam().is_some() {
+        let text = "Handing it in checks your cluster. If something is wrong, you can fix it and \
+                    hand it in again; the report notes that. Passing or giving up moves your work \
+                    into /root, and brings your lab's cluster back.";
+        return ("Your exam", vec![text.to_owned()]);
+    }
+    let paragraphs = [
+        &format!(
+            "This stops your lab's cluster, and takes etcd and its files off {}.",
+            list(nodes)
+        ),
+        "Nothing is lost: the cluster comes back with all its data when you pass or give up.",
+        "There are no hints. You can quit, and continue another day.",
+    ];
+    ("Start the exam?", paragraphs.map(str::to_owned).into())
 }
 
 fn lists_text() -> (&'static str, Vec<String>) {

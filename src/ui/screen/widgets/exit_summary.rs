@@ -24,6 +24,18 @@ pub fn lines(model: &Model) -> Vec<String> {
             format!("  To run it     quorate up {name} --plan {plan}"),
         ];
     }
+    if model.live.exam().is_some() {
+        return vec![
+            format!("Your exam is not finished, so {name} stays set aside."),
+            "  To continue   run quorate, and open the cluster".to_owned(),
+        ];
+    }
+    if model.live.awaits_check {
+        return vec![
+            format!("The exam is over, and {name} is starting again."),
+            format!("  Check it      quorate check {}", model.cluster_arg()),
+        ];
+    }
     if !model.succeeded() {
         return failure_summary(model, name, started.intent);
     }
@@ -44,13 +56,14 @@ pub fn lines(model: &Model) -> Vec<String> {
     };
     lines.push(model.run.restore_result() + &verdict);
     lines.extend(
-        live::if_unhealthy(model).map(|status| format!("Since then: {}", status.headline())),
+        live::if_unhealthy(model)
+            .map(|status| format!("Since then: {}", live::headline(model, status))),
     );
     let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
     let cluster_arg = model.cluster_arg();
     lines.push(format!("  Open a shell  quorate shell {first} {cluster_arg}"));
     lines.push(format!("  Check again   quorate check {cluster_arg}"));
-    if model.mode == RunMode::Practice {
+    if model.mode == RunMode::Practice && !model.is_disposable {
         let dir = model.practice_dir.as_ref().map(|dir| format!(" --dir {}", dir.display()));
         let dir = dir.unwrap_or_default();
         lines.push(format!("The {} practice machines are still running.", number(total)));

@@ -30,7 +30,9 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     writer.put(1, title(model, theme, column.saturating_sub(2)));
     writer.put(cells(column), right);
     // The step that fails a check would give the fault of an exercise away.
-    let is_running_steps = health::checked_at(model).is_none() && !model.live.hides_cause();
+    let is_running_steps = health::checked_at(model).is_none()
+        && !model.live.hides_cause()
+        && !model.live.is_set_aside();
     if !is_about_cluster(model) || is_running_steps {
         let width = usize::from(parts.breadcrumbs.width).saturating_sub(1);
         RowWriter::new(parts.breadcrumbs, buf).put(1, breadcrumbs(model, theme, width));
@@ -85,6 +87,9 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     }
     if model.run.started.is_none() {
         return theme.muted(NO_CHANGES).into();
+    }
+    if model.live.is_set_aside() {
+        return theme.badge("EXAM", theme.busy).into();
     }
     let (label, role) = badge(model, theme);
     let checked = health::checked_at(model).filter(|_| is_about_cluster(model));

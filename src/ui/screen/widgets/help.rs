@@ -63,6 +63,9 @@ fn lines(model: &Model, theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     let mut lines = key_lines(model, theme);
     lines.extend([Line::default(), Span::styled("Glossary", theme.strong).into()]);
     lines.extend(glossary(theme, cells).into_iter().flatten());
+    if model.practice() && model.replay.is_none() {
+        lines.extend(entries(lesson::lab_glossary(), theme, cells).into_iter().flatten());
+    }
     lines
 }
 
@@ -133,8 +136,12 @@ fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
     rows.into_iter().map(line).collect()
 }
 
-/// The lines of each entry. In a narrow area, a definition is below its term.
 fn glossary(theme: &Theme, cells: usize) -> Vec<Vec<Line<'static>>> {
+    entries(lesson::glossary(), theme, cells)
+}
+
+/// The lines of each entry. In a narrow area, a definition is below its term.
+fn entries(terms: &[(&str, &str)], theme: &Theme, cells: usize) -> Vec<Vec<Line<'static>>> {
     let entry = |(word, definition): &(&str, &str)| {
         let term = Span::styled(text::pad_to_width(word, DESCRIPTION_COLUMN), theme.strong);
         let indent = if cells < 50 { 2 } else { DESCRIPTION_COLUMN };
@@ -144,5 +151,5 @@ fn glossary(theme: &Theme, cells: usize) -> Vec<Vec<Line<'static>>> {
         let rest = lines.map(|line| theme.muted(" ".repeat(indent) + &line).into());
         std::iter::once(first).chain(rest).collect()
     };
-    lesson::glossary().iter().map(entry).collect()
+    terms.iter().map(entry).collect()
 }

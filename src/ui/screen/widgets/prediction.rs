@@ -22,6 +22,9 @@ pub(crate) fn draw(model: &Model, theme: &Theme, body: Rect, buf: &mut Buffer) -
     }
     let (width, (result, next)) = (usize::from(body.width - 2), predictions::shown(model));
     let mut lines = result.map(|result| result_lines(result, theme, width)).unwrap_or_default();
+    let reason = result.and_then(|result| predictions::reason(model, result));
+    let reason = reason.into_iter().flat_map(|reason| text::wrap(reason, width, "  ", "  "));
+    lines.extend(reason.take(2).map(Line::from));
     lines.extend(next.into_iter().flat_map(|next| question_lines(next, theme, width)));
     let (top, rest) = split_top(body, cells(lines.len()));
     RowWriter::new(Rect { x: top.x + 1, width: top.width - 2, ..top }, buf).lines(lines);
@@ -39,7 +42,7 @@ fn question_lines(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<L
     for (number, answer) in (1..).zip(&prediction.question.answers) {
         if prediction.predicted.as_ref() == Some(answer) {
             answers.extend([" ".into(), Span::styled(format!("▸ {answer} "), theme.selected)]);
-        } else if theme.has_keys && !prediction.has_begun {
+        } else if theme.has_keys && prediction.is_open() {
             answers.extend([
                 Span::styled(format!(" {number}"), theme.accent),
                 format!(" {answer} ").into(),

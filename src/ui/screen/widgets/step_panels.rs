@@ -165,7 +165,8 @@ fn step_cell(
     match node.outcome(step) {
         None => unfinished_cell(cx, node, step, theme, width),
         Some(StepOutcome::Done | StepOutcome::Unchanged) => {
-            let (detail, took) = (step_detail(node, step), took_ms(node, step).map(units::seconds));
+            let (detail, took) =
+                (step_detail(cx, node, step), took_ms(node, step).map(units::seconds));
             let mut line = cell(theme.ok(), &[&detail, "done"], width);
             let spare = width.saturating_sub(line.width());
             let took = took.filter(|_| width >= 22 && spare > 7 && step != Step::Start);
@@ -185,14 +186,17 @@ fn cell(symbol: Span<'static>, texts: &[&str], width: usize) -> Line<'static> {
 }
 
 /// A detail worth showing for a finished step.
-fn step_detail(node: &NodeState, step: Step) -> String {
+fn step_detail(cx: &Context, node: &NodeState, step: Step) -> String {
+    let was_by_user = node.outcome(step) == Some(StepOutcome::Unchanged)
+        && step != Step::Verify
+        && cx.earlier_work.is_by_user(&node.plan.name, step);
     let changed = || {
         let tasks = node.tasks.iter().filter(|task| task.plan.id.step == step);
         tasks.filter(|task| matches!(task.outcome, Some((TaskOutcome::Changed, _))))
     };
     let counted = |total: usize, noun: &str| (total > 0).then(|| count(total, noun));
     let detail = match step {
-        _ if node.by_hand.contains(&step) => Some("by you".to_owned()),
+        _ if was_by_user || node.by_hand.contains(&step) => Some("by you".to_owned()),
         Step::Install => {
             let version = node.seen.as_ref().and_then(|seen| seen.installed.or(seen.offered));
             version.map(|version| version.to_string())

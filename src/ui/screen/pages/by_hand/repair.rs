@@ -12,7 +12,8 @@ use crate::ui::screen::{
 pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let checklist = repair_shell::checklist(cx);
     let cells = writer.width();
-    let headline = live::status(cx).map(|status| text::wrap(&status.headline(), cells, "", ""));
+    let headline =
+        live::status(cx).map(|status| text::wrap(&live::headline(cx, status), cells, "", ""));
     let help = help::for_fault(cx).map(|help| text::wrap(&help, cells, "", "")).unwrap_or_default();
     let command = repair_shell::next_command(cx).map(|command| text::wrap_command(&command, cells));
     let guided = "Press F2, then g: guided mode shows each command, on the right node.";
@@ -38,13 +39,21 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
         writer.line(Line::from(vec![symbol, row.into()]));
     }
     if page.done(cx) {
-        writer.line(Span::styled(format!("All done. {}", page.continue_hint()), theme.strong));
+        let done = match live::down_members(cx).first() {
+            Some(next) => format!("Done here. {} is next.", next.name),
+            None => "All done.".to_owned(),
+        };
+        writer.line(Span::styled(format!("{done} {}", page.continue_hint()), theme.strong));
     } else {
         writer.lines(advice);
     }
 }
 
 pub(super) fn status_line(cx: &Context, node: &str) -> String {
+    if cx.live.exam().is_some() {
+        return "To hand it in, or for another node's shell, press F2, then Enter twice."
+            .to_owned();
+    }
     let has_help = help::next(cx).is_some();
     match (&cx.live.last_result, repair_shell::is_done(cx)) {
         (Some(repair), true) => repair.clone(),

@@ -1,4 +1,4 @@
-//! Draws the steps of an exercise above its shell, with what to do next.
+//! Draws the steps of an exercise above its shell, with what to do next; or an exam's task.
 
 use ratatui::{
     buffer::Buffer,
@@ -12,7 +12,10 @@ use crate::{
     logic::training::{exercise::Exercise, lesson::Block},
     ui::screen::{
         Context, StepStatus,
-        live::{exercise::help, repair_shell},
+        live::{
+            exercise::{exam, help},
+            repair_shell,
+        },
         widgets::{panel::Panel, prose, row_writer::RowWriter, text, theme::Theme},
     },
 };
@@ -25,6 +28,12 @@ pub(super) fn draw(
     area: Rect,
     buf: &mut Buffer,
 ) {
+    if exercise.is_exam() {
+        let panel = Panel::new(&exercise.title).subtitle("exam").active(!page.in_shell);
+        let mut writer = panel.draw(theme, area, buf);
+        writer.lines(task(exercise, cx, theme, writer.width()));
+        return writer.overflow_hint(theme.muted("… F2, then w: more"));
+    }
     let checklist = repair_shell::checklist(cx);
     let open = repair_shell::open_step(cx).map(|(index, _)| index);
     let progress = match open {
@@ -40,7 +49,9 @@ pub(super) fn draw(
     let focus = open.map_or(if page.done(cx) { checklist.len() } else { 0 }, |index| index + 1);
     let rows = writer.rows_left().saturating_sub(advice.len());
     let focus = if rows > 1 { focus } else { focus.saturating_sub(1) };
-    let visible = writer.visible(checklist.len(), focus, advice.len());
+    // The title has the step's number, so a long text can do without the list.
+    let visible =
+        if rows == 0 { 0..0 } else { writer.visible(checklist.len(), focus, advice.len()) };
     for check in checklist.get(visible).into_iter().flatten() {
         let (status, style) = match check.passed {
             Some(true) => (StepStatus::Done, theme.plain),
@@ -56,7 +67,27 @@ pub(super) fn draw(
     writer.overflow_hint(theme.muted("… F2, then w: more"));
 }
 
-/// The text of the open step and the help that was opened for it, or the conclusion.
+fn warning(text: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let rows = text::wrap(text, width, "! ", "  ").into_iter();
+    rows.map(|row| Line::styled(row, theme.warn)).collect()
+}
+
+/// Why an exam has not passed, its nodes, and its task.
+fn task(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let Some(exam) = &exercise.exam else { return Vec::new() };
+    let mut lines =
+        exam::objection(cx).map(|text| warning(&text, theme, width)).unwrap_or_default();
+    let nodes = cx.run.nodes.iter().take(exam.members).map(|node| &node.plan);
+    let nodes: Vec<_> = nodes.map(|node| format!("{} {}", node.name, node.address)).collect();
+    let nodes = text::wrap(&nodes.join(", "), width, "", "").into_iter();
+    lines.extend(nodes.map(|row| Line::styled(row, theme.strong)));
+    let task = repair_shell::fill(cx, &exam.task).unwrap_or_default();
+    lines.extend(prose::lines(&Block::Text(&task), theme, width));
+    lines
+}
+
+/// The text of the open step, what its check has found and the help that was opened, or the
+/// conclusion.
 fn advice(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let paragraph = |text: &str| {
         prose::lines(&Block::Text(&repair_shell::fill(cx, text).unwrap_or_default()), theme, width)
@@ -79,7 +110,8 @@ fn advice(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec
             rows.into_iter().map(|row| Line::styled(row, theme.busy)).collect()
         }
     };
-    [paragraph(&step.text), help].concat()
+    let finding = repair_shell::finding(cx).map(|text| warning(text, theme, width));
+    [paragraph(&step.text), finding.unwrap_or_default(), help].concat()
 }
 
 pub(super) fn draw_sidebar(
@@ -88,6 +120,17 @@ pub(super) fn draw_sidebar(
     theme: &Theme,
     writer: &mut RowWriter<'_>,
 ) {
+    if exercise.is_exam() {
+        if cx.overlay.is_some() {
+            writer.lines(task(exercise, cx, theme, writer.width()));
+            writer.blank();
+        }
+        writer.line(Span::styled("Checked when you hand it in", theme.strong));
+        for step in &exercise.steps {
+            writer.wrapped("· ", "  ", &step.goal, theme.plain);
+        }
+        return;
+    }
     let help = "Stuck? After F2, h gives a hint, and then the command. F3 types the command. The \
                 report notes the help that you use.";
     prose::write(writer, theme, &[&exercise.summary, help].map(Block::Text));

@@ -15,8 +15,13 @@ use crate::{
         state::{NodeState, TaskState},
     },
     logic::{
+        plan::ChangeKind,
         script::task_name,
-        training::{checklist::checklist_item, lesson::Block},
+        training::{
+            checklist::{checklist_item, join_note},
+            feedback::Feedback,
+            lesson::Block,
+        },
     },
     ui::screen::{
         Context,
@@ -56,7 +61,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     if let Some(exercise) = repair_shell::tutorial(cx) {
         super::tutorial::draw(page, exercise, cx, theme, above, buf);
     } else {
-        let title = page.step.map_or("Repair", Step::title);
+        let title = page.step.map_or("Repair", |step| title(cx, step));
         let panel = Panel::new(title).subtitle("by hand").active(!page.in_shell);
         let mut writer = panel.draw(theme, above, buf);
         match lines {
@@ -68,6 +73,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
     let focus_hint = match (page.is_replay, page.in_shell) {
         (true, _) => "",
+        _ if page.ended.is_some() => "the shell has ended · F2 opens a new one",
         (false, true) => "you are typing in this shell · F2 leaves it",
         (false, false) => "F2: type in this shell",
     };
@@ -92,6 +98,21 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     }
 }
 
+/// A join and a restore go through the steps of a setup, whose titles would mislead there.
+fn title(cx: &Context, step: Step) -> &'static str {
+    match paused_kind(cx) {
+        Some(ChangeKind::Restore) => "Restore",
+        Some(ChangeKind::Remove) => "Remove the member",
+        Some(ChangeKind::Promote) => "Promote the learner",
+        Some(kind) if kind.joins() => "Join the cluster",
+        _ => step.title(),
+    }
+}
+
+fn paused_kind(cx: &Context) -> Option<ChangeKind> {
+    Some(cx.run.guidance.last_pause.as_ref()?.change()?.kind)
+}
+
 /// The command to type and the checklist, followed by a hint, the problems, or a note. If they do
 /// not fit into `room`, the command and its own row matter most.
 fn step_lines(
@@ -108,7 +129,11 @@ fn step_lines(
     // A rejoin configures and starts a member as a setup does.
     let is_restoring = lesson::is_rebuild(cx) && step == Step::Configure;
     let lesson = if is_restoring { lesson::current(cx, step) } else { lesson::of(cx, step) };
-    let footer = footer_lines(page, cx, theme, &lesson.by_hand, width.saturating_sub(2));
+    let note = match paused_kind(cx).filter(|kind| kind.joins()).and_then(|_| join_note(step)) {
+        Some(note) => vec![Block::Text(note)],
+        None => lesson.by_hand,
+    };
+    let footer = footer_lines(page, cx, theme, &note, width.saturating_sub(2));
     if page.is_enlarged {
         return open.into_iter().chain(footer).take(1).collect();
     }
@@ -134,6 +159,7 @@ fn step_lines(
 fn command_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let code = |line: String| Span::styled(line, theme.accent);
     let message = match (page.next_command(cx), page.open_task(cx)) {
+        _ if page.hides_command(cx) => "The command is hidden. F3 helps.".to_owned(),
         (Some(command), _) if text::width(command) + COMMAND_LABEL.len() <= width => {
             return vec![Line::from(vec![theme.muted(COMMAND_LABEL), code(command.to_owned())])];
         }
@@ -162,7 +188,8 @@ fn command_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Ve
 fn checklist_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -> Line<'static> {
     let item = checklist_item(&task.plan.id);
     let goal = item.as_ref().map_or(task.plan.title.as_str(), |t| t.goal);
-    let message = task.says.first().cloned().unwrap_or_default();
+    let message = Feedback(&task.says).lines().next().unwrap_or_default().to_owned();
+    let risk = Feedback(&task.says).risk().next();
     let wait_time = page.start_wait_time(cx).filter(|_| task.plan.id.step == Step::Start);
     let (symbol, text) = match (wait_time, task.plan.id.name.as_str()) {
         _ if !page.is_current(cx) => ("·".into(), "not checked yet".to_owned()),
@@ -181,6 +208,7 @@ fn checklist_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -
             let text = format!("{count} of {} up, {} needed", nodes.len(), cx.run.quorum());
             ("·".into(), format!("{text}      quorum {}", dots.join(" ")))
         }
+        _ if task.holds && risk.is_some() => (theme.warning(), risk.unwrap_or_default().to_owned()),
         _ if task.holds => (theme.ok(), item.map_or("", |t| t.check).to_owned()),
         _ if task.running => (theme.running(), "running".to_owned()),
         _ if page.is_automatic(cx, task) => ("·".into(), "quorate does this".to_owned()),
@@ -203,42 +231,54 @@ fn footer_lines(
         let wrapped = text::wrap(text, cells, "", "").into_iter();
         wrapped.map(|line| Line::from(vec!["  ".into(), Span::styled(line, style)])).collect()
     };
+    let tasks = page.tasks(cx);
     if page.done(cx) {
-        return lines(&format!("All done. {}", page.continue_hint()), theme.strong);
+        // The task's row has the first sentence.
+        let risks = tasks.iter().flat_map(|task| Feedback(&task.says).risk().skip(1));
+        let done = lines(&format!("All done. {}", page.continue_hint()), theme.strong);
+        return risks.flat_map(|risk| lines(risk, theme.warn)).chain(done).collect();
     }
     let open = page.open_task(cx).filter(|_| page.is_current(cx));
+    let settings = wrong_settings(page, cx);
+    let mut footer: Vec<_> = settings
+        .iter()
+        .flat_map(|setting| {
+            text::wrap_code(&text::fit(setting, (2 * cells).saturating_sub(4)), cells)
+        })
+        .map(|line| Line::styled(format!("  {line}"), theme.warn))
+        .collect();
     match (page.hint, open.and_then(|task| checklist_item(&task.plan.id))) {
         (Some(Hint::Done), _) => {
             return lines("quorate is doing it. Watch the checklist.", theme.warn);
         }
-        (Some(_), Some(item)) => return lines(&format!("Hint: {}", item.hint), theme.warn),
+        (Some(_), Some(item)) if page.shell_mistake.is_none() => {
+            footer.extend(lines(&format!("Hint: {}", item.hint), theme.warn));
+            return footer;
+        }
         _ => {}
     }
-    let problems = page.problems(cx);
-    if !problems.is_empty() {
+    for (index, finding) in page.problems(cx).iter().take(3).enumerate() {
         // Leave out this node's name: it is in the title line below.
-        let rendered = problems.iter().take(3).enumerate().flat_map(|(index, finding)| {
-            let message = cx.run.local_headline(finding);
-            // The remedy of the first problem is complete. `v` shows the others.
-            let message = if index == 0 {
-                format!("{message} {}", finding.remedy)
-            } else {
-                text::fit(&message, cells)
-            };
-            let mut rendered = lines(&message, Style::new());
-            if let Some(lead) = rendered.first_mut().and_then(|line| line.spans.first_mut()) {
-                *lead = Span::styled("! ", theme.warn);
-            }
-            rendered
-        });
-        return rendered.collect();
+        let message = cx.run.local_headline(finding);
+        // The first problem has its remedy, which can be the command. `v` shows the others.
+        let message = if index == 0 && settings.is_empty() && !page.hides_command(cx) {
+            format!("{message} {}", finding.remedy)
+        } else {
+            text::fit(&message, cells)
+        };
+        let mut rendered = lines(&message, Style::new());
+        if let Some(lead) = rendered.first_mut().and_then(|line| line.spans.first_mut()) {
+            *lead = Span::styled("! ", theme.warn);
+        }
+        footer.extend(rendered);
+    }
+    if !footer.is_empty() {
+        return footer;
     }
     // A probe that has more to say than its row shows, such as a wrong line and the right one.
     let row_width = cells.saturating_sub(GOAL_WIDTH + 1);
-    let is_cut = |says: &&Vec<String>| {
-        says.len() == 2 || says.first().is_some_and(|line| text::width(line) > row_width)
-    };
-    if let Some(says) = open.map(|task| &task.says).filter(is_cut) {
+    let says: Vec<_> = open.iter().flat_map(|task| Feedback(&task.says).lines()).collect();
+    if says.len() == 2 || says.first().is_some_and(|line| text::width(line) > row_width) {
         let wrapped = says.iter().take(2).flat_map(|line| text::wrap_code(line, cells));
         return wrapped.map(|line| Line::styled(format!("  {line}"), theme.warn)).collect();
     }
@@ -250,9 +290,18 @@ fn footer_lines(
     lines(&text::fit(&note, cells * NOTE_LINES), Style::new())
 }
 
+/// The differing part of each wrong line, in the file that the task's row names.
+fn wrong_settings(page: &ByHand, cx: &Context) -> Vec<String> {
+    let is_wrong = |task: &&TaskState| task.plan.id.name == task_name::SETTINGS && !task.holds;
+    let task = page.tasks(cx).into_iter().find(is_wrong).filter(|_| page.is_current(cx));
+    // A file that has no settings yet lacks every line, which is no mistake.
+    task.map(|task| Feedback(&task.says).mistakes()).unwrap_or_default()
+}
+
 /// The sidebar: the problems in full, and how to get help.
 pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let available = writer.width();
+    let has_remedies = !page.hides_command(cx) && wrong_settings(page, cx).is_empty();
     let mut paragraph = |text: &str, style: Style| {
         for line in text::wrap(text, available, "", "") {
             writer.line(Line::from(Span::styled(line, style)));
@@ -260,7 +309,8 @@ pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &
     };
     for finding in page.problems(cx) {
         paragraph(&finding.says, theme.strong);
-        paragraph(&format!("{} {}", finding.cause, finding.remedy), Style::new());
+        let remedy = if has_remedies { finding.remedy.as_str() } else { "" };
+        paragraph(&format!("{} {remedy}", finding.cause), Style::new());
         paragraph(" ", Style::new());
     }
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
@@ -290,7 +340,7 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
             let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
             writer.line(Line::from(vec![symbol, title]));
             // Output from before the task was done is out of date.
-            let message = task.says.iter().filter(|_| !task.holds);
+            let message = Feedback(&task.says).lines().filter(|_| !task.holds);
             for message in message
                 .flat_map(|message| text::wrap_code(&format!("  returned  {message}"), available))
             {
@@ -298,7 +348,9 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
             }
             let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
             writer.line(Line::raw(format!("  {exit_status}")));
-            for line in task.plan.holds.lines().flat_map(|line| text::wrap_code(line, available)) {
+            // A probe can contain the command that corrects a mistake.
+            let script = task.plan.holds.lines().filter(|_| !page.hides_command(cx));
+            for line in script.flat_map(|line| text::wrap_code(line, available)) {
                 writer.line(theme.muted(format!("  | {line}")));
             }
         }

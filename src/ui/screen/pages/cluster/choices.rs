@@ -114,7 +114,10 @@ impl ClusterAction {
             Self::Help => "Get help with the exercise. The report notes it.",
             Self::Log => return format!("Follow etcd's journal on {node}."),
             Self::Drill => "Stop the leader while a client writes, and watch the election.",
-            Self::Exercises => "Use the cluster yourself, and find faults by their symptoms.",
+            Self::Exercises => "See the whole course: what you have done, and what comes next.",
+            Self::Report if cx.practice() && !cx.course.syllabus.questions.is_empty() => {
+                "Save your report as Markdown. The file has questions for you to answer."
+            }
             Self::Report => "Save a report of this run as Markdown.",
             Self::InjectFault => {
                 "Cause a fault on the practice machines, then find it and repair it."
@@ -203,11 +206,12 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (can_connect && connects_first(cx), Action::Connect),
         (is_practice && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
         (can_break, Action::Exercises),
+        (can.archive && is_practice, Action::Report),
         (can_break, Action::InjectFault),
         (can.rerun, Action::Change),
         (can.backups, Action::Backups),
         (can.rerun, Action::CheckAgain),
-        (can.archive, Action::Report),
+        (can.archive && !is_practice, Action::Report),
         (!is_practice && can_drill(cx), Action::Drill),
         (can.archive, Action::Replay),
         (can_connect && !connects_first(cx), Action::Connect),

@@ -60,7 +60,7 @@ fn sentences(cx: &Context) -> [String; 2] {
             ["Your cluster is up.".to_owned(), describe_tolerance(total)]
         }
         (ClusterHealth::Healthy, _) => healthy_sentences(total),
-        (_, Some(status)) => status.sentences(),
+        (_, Some(status)) => live::sentences(cx, status),
         (ClusterHealth::Unknown, _) => {
             ["The cluster's state is unknown.", "Not every member was seen lately."]
                 .map(String::from)

@@ -10,7 +10,7 @@ use ratatui::{
 use super::{
     Cluster,
     charts::{self, Chart},
-    choices, headline, manual_work_summary, problem,
+    choices, headline, problem,
 };
 use crate::{
     logic::{connect::Client, run_view::cluster::ClusterHealth, spec::Application},
@@ -64,7 +64,7 @@ impl Dashboard<'_> {
         let (cx, theme) = (self.cx, self.theme);
         let width = usize::from(area.width).saturating_sub(2);
         let mut lines = headline::lines(cx, theme, width);
-        let by_hand = manual_work_summary(&cx.run).map(|work| format!("Done by you: {work}."));
+        let by_hand = cx.lab_work().summary().map(|work| format!("Done by you: {work}."));
         let note =
             cx.live.last_result.clone().or(by_hand).filter(|_| live::if_unhealthy(cx).is_none());
         lines.extend(

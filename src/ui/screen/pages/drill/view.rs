@@ -18,6 +18,7 @@ use crate::{
         Context,
         live::{self, leader},
         pages::drill::{Drill, DrillAction, choices, no_quorum},
+        predictions,
         widgets::{
             cluster_panel,
             header::cells,
@@ -98,6 +99,9 @@ fn draw_background(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     if !log.is_empty() {
         journal::draw(cx, theme, RowWriter::new(log, buf));
     }
+    if predictions::awaits_answer(cx, Step::Drill) {
+        return;
+    }
     let mut writer = Panel::new("Why").draw(theme, why, buf);
     prose::write(&mut writer, theme, &lesson::of(cx, Step::Drill).background);
     writer.overflow_hint(theme.more("w"));
@@ -121,13 +125,14 @@ fn draw_intro(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWriter<'
     let style = if no_quorum(cx) { theme.bad } else { theme.strong };
     writer.put(1, Span::styled(result.unwrap_or_else(|| task.to_owned()), style));
     writer.blank();
+    let risk = if predictions::awaits_answer(cx, Step::Drill) {
+        String::new()
+    } else {
+        let tolerance = text::capitalize(&number(tolerance));
+        format!("{tolerance} can fail and you stop {}: {risk}. ", number(stopped))
+    };
     let note = |timer: &str| {
-        let note = format!(
-            "{} can fail and you stop {}: {risk}. {timer} restarts it after 60 s, even if you close \
-             this window.",
-            text::capitalize(&number(tolerance)),
-            number(stopped)
-        );
+        let note = format!("{risk}{timer} restarts it after 60 s, even if you close this window.");
         text::wrap(&note, writer.width().saturating_sub(1), " ", " ")
     };
     let notes = [note(&format!("A timer on {target}")), note("A timer")];

@@ -1,14 +1,18 @@
-//! Draws the list of exercises, and the selected one below it.
+//! Draws the course's list, and the selected entry below it.
 
 use ratatui::text::{Line, Span};
 
-use super::{Entry, Exercises, entries, next};
+use super::{
+    Exercises,
+    entry::{self, Entry, Section, entries, next},
+};
 use crate::{
     base::units::TimeStyle,
-    logic::training::{exercise::Exercise, lesson::Block},
+    logic::training::lesson::Block,
     runtime::history::exercises::ExerciseRecord,
     ui::screen::{
         Context,
+        live::exercise::exam,
         widgets::{
             member_table,
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
@@ -20,35 +24,36 @@ use crate::{
     },
 };
 
-/// The rows for the text about the selected exercise at 80×24.
+/// The rows for the text about the selected entry at 80×24.
 const TEXT_ROWS: usize = 3;
-/// The size from which each entry has its summary below it, in columns and rows per entry.
-const ROOM_FOR_SUMMARIES: (usize, usize) = (116, 3);
+/// How many rows of the list stay in view below the pointer.
+const ROWS_AHEAD: usize = 4;
 
 pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let selected = page.selected(cx);
-    let room = writer.rows_left().saturating_sub(usize::from(FRAME_ROWS) + TEXT_ROWS + 1);
-    let has_summaries =
-        writer.width() >= ROOM_FOR_SUMMARIES.0 && room >= entries(cx).len() * ROOM_FOR_SUMMARIES.1;
-    let (rows, pointer) = rows(selected, has_summaries, cx, theme);
-    let panel = Panel::new("Exercises").active(true);
+    let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
+    let description = describe(selected, cx, theme, width);
+    let text_rows = description.len().max(TEXT_ROWS).min(writer.rows_left() / 2);
+    let room = writer.rows_left().saturating_sub(usize::from(FRAME_ROWS) + text_rows + 1);
+    let (rows, pointer) = rows(selected, cx, theme);
+    let panel = Panel::new("Exercises").subtitle(&cx.course.syllabus.title).active(true);
     let mut list = panel.around(theme, &mut writer, rows.len().min(room));
-    let visible = list.visible(rows.len(), pointer, 0);
+    let visible = list.visible(rows.len(), pointer + ROWS_AHEAD.min(room / 2), 0);
     list.lines(rows.into_iter().take(visible.end).skip(visible.start));
 
     let table_rows = usize::from(member_table::live::height(cx));
-    let has_table = writer.rows_left() > table_rows + TEXT_ROWS + 1;
+    let has_cluster = !cx.live.is_set_aside();
+    let has_table = has_cluster && writer.rows_left() > table_rows + text_rows + 1;
     let below = if has_table { table_rows } else { 0 };
-    let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
     let mut edge = Line::default();
-    if !has_table {
+    if has_cluster && !has_table {
         edge.extend(picture::dots(&cx.cluster(), theme));
         edge.push_span("· ");
     }
     edge.push_span(progress(cx, theme));
     let panel = Panel::new(title(selected)).summary(edge).joined(true).active(true);
     let mut details = panel.fill(theme, &mut writer, below);
-    details.lines(describe(selected, cx, theme, width));
+    details.lines(description);
     let steps = steps(selected, theme);
     if details.rows_left() > steps.len() {
         details.blank();
@@ -59,65 +64,88 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
 }
 
 fn title(entry: Entry) -> &'static str {
-    entry.exercise().map_or("Surprise me", Exercise::public_title)
-}
-
-fn summary(entry: Entry) -> &'static str {
-    let surprise = "One of these faults, on any member. You are not told which.";
-    entry.exercise().map_or(surprise, |exercise| &exercise.summary)
+    match entry {
+        Entry::Setup(step) => step.title(),
+        Entry::Predictions => "Predictions",
+        Entry::Drill => "Stop the leader in a drill",
+        Entry::Exercise(exercise) => exercise.public_title(),
+        Entry::Surprise => "Surprise me",
+        Entry::Report => "Report",
+    }
 }
 
 /// The rows with their headings, and the index of the selected one.
-fn rows(
-    selected: Entry,
-    has_summaries: bool,
-    cx: &Context,
-    theme: &Theme,
-) -> (Vec<Line<'static>>, usize) {
-    let entries = entries(cx);
+fn rows(selected: Entry, cx: &Context, theme: &Theme) -> (Vec<Line<'static>>, usize) {
+    let (entries, next) = (entries(cx), next(cx));
     let column = entries.iter().map(|entry| text::width(title(*entry))).max().unwrap_or_default();
-    let (mut rows, mut pointer) = (Vec::new(), 0);
-    for group in entries.chunk_by(|a, b| a.is_fault() == b.is_fault()) {
-        let heading = if group.iter().any(|entry| entry.is_fault()) {
-            "FIND THE FAULT"
-        } else {
-            "USE THE CLUSTER"
-        };
-        rows.push(theme.muted(heading).into());
-        for entry in group {
-            if *entry == selected {
-                pointer = rows.len();
-            }
-            let (arrow, style) = theme.pointer(*entry == selected);
-            let (symbol, note) = state(*entry, cx, theme);
-            let title = format!(" {}  ", text::pad_to_width(title(*entry), column));
-            rows.push(Line::from(vec![arrow, symbol, Span::styled(title, style), note]));
-            rows.extend(
-                has_summaries.then(|| theme.muted(format!("    {}", summary(*entry))).into()),
-            );
+    let (mut rows, mut pointer, mut section) = (Vec::new(), 0, None);
+    for entry in entries {
+        if section.replace(entry.section()) != Some(entry.section()) {
+            let heading = match entry.section() {
+                Section::Setup => "SET IT UP",
+                Section::Tutorials => "USE THE CLUSTER",
+                Section::Faults => "FIND THE FAULT",
+                Section::Finish => "SHOW WHAT YOU KNOW",
+            };
+            rows.push(theme.muted(heading).into());
         }
+        if entry == selected {
+            pointer = rows.len();
+        }
+        let (arrow, style) = theme.pointer(entry == selected);
+        let (symbol, note) = state(entry, entry == next, cx, theme);
+        let title = format!(" {}  ", text::pad_to_width(title(entry), column));
+        rows.push(Line::from(vec![arrow, symbol, Span::styled(title, style), note]));
     }
     (rows, pointer)
 }
 
 /// The symbol before an entry, and the note after it.
-fn state(entry: Entry, cx: &Context, theme: &Theme) -> (Span<'static>, Span<'static>) {
-    match (entry.attempt(cx), entry.result(cx)) {
-        (Some(attempt), _) if attempt.record.id.is_tutorial => {
-            let (passed, total) = (attempt.record.steps_passed, attempt.exercise.steps.len());
-            (theme.running(), Span::styled(format!("{passed} of {total} steps done"), theme.busy))
-        }
-        (Some(_), _) => (theme.running(), Span::styled("not repaired yet", theme.busy)),
-        (None, Some(record)) => (theme.ok(), theme.muted(describe_result(record, cx))),
-        (None, None) if entry == next(cx) => (theme.muted("·"), Span::styled("next", theme.busy)),
-        (None, None) => (theme.muted("·"), Span::default()),
+fn state(
+    entry: Entry,
+    is_next: bool,
+    cx: &Context,
+    theme: &Theme,
+) -> (Span<'static>, Span<'static>) {
+    if let Some(attempt) = entry.attempt(cx) {
+        let (passed, total) = (attempt.record.steps_passed, attempt.exercise.steps.len());
+        let note = match entry.section() {
+            Section::Faults => "not repaired yet".to_owned(),
+            Section::Finish => "in progress".to_owned(),
+            Section::Setup | Section::Tutorials => format!("{passed} of {total} steps done"),
+        };
+        return (theme.running(), Span::styled(note, theme.busy));
     }
+    let progress = entry::progress(cx);
+    let done = match entry {
+        Entry::Setup(step) if progress.by_hand.contains(&step) => Some("by hand".to_owned()),
+        Entry::Setup(_) => Some("by quorate".to_owned()),
+        Entry::Predictions => Some(format!("{} answered", progress.predictions.len())),
+        Entry::Report => cx.live.report.as_ref().map(|_| "saved".to_owned()),
+        _ => entry.result(cx).map(|record| describe_result(record, entry, cx)),
+    };
+    if entry.is_done(cx) {
+        return (theme.ok(), theme.muted(done.unwrap_or_default()));
+    }
+    let required = entry.is_required(cx).then(|| match entry {
+        Entry::Setup(_) => "required by hand".to_owned(),
+        Entry::Predictions => format!("{} required", cx.course.syllabus.required.predictions),
+        Entry::Report => "answers required".to_owned(),
+        _ => "required".to_owned(),
+    });
+    let next = (is_next && done.is_none()).then(|| "next".to_owned());
+    let notes: Vec<_> = [next, done, required].into_iter().flatten().collect();
+    let style = if is_next { theme.busy } else { theme.plain };
+    (theme.muted("·"), Span::styled(notes.join(" · "), style))
 }
 
 /// Such as `26 Dec · by hand · 2 hints`.
-fn describe_result(record: &ExerciseRecord, cx: &Context) -> String {
+fn describe_result(record: &ExerciseRecord, entry: Entry, cx: &Context) -> String {
     let Some((ending, time)) = record.end else { return String::new() };
     let day = cx.local_time(time, TimeStyle::Day);
+    if entry.section() == Section::Finish {
+        return format!("{day} · passed");
+    }
     let by = if record.id.is_tutorial { String::new() } else { format!(" · {}", ending.label()) };
     format!("{day}{by} · {}", record.help_summary().as_deref().unwrap_or("no help"))
 }
@@ -131,13 +159,46 @@ fn progress(cx: &Context, theme: &Theme) -> Span<'static> {
 
 /// What to expect, or once the exercise is done, what it has shown.
 fn describe(entry: Entry, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let done =
-        entry.exercise().filter(|_| entry.result(cx).is_some() && cx.live.exercise.is_none());
-    let text = done.map_or(summary(entry), |exercise| &exercise.conclusion);
+    if let Some(objection) = exam::objection(cx).filter(|_| entry.attempt(cx).is_some()) {
+        let rows = text::wrap(&objection, width, "", "").into_iter();
+        return rows.map(|row| Line::styled(row, theme.warn)).collect();
+    }
+    let text = match entry {
+        Entry::Setup(_) => {
+            "One step of the setup. In guided mode, you can do it by hand on one node, and let \
+             quorate do the others."
+        }
+        Entry::Predictions => {
+            "Before each step of a guided setup, and each stop in the drill, you can predict what \
+             will happen. Wrong answers count, too."
+        }
+        Entry::Drill => {
+            "The leader is the member that puts all writes in order. Stop it while a client \
+             writes, and watch the others elect a new one."
+        }
+        Entry::Exercise(exercise) if entry.is_done(cx) && cx.live.exercise.is_none() => {
+            &exercise.conclusion
+        }
+        Entry::Exercise(exercise) => &exercise.summary,
+        Entry::Surprise => "One of these faults, on any member. You are not told which.",
+        Entry::Report => return describe_report(cx, width),
+    };
     prose::lines(&Block::Text(text), theme, width)
 }
 
-/// The steps of a tutorial. Those of a fault would give it away.
+fn describe_report(cx: &Context, width: usize) -> Vec<Line<'static>> {
+    let saved = cx.live.report.as_ref().map(|path| format!("Saved: {}", cx.path(path)));
+    let intro = saved.as_deref().unwrap_or("Save a record of your work, as a Markdown file.");
+    let mut rows = text::wrap_code(intro, width);
+    if !cx.course.syllabus.questions.is_empty() {
+        let questions =
+            "The file has questions for you. Answer them in an editor, and then hand it in.";
+        rows.extend(text::wrap(questions, width, "", ""));
+    }
+    rows.into_iter().map(Line::from).collect()
+}
+
+/// The steps of a tutorial, or the checks of an exam. Those of a fault would give it away.
 fn steps(entry: Entry, theme: &Theme) -> Vec<Line<'static>> {
     let tutorial = entry.exercise().filter(|exercise| !exercise.is_fault());
     let steps = tutorial.into_iter().flat_map(|tutorial| &tutorial.steps).zip(1..);

@@ -2,7 +2,7 @@
 
 use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
-use super::{Guided, GuidedChoice};
+use super::{Guided, GuidedChoice, view::describe_by_hand};
 use crate::{
     cluster::MemberName,
     event::{Step, words::number},
@@ -112,8 +112,10 @@ pub(super) fn describe_choice(cx: &Context, choice: &GuidedChoice) -> (String, S
             (format!("Run step {position}"), "then wait")
         }
         (GuidedChoice::RunChange(_), None) => (title.to_owned(), "only this step"),
-        (GuidedChoice::BeginByHand(_), _) => ("Do it by hand".to_owned(), "with a checklist"),
-        (GuidedChoice::ByHand(node), _) => (format!("Do it by hand on {node}"), "with a checklist"),
+        (GuidedChoice::BeginByHand(_), _) => ("Do it by hand".to_owned(), describe_by_hand(cx)),
+        (GuidedChoice::ByHand(node), _) => {
+            (format!("Do it by hand on {node}"), describe_by_hand(cx))
+        }
         _ => {
             return (
                 "Run all remaining steps".to_owned(),

@@ -16,6 +16,7 @@ use crate::{
     ui::screen::{
         Context,
         pages::guided::{Guided, GuidedChoice, change, first_done},
+        predictions,
         widgets::{
             activity, buttons, cluster_panel, diffs,
             header::cells,
@@ -63,6 +64,9 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw_selected_or_all(cx, theme, node, buf);
+    if predictions::awaits_answer(cx, step) {
+        return;
+    }
     let mut writer = Panel::new("More about this step").draw(theme, more, buf);
     lesson::sections(&lesson::of(cx, step), theme, &mut writer, false);
     writer.overflow_hint(theme.more("w"));
@@ -71,8 +75,16 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
 fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let mut writer =
         Panel::new(step.title()).summary(theme.key_hint("w: more")).draw(theme, area, buf);
+    if predictions::awaits_answer(cx, step) {
+        let text =
+            "Predict first: press the number of your answer. The step is explained after that.";
+        return writer.paragraph(text);
+    }
     let size = (writer.width().saturating_sub(LABEL_WIDTH), writer.rows_left());
-    let lesson = lesson::of(cx, step);
+    let mut lesson = lesson::of(cx, step);
+    if cx.hides_commands() {
+        lesson.lab.clear();
+    }
     let sections = match env_file_lines(cx).filter(|_| step == Step::Configure) {
         Some(file) => file_preview_sections(&lesson, &file, theme, size),
         None => lesson_sections(step_summary(step, cx.run.installs_release), &lesson, theme, size)
@@ -94,7 +106,7 @@ fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Bu
 fn step_summary(step: Step, installs_release: bool) -> (&'static str, &'static str) {
     match step {
         Step::Preflight => (
-            "takes five working machines for granted",
+            "is the handout that these steps follow; it checks no machine",
             "checks every machine first, and changes nothing",
         ),
         Step::Certificates => (
@@ -183,6 +195,14 @@ fn file_preview_sections(
     vec![("Why", why), ("The file", lines)]
 }
 
+pub(super) fn describe_by_hand(cx: &Context) -> &'static str {
+    match (cx.practice(), cx.hides_commands()) {
+        (false, _) => "with a checklist above the shell",
+        (true, false) => "with its commands; h hides them",
+        (true, true) => "without its commands; h shows them",
+    }
+}
+
 fn describe_choice(page: &Guided, cx: &Context, option: &GuidedChoice) -> (String, String) {
     let total = cx.run.nodes.len();
     match option {
@@ -202,7 +222,7 @@ fn describe_choice(page: &Guided, cx: &Context, option: &GuidedChoice) -> (Strin
             (format!("Run it on the other {}", number(nodes.len())), text)
         }
         GuidedChoice::ByHand(node) => {
-            (format!("Do it by hand on {node}"), "with a checklist above the shell".to_owned())
+            (format!("Do it by hand on {node}"), describe_by_hand(cx).to_owned())
         }
         GuidedChoice::RunChange(_) | GuidedChoice::BeginByHand(_) => {
             change::describe_choice(cx, option)

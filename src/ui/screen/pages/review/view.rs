@@ -65,7 +65,8 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.take(usize::from(writer.rows_left() > 14));
     overview::steps(cx, theme, &mut writer, 3);
     writer.take(usize::from(writer.rows_left() > 2));
-    writer.paragraph("Only the practice machines change; nothing of yours is touched.");
+    let kind = if cx.is_disposable { "disposable" } else { "practice" };
+    writer.paragraph(&format!("Only the {kind} machines change; nothing of yours is touched."));
     writer.line(
         theme.muted(theme.key_hint("d shows the whole plan: its number, the files, and the IDs.")),
     );

@@ -143,7 +143,12 @@ fn menu_line(
     let mut line = Line::from(pointer);
     let (title, text, duration) = match choice {
         MenuItem::Practice => {
-            ("Practice on this computer", "five disposable Debian machines", "~2 min")
+            let machines = match page.machines {
+                3 => "three disposable Debian machines",
+                7 => "seven disposable Debian machines",
+                _ => "five disposable Debian machines",
+            };
+            ("Practice on this computer", machines, "~2 min")
         }
         MenuItem::OwnServers => {
             ("Set up your own servers", "3, 5 or 7 machines over SSH", "~5 min")

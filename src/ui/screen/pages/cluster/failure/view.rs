@@ -189,6 +189,9 @@ fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> 
         FailureAction::TakeOver => ("Take the members over".to_owned(), "shows the plan first"),
         FailureAction::Restore => ("Restore a backup".to_owned(), "later writes are lost"),
         FailureAction::Repair => ("Repair".to_owned(), "shows the plan first"),
+        FailureAction::Retry if cx.was_stopped() => {
+            ("Continue".to_owned(), "from where you stopped")
+        }
         FailureAction::Retry => {
             let text = "once you have fixed it";
             ("Try again".to_owned(), text)

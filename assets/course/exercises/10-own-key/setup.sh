@@ -1,0 +1,2 @@
+install_openssl
+writes_through_others >"$start.writes"

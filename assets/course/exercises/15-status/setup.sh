@@ -1,0 +1,1 @@
+rm -f /root/status /root/leader /root/term /root/up /root/index

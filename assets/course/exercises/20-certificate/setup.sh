@@ -1,0 +1,2 @@
+rm -f /root/inside /root/me.pem /root/me.key
+install_openssl

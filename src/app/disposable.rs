@@ -1,0 +1,127 @@
+//! A course's own machines. Their cluster file calls them disposable, and the user confirms that.
+//!
+//! The confirmation belongs to this cluster file's path, to the route to each machine, and to its
+//! host key. So neither a copy nor an edit of the file extends it to other machines.
+
+use std::sync::Arc;
+
+use super::{FailedTo, Result, cluster_file::LoadedCluster};
+use crate::{
+    cluster::Member,
+    logic::spec::Spec,
+    runtime::{
+        engine::connector::ssh::MachineGuard,
+        history::lab_record::{self, DisposableMachine, LabRecord, Route},
+    },
+};
+
+/// Whether the nodes may be broken for teaching, and may run a course's scripts.
+pub(crate) fn may_break(loaded: &LoadedCluster) -> bool {
+    loaded.practice
+        || loaded.disposable && is_confirmed(loaded, &lab_record::read(&loaded.lab_key()))
+}
+
+pub(crate) fn needs_confirmation(loaded: &LoadedCluster) -> bool {
+    loaded.disposable && !may_break(loaded)
+}
+
+/// Records that the user has typed the cluster's name.
+pub(crate) fn confirm(loaded: &LoadedCluster) -> Result<()> {
+    let machines = unvisited_machines(loaded);
+    lab_record::update(&loaded.lab_key(), |record| record.disposable = machines)
+        .failed_to("save your confirmation")
+}
+
+/// Keeps logins to confirmed machines from reaching other ones.
+pub(crate) fn guard(loaded: &LoadedCluster) -> Option<MachineGuard> {
+    if loaded.practice || !may_break(loaded) {
+        return None;
+    }
+    let (key, spec) = (loaded.lab_key(), loaded.spec.clone());
+    Some(Arc::new(move |member, host_key| {
+        let admit = |record: &mut LabRecord| admit(record, &route(&spec, member), host_key);
+        lab_record::update(&key, admit).unwrap_or(false)
+    }))
+}
+
+fn unvisited_machines(spec: &Spec) -> Vec<DisposableMachine> {
+    let machine = |member| DisposableMachine { route: route(spec, member), host_key: None };
+    spec.cluster.members.iter().map(machine).collect()
+}
+
+fn is_confirmed(spec: &Spec, record: &LabRecord) -> bool {
+    let is_listed = |route: Route| record.disposable.iter().any(|own| own.route == route);
+    spec.cluster.members.iter().all(|member| is_listed(route(spec, member)))
+}
+
+/// Remembers a machine's first host key. Another key ends the confirmation of all machines.
+fn admit(record: &mut LabRecord, route: &Route, host_key: &str) -> bool {
+    // A member that has left the file is not listed, and runs none of the course's scripts.
+    let machine = record.disposable.iter_mut().find(|own| own.route == *route);
+    if machine
+        .is_some_and(|own| own.host_key.get_or_insert_with(|| host_key.to_owned()) != host_key)
+    {
+        record.disposable.clear();
+    }
+    !record.disposable.is_empty()
+}
+
+fn route(spec: &Spec, member: &Member) -> Route {
+    Route {
+        cluster: spec.cluster.name.clone(),
+        address: member.address,
+        ssh_host: member.ssh_host.clone(),
+        port: member.login.port.or(spec.cluster.login.port).map(Into::into),
+        jump: spec.jump.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+
+    const FILE: &str = "version = 1\nname = 'lab'\ntoken = 't'\ndisposable = true\n\
+                        ssh = { user = 'root' }\ntls = { ca = 'ca', cert = 'cert', key = 'key' }\n\
+                        members = [{ name = 'a', address = '192.0.2.1' }, \
+                        { name = 'b', address = '192.0.2.2' }]\n";
+
+    fn spec(text: &str) -> Spec {
+        Spec::parse(text, Path::new("/lab"), None).unwrap()
+    }
+
+    fn confirmed() -> LabRecord {
+        LabRecord { disposable: unvisited_machines(&spec(FILE)), course: None }
+    }
+
+    #[test]
+    fn an_edit_that_leads_to_other_machines_needs_a_new_confirmation() {
+        assert!(!is_confirmed(&spec(FILE), &LabRecord::default()));
+        for (old, new, stays) in [
+            ("token = 't'", "token = 'u'", true),
+            (", { name = 'b', address = '192.0.2.2' }", "", true),
+            ("192.0.2.2", "192.0.2.3", false),
+            ("'lab'", "'prod'", false),
+            ("name = 'b'", "name = 'b', ssh_host = 'prod-2'", false),
+            ("name = 'b'", "name = 'b', ssh_port = 2222", false),
+            ("user = 'root'", "port = 2222", false),
+            ("user = 'root'", "jump = 'gate'", false),
+            ("}]", "}, { name = 'c', address = '192.0.2.3' }]", false),
+        ] {
+            assert_eq!(is_confirmed(&spec(&FILE.replace(old, new)), &confirmed()), stays, "{new}");
+        }
+    }
+
+    #[test]
+    fn another_host_key_ends_the_confirmation_of_all_machines() {
+        let (spec, mut record) = (spec(FILE), confirmed());
+        let [a, b] = [0, 1].map(|index| route(&spec, &spec.cluster.members[index]));
+        for (route, key, is_admitted) in
+            [(&a, "1", true), (&b, "2", true), (&a, "1", true), (&b, "3", false), (&a, "1", false)]
+        {
+            assert_eq!(admit(&mut record, route, key), is_admitted, "{route:?} {key}");
+        }
+        assert!(!is_confirmed(&spec, &record));
+    }
+}

@@ -1,0 +1,95 @@
+//! Sets the lab's cluster aside for an exam, checks the student's, and brings the lab's back.
+
+use std::time::Instant;
+
+use super::{Attempt, ExerciseError, PracticeMachines, run_check};
+use crate::{
+    base::parallel::in_parallel,
+    cluster::Member,
+    logic::{
+        script::Script,
+        training::exercise::{Exam, Progress},
+    },
+    runtime::engine::{Node, NodeError},
+};
+
+impl PracticeMachines {
+    /// Runs each script on its member, all at once, and returns the outputs.
+    fn run_on_all<'m>(
+        &self,
+        scripts: impl IntoIterator<Item = (&'m Member, Script)>,
+    ) -> Result<Vec<(&'m Member, String)>, ExerciseError> {
+        let results = in_parallel(scripts, |(member, script)| {
+            let output =
+                Node::connect(&*self.connector, member).and_then(|mut node| node.run(&script));
+            output.map(|output| (member, output)).map_err(ExerciseError::ExamNode)
+        });
+        results.into_iter().map(|result| result.unwrap_or(Err(ExerciseError::Panic))).collect()
+    }
+
+    pub(super) fn set_up_exam(
+        &self,
+        exam: &Exam,
+        attempt: Attempt<'_>,
+    ) -> Result<(), ExerciseError> {
+        let (cluster, started_at) = (&self.loaded.cluster, Instant::now());
+        if cluster.members.len() < exam.members {
+            return Err(ExerciseError::TooFewMachines(exam.members));
+        }
+        let scripts =
+            cluster.members.iter().map(|own| Ok((own, self.announce_setup(own, attempt)?)));
+        let scripts = scripts.collect::<Result<Vec<_>, ExerciseError>>()?;
+        let result = self.run_on_all(scripts).and_then(|mut outputs| {
+            outputs.truncate(exam.members);
+            let connect = Exam::connect_script(&outputs);
+            self.run_on_all(exam.nodes(cluster).iter().map(|member| (member, connect.clone())))
+        });
+        if result.is_err() {
+            // The first error is the cause. A node that stays set aside is reported by the next run.
+            drop(self.bring_lab_back(attempt));
+        }
+        for member in &cluster.members {
+            self.record_setup(member, attempt, result.as_ref().err(), started_at);
+        }
+        result.map(drop)
+    }
+
+    pub(super) fn bring_lab_back(&self, attempt: Attempt<'_>) -> Result<(), ExerciseError> {
+        let cluster = &self.loaded.cluster;
+        let script = |member| Some((member, attempt.exercise.cleanup_script(cluster, member)?));
+        self.run_on_all(cluster.members.iter().filter_map(script)).map(drop)
+    }
+
+    /// Checks each step of an exam on one node after the other, up to the first that fails.
+    pub(crate) fn grade(&self, attempt: Attempt<'_>) -> Result<Progress, ExerciseError> {
+        let _turn = self.turn.lock();
+        self.first_failure(attempt).map_err(ExerciseError::ExamNode)
+    }
+
+    fn first_failure(&self, Attempt { exercise, .. }: Attempt<'_>) -> Result<Progress, NodeError> {
+        let (cluster, mut nodes) = (&self.loaded.cluster, Vec::new());
+        for member in exercise.exam.iter().flat_map(|exam| exam.nodes(cluster)) {
+            let checks = exercise.checks(cluster, member, 0);
+            nodes.push((Node::connect(&*self.connector, member)?, checks));
+        }
+        for (index, step) in exercise.steps.iter().enumerate() {
+            let mut failures = Vec::new();
+            for (node, checks) in &mut nodes {
+                let Some((_, check)) = checks.get(index) else { continue };
+                match (run_check(node, index, check)?, step.any_node) {
+                    (Some(failure), true) => failures.push(failure),
+                    (Some(failure), false) => return Ok(failure),
+                    (None, true) => {
+                        failures.clear();
+                        break;
+                    }
+                    (None, false) => {}
+                }
+            }
+            if let Some(failure) = failures.into_iter().min_by_key(|own| own.finding.is_none()) {
+                return Ok(failure);
+            }
+        }
+        Ok(Progress { passed: exercise.steps.len(), finding: None })
+    }
+}

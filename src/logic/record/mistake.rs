@@ -1,0 +1,43 @@
+//! A mistake that a check has caught in work by hand.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Detail, Entry};
+use crate::{
+    cluster::MemberName,
+    event::{RunEvent, Step},
+};
+
+/// Something that the user did wrong. A task that is merely not done yet is no mistake.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Mistake {
+    pub node: MemberName,
+    pub work: Work,
+    /// What was wrong, in one line and without the node's name. Untrusted: it can quote the node.
+    pub reason: String,
+}
+
+/// What the user was doing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "in", rename_all = "snake_case")]
+pub enum Work {
+    Step {
+        step: Step,
+        /// The name of the task; `None` if the shell's output or etcd's journal showed the mistake.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        task: Option<String>,
+    },
+    Exercise {
+        /// See [`ExerciseId::name`](super::exercise::ExerciseId::name).
+        name: String,
+        /// The index of the exercise's step.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        step: Option<usize>,
+    },
+}
+
+impl From<Mistake> for Entry {
+    fn from(mistake: Mistake) -> Self {
+        Self::new(RunEvent::Unknown, Detail::MistakeCaught(mistake))
+    }
+}

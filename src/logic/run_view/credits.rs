@@ -1,0 +1,56 @@
+//! The steps that the user has finished by hand in one run.
+//!
+//! A node's own state keeps only the last end of each step, and a change can end a step many times.
+
+use std::collections::BTreeMap;
+
+use super::guidance::Guidance;
+use crate::{
+    cluster::MemberName,
+    event::{By, Observation, RunEvent, Step},
+    logic::record::guidance::Pause,
+};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Credits {
+    /// Without those that were undone afterwards.
+    pub steps: Vec<CreditedStep>,
+    /// Undoing a step also undoes the later ones, and what earlier runs did there.
+    pub(super) undone: Vec<(MemberName, Step)>,
+    /// Whether each node's first survey found nothing of etcd.
+    pub(super) was_fresh: BTreeMap<MemberName, bool>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CreditedStep {
+    pub node: MemberName,
+    pub step: Step,
+    /// The serial number of its change to an existing cluster; `None` in a setup.
+    pub change: Option<usize>,
+}
+
+impl Credits {
+    /// Whether the user has done a part of the change with this serial number.
+    #[must_use]
+    pub fn has_change(&self, serial: usize) -> bool {
+        self.steps.iter().any(|own| own.change == Some(serial))
+    }
+
+    pub(super) fn apply(&mut self, event: &RunEvent, guidance: &Guidance) {
+        match event {
+            RunEvent::StepEnded { node, step, by: By::Person, .. } => {
+                let change = guidance.last_pause.as_ref().and_then(Pause::change);
+                let change = change.map(|change| change.serial);
+                self.steps.push(CreditedStep { node: node.clone(), step: *step, change });
+            }
+            RunEvent::StepUndone { node, step } => {
+                self.steps.retain(|own| own.node != *node || own.step < *step);
+                self.undone.push((node.clone(), *step));
+            }
+            RunEvent::Seen { what: Observation::Node(seen) } => {
+                self.was_fresh.entry(seen.node.clone()).or_insert(seen.there.is_empty());
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,274 @@
+//! What the user has done by hand in all runs of a lab, and with how much help. The screen and the
+//! report both count with it.
+
+use std::collections::BTreeSet;
+
+use super::{RunView, by_hand::CommandsSeen};
+use crate::{
+    cluster::MemberName,
+    event::{
+        Ended, Hint, Step, TaskId,
+        words::{list, number},
+    },
+    logic::record::change::{Difference, Subject},
+};
+
+/// The steps of a setup that can be done by hand.
+const SETUP_STEPS: [Step; 5] =
+    [Step::Certificates, Step::Install, Step::Configure, Step::Start, Step::Verify];
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LabWork {
+    /// The steps of the setup.
+    pub steps: BTreeSet<(MemberName, Step)>,
+    /// The later work on the cluster, oldest first.
+    pub procedures: Vec<ManualProcedure>,
+    /// In steps and procedures. Exercises count their own.
+    pub help_uses: usize,
+    /// Where a checklist has had its commands on the screen without being asked, or may have had.
+    shown: BTreeSet<(MemberName, Step)>,
+    /// Everyone who has been a member.
+    members: BTreeSet<MemberName>,
+}
+
+/// Changes to an existing cluster that belong together, such as removing, adding and promoting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Procedure {
+    Rejoin,
+    Join,
+    Removal,
+    Restore,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ManualProcedure {
+    pub procedure: Procedure,
+    pub steps: BTreeSet<(MemberName, Step)>,
+    /// The user has left none of its changes to quorate.
+    is_all_by_hand: bool,
+    is_finished: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Help {
+    Hint(Hint),
+    /// A hidden command was shown on request.
+    Revealed,
+    /// quorate typed the command.
+    Typed,
+}
+
+impl Procedure {
+    #[must_use]
+    pub fn noun(self) -> &'static str {
+        match self {
+            Self::Rejoin => "rejoin",
+            Self::Join => "join",
+            Self::Removal => "removal",
+            Self::Restore => "restore",
+        }
+    }
+}
+
+impl ManualProcedure {
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.is_all_by_hand && self.is_finished
+    }
+}
+
+impl RunView {
+    /// Whether the first survey found nothing of etcd on any node. Such a run begins a lab.
+    #[must_use]
+    pub fn began_on_fresh_nodes(&self) -> bool {
+        let fresh = self.credits.was_fresh.values().filter(|is_fresh| **is_fresh);
+        self.started.as_ref().is_some_and(|started| started.members.len() == fresh.count())
+    }
+
+    /// Each use of help in a step by hand.
+    #[must_use]
+    pub fn help_uses(&self) -> Vec<(&MemberName, &TaskId, Help)> {
+        let hints = self.nodes.iter().flat_map(|node| {
+            node.hints.iter().map(|(task, hint)| (&node.plan.name, task, Help::Hint(*hint)))
+        });
+        let revealed =
+            self.by_hand.revealed.iter().map(|(node, task)| (node, task, Help::Revealed));
+        let typed = self.typed_commands.iter();
+        let typed = typed.filter_map(|(node, task)| Some((node, task.as_ref()?, Help::Typed)));
+        // Exercises are logged as tasks of the drill.
+        hints.chain(revealed).chain(typed).filter(|(_, task, _)| task.step != Step::Drill).collect()
+    }
+}
+
+impl LabWork {
+    /// Adds up the runs of a lab, oldest first.
+    pub fn of<'a>(runs: impl IntoIterator<Item = &'a RunView>) -> Self {
+        runs.into_iter().fold(Self::default(), Self::with)
+    }
+
+    /// Adds the next run.
+    #[must_use]
+    pub fn with(mut self, run: &RunView) -> Self {
+        if run.began_on_fresh_nodes() {
+            self = Self::default();
+        }
+        for (node, undone) in &run.credits.undone {
+            self.steps.retain(|(own, step)| own != node || step < undone);
+        }
+        let in_setup = run.credits.steps.iter().filter(|own| own.change.is_none());
+        self.steps.extend(in_setup.clone().map(|own| (own.node.clone(), own.step)));
+        let unlogged =
+            in_setup.filter(|own| run.by_hand.commands_seen(&own.node, own.step).is_none());
+        self.shown.extend(unlogged.map(|own| (own.node.clone(), own.step)));
+        for node in run.nodes.iter().map(|node| &node.plan.name) {
+            let is_shown = |step: &Step| {
+                run.changes.is_empty()
+                    && run.by_hand.commands_seen(node, *step) == Some(CommandsSeen::All)
+            };
+            let shown = SETUP_STEPS.into_iter().filter(is_shown);
+            self.shown.extend(shown.map(|step| (node.clone(), step)));
+        }
+        self.help_uses += run.help_uses().len();
+        if run.went && !run.changes.is_empty() {
+            self.add_changes(run);
+        }
+        if is_finished(run) {
+            self.members.extend(run.nodes.iter().map(|node| node.plan.name.clone()));
+        }
+        self
+    }
+
+    fn add_changes(&mut self, run: &RunView) {
+        let procedure = self.procedure_of(run);
+        let in_changes = run.credits.steps.iter().filter(|own| own.change.is_some());
+        let steps = in_changes.map(|own| (own.node.clone(), own.step)).collect();
+        // A run that stops has only offered its last change.
+        let is_all_by_hand = if is_finished(run) {
+            run.guidance.is_all_by_hand()
+        } else {
+            let mut done = run.changes.rows().iter().filter(|row| row.is_done());
+            done.all(|row| run.credits.has_change(row.change.serial))
+        };
+        let mut own =
+            ManualProcedure { procedure, steps, is_all_by_hand, is_finished: is_finished(run) };
+        // The next visit continues a procedure that was left half-way.
+        let is_continued = |last: &mut ManualProcedure| {
+            let is_rest = (last.procedure, procedure) == (Procedure::Rejoin, Procedure::Join);
+            !last.is_finished && (last.procedure == procedure || is_rest)
+        };
+        if let Some(begun) = self.procedures.pop_if(is_continued) {
+            own.procedure = begun.procedure;
+            own.steps.extend(begun.steps);
+            own.is_all_by_hand &= begun.is_all_by_hand;
+        }
+        if !own.steps.is_empty() {
+            self.procedures.push(own);
+        }
+    }
+
+    /// Only meaningful for the changes that can be done by hand.
+    fn procedure_of(&self, run: &RunView) -> Procedure {
+        let changes = || run.changes.rows().iter().map(|row| &row.change);
+        let removes_entry = |own: &Difference| own.subject == Subject::Member && own.new.is_none();
+        if run.is_restore() {
+            Procedure::Restore
+        } else if changes().any(|change| change.removes.is_some()) {
+            Procedure::Removal
+        } else if changes().any(|change| change.differences.iter().any(removes_entry))
+            || run.nodes.iter().all(|node| self.members.contains(&node.plan.name))
+        {
+            Procedure::Rejoin
+        } else {
+            Procedure::Join
+        }
+    }
+
+    /// Whether a step of the setup was done with commands that appeared only on request.
+    #[must_use]
+    pub fn had_hidden_commands(&self, work: &(MemberName, Step)) -> bool {
+        self.steps.contains(work) && !self.shown.contains(work)
+    }
+
+    /// `a rejoin`, `two restores`, `part of a join`.
+    #[must_use]
+    pub fn describe_procedures(&self) -> Vec<String> {
+        let kinds: Vec<_> =
+            self.procedures.iter().map(|own| (own.procedure.noun(), own.is_complete())).collect();
+        let mut phrases = Vec::new();
+        for kind @ (noun, is_complete) in &kinds {
+            let phrase = match (kinds.iter().filter(|own| *own == kind).count(), is_complete) {
+                (1, true) => format!("a {noun}"),
+                (1, false) => format!("part of a {noun}"),
+                (many, true) => format!("{} {noun}s", number(many)),
+                (many, false) => format!("parts of {} {noun}s", number(many)),
+            };
+            if !phrases.contains(&phrase) {
+                phrases.push(phrase);
+            }
+        }
+        phrases
+    }
+
+    /// `3 of 5 steps on icc-etcd-1 and a rejoin, with three hints`; `None` if quorate did it all.
+    #[must_use]
+    pub fn summary(&self) -> Option<String> {
+        let nodes: BTreeSet<_> = self.steps.iter().map(|(node, _)| node).collect();
+        let on_node = |node: &MemberName| {
+            let done = self.steps.iter().filter(|(own, _)| own == node).count();
+            format!("{done} of {} steps on {node}", SETUP_STEPS.len())
+        };
+        let parts: Vec<_> =
+            nodes.into_iter().map(on_node).chain(self.describe_procedures()).collect();
+        let hints = match self.help_uses {
+            0 => "without hints".to_owned(),
+            1 => "with one hint".to_owned(),
+            many => format!("with {} hints", number(many)),
+        };
+        (!parts.is_empty()).then(|| format!("{}, {hints}", list(&parts)))
+    }
+}
+
+fn is_finished(run: &RunView) -> bool {
+    let rows = run.changes.rows();
+    matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
+        || !rows.is_empty() && rows.iter().all(super::changes::ChangeRow::is_finished)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        event::{By, RunEvent, StepOutcome},
+        logic::record::Record,
+    };
+
+    const SETUP: &str = include_str!("../../../tests/screens/by-hand.ndjson");
+
+    fn view(log: &str, more: impl IntoIterator<Item = RunEvent>) -> RunView {
+        let logged = log.lines().map(|line| serde_json::from_str(line).unwrap());
+        let mut view = RunView::default();
+        logged
+            .chain(more.into_iter().map(|event| Record::new(0, event)))
+            .for_each(|r| view.apply(&r));
+        view
+    }
+
+    #[test]
+    fn visits_add_up_until_a_step_is_undone_or_the_machines_are_fresh() {
+        let node = || "icc-etcd-1".parse().unwrap();
+        let ended = |step, by| RunEvent::StepEnded {
+            node: node(),
+            step,
+            outcome: StepOutcome::Done,
+            took_ms: 0,
+            by,
+        };
+        let (first, start) = (view(SETUP, []), SETUP.lines().next().unwrap());
+        let summary = |next: RunView| LabWork::of([&first, &next]).summary().unwrap();
+        let again = [ended(Step::Start, By::Quorate), ended(Step::Verify, By::Person)];
+        assert_eq!(summary(view(start, again)), "5 of 5 steps on icc-etcd-1, with two hints");
+        let undone = RunEvent::StepUndone { node: node(), step: Step::Configure };
+        assert_eq!(summary(view(start, [undone])), "2 of 5 steps on icc-etcd-1, with two hints");
+        assert_eq!(summary(first.clone()), "4 of 5 steps on icc-etcd-1, with two hints");
+    }
+}

@@ -1,0 +1,162 @@
+//! A course: the names of the machines, exercises, predictions, questions, and what is required.
+//!
+//! The built-in course is `assets/course`. A teacher's folder has the same files, which
+//! docs/courses.md describes.
+
+mod error;
+mod exercises;
+pub mod files;
+mod manifest;
+mod questions;
+mod rules;
+mod source;
+#[cfg(test)]
+mod tests;
+mod texts;
+
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+
+pub use self::{
+    error::{CourseError, Location},
+    files::CourseFiles,
+};
+use self::{files::PREDICTIONS, source::TomlFile};
+use super::{exercise::Exercise, predictions::Question};
+use crate::{
+    cluster::MemberName,
+    event::Step,
+    logic::record::syllabus::{Requirements, Syllabus},
+};
+
+#[derive(Debug)]
+pub struct Course {
+    /// The title, the digest, the report's questions, and what is required.
+    pub syllabus: Syllabus,
+    /// The names of the practice machines; empty if the course leaves them to quorate.
+    pub machines: Vec<MemberName>,
+    /// In the order of their folders' numbers.
+    pub exercises: Vec<Exercise>,
+    pub predictions: Vec<Question>,
+    pub files: &'static CourseFiles,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct PredictionsFile {
+    #[serde(default)]
+    question: Vec<Question>,
+}
+
+/// `build.rs` writes this list of paths and contents.
+const EMBEDDED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/course.rs"));
+
+static BUILT_IN_FILES: LazyLock<CourseFiles> = LazyLock::new(|| EMBEDDED.iter().copied().collect());
+
+// A test checks that the embedded files parse and keep the rules.
+static BUILT_IN: LazyLock<Course> = LazyLock::new(|| {
+    let course = Course::read(&BUILT_IN_FILES);
+    debug_assert_eq!(course.as_ref().err(), None);
+    course.unwrap_or_else(|_| Course::empty(&BUILT_IN_FILES))
+});
+
+impl Default for &'static Course {
+    fn default() -> Self {
+        Course::built_in()
+    }
+}
+
+impl Course {
+    #[must_use]
+    pub fn built_in() -> &'static Self {
+        &BUILT_IN
+    }
+
+    /// Parses a course, which then lives as long as the program.
+    ///
+    /// # Errors
+    /// The first mistake, with its file and line.
+    pub fn parse(files: CourseFiles) -> Result<&'static Self, CourseError> {
+        let files = Box::leak(Box::new(files));
+        texts::check_characters(files)?;
+        let course = Self::read(files)?;
+        rules::check(&course)?;
+        Ok(Box::leak(Box::new(course)))
+    }
+
+    fn read(files: &'static CourseFiles) -> Result<Self, CourseError> {
+        let exercises = exercises::read(files)?;
+        let predictions = TomlFile::parse(files, PREDICTIONS)?.read::<PredictionsFile>()?.question;
+        let mut course = Self { exercises, predictions, ..Self::empty(files) };
+        course.syllabus.questions = questions::read(files)?;
+        manifest::read_into(&mut course)?;
+        Ok(course)
+    }
+
+    fn empty(files: &'static CourseFiles) -> Self {
+        let syllabus = Syllabus {
+            title: String::new(),
+            digest: files.digest(),
+            questions: Vec::new(),
+            required: Requirements::default(),
+        };
+        Self {
+            syllabus,
+            machines: Vec::new(),
+            exercises: Vec::new(),
+            predictions: Vec::new(),
+            files,
+        }
+    }
+
+    #[must_use]
+    pub fn exercise(&self, name: &str) -> Option<&Exercise> {
+        self.exercises.iter().find(|exercise| exercise.name == name)
+    }
+
+    /// Like [`Self::exercise`], but `name` can have its folder's number.
+    #[must_use]
+    pub fn exercise_in_folder(&self, name: &str) -> Option<&Exercise> {
+        self.exercise(name).or_else(|| self.exercise(exercises::name_of(name)))
+    }
+
+    /// For a message.
+    #[must_use]
+    pub fn exercise_names(&self) -> String {
+        let names: Vec<_> = self.exercises.iter().map(|exercise| exercise.name).collect();
+        if names.is_empty() { "none".to_owned() } else { names.join(", ") }
+    }
+
+    /// The first question for `step`, after which `down` members will have been stopped.
+    #[must_use]
+    pub fn prediction(&self, step: Step, down: usize) -> Option<&Question> {
+        let fits = |own: &&Question| own.before == step && own.down.is_none_or(|own| own == down);
+        self.predictions.iter().find(fits)
+    }
+
+    /// Where an exercise has `key`, such as `step.0.check`, or else the table that lacks it.
+    #[must_use]
+    pub fn locate_in_exercise(&self, exercise: &Exercise, key: &str) -> Location {
+        self.locate(&self.exercise_file(exercise, files::EXERCISE), key)
+    }
+
+    /// Where the prediction with this index has `key`.
+    #[must_use]
+    pub fn locate_in_prediction(&self, index: usize, key: &str) -> Location {
+        self.locate(PREDICTIONS, &format!("question.{index}.{key}"))
+    }
+
+    /// The path of one of an exercise's files, from the course's folder.
+    #[must_use]
+    pub fn exercise_file(&self, exercise: &Exercise, file: &str) -> String {
+        let mut folders = self.files.exercise_folders().into_iter();
+        let folder = folders.find(|folder| exercises::name_of(folder) == exercise.name);
+        files::in_exercise(folder.unwrap_or(exercise.name), file)
+    }
+
+    fn locate(&self, path: &str, key: &str) -> Location {
+        let file = TomlFile::parse(self.files, path);
+        file.map_or_else(|error| error.location, |file| file.locate(key))
+    }
+}

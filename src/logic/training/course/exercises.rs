@@ -1,0 +1,35 @@
+//! Reads the exercises of a course, one from each folder in `exercises`.
+
+use super::{
+    CourseError, CourseFiles, Location,
+    files::{CLEANUP, EXERCISE, EXERCISES, SETUP, in_exercise},
+    source::TomlFile,
+};
+use crate::{cluster::MemberName, logic::training::exercise::Exercise};
+
+/// The name in run logs: the folder's, without its number.
+pub(super) fn name_of(folder: &str) -> &str {
+    let numbered = folder.split_once('-').filter(|(number, _)| number.parse::<u64>().is_ok());
+    numbered.map_or(folder, |(_, name)| name)
+}
+
+pub(super) fn read(files: &'static CourseFiles) -> Result<Vec<Exercise>, CourseError> {
+    let folders = files.exercise_folders();
+    let read_one = |folder: &&'static str| {
+        let (name, location) = (name_of(folder), Location::whole(&format!("{EXERCISES}/{folder}")));
+        // Like a member's name, it becomes a part of a task's ID.
+        if let Err(error) = name.parse::<MemberName>() {
+            return Err(location.error(format!("the folder's name {error}")));
+        }
+        let first = folders.iter().find(|other| name_of(other) == name);
+        if let Some(first) = first.filter(|first| *first != folder) {
+            return Err(location.error(format!("{first} has the name {name} too; rename one")));
+        }
+        let script = |file| files.text(&in_exercise(folder, file));
+        let mut exercise: Exercise =
+            TomlFile::parse(files, &in_exercise(folder, EXERCISE))?.read()?;
+        (exercise.name, exercise.setup, exercise.cleanup) = (name, script(SETUP), script(CLEANUP));
+        Ok(exercise)
+    };
+    folders.iter().map(read_one).collect()
+}

@@ -1,0 +1,136 @@
+//! What the exercises and predictions of a course must have, beyond their files' syntax.
+
+use super::{
+    Course, CourseError,
+    files::{EXERCISE, MANIFEST, PREDICTIONS, SETUP},
+    source::TomlFile,
+    texts,
+};
+use crate::{
+    event::Step,
+    logic::training::{
+        exercise::Exercise,
+        predictions::{Question, Source, Watch},
+    },
+};
+
+/// For a course that names no machines.
+const DEFAULT_MACHINES: usize = 5;
+
+pub(super) fn check(course: &Course) -> Result<(), CourseError> {
+    texts::check(&TomlFile::parse(course.files, MANIFEST)?, texts::Kind::Manifest, course)?;
+    for (index, exercise) in course.exercises.iter().enumerate() {
+        let path = course.exercise_file(exercise, EXERCISE);
+        let file = TomlFile::parse(course.files, &path)?;
+        texts::check(&file, texts::Kind::Exercise, course)?;
+        let mut earlier = course.exercises.iter().take(index);
+        if let Some(first) = earlier.find(|other| other.title == exercise.title) {
+            let problem = format!("the exercise {} has this title too; change one", first.name);
+            return Err(file.error("title", problem));
+        }
+        check_kind(&file, exercise, course)?;
+        check_steps(&file, exercise)?;
+    }
+    let file = TomlFile::parse(course.files, PREDICTIONS)?;
+    texts::check(&file, texts::Kind::Predictions, course)?;
+    for (index, question) in course.predictions.iter().enumerate() {
+        let earlier = course.predictions.get(..index).unwrap_or_default();
+        if let Some((key, problem)) = prediction_problem(question, earlier) {
+            return Err(file.error(&format!("question.{index}.{key}"), problem));
+        }
+    }
+    Ok(())
+}
+
+fn check_kind(
+    file: &TomlFile<'_>,
+    exercise: &Exercise,
+    course: &Course,
+) -> Result<(), CourseError> {
+    let machines =
+        if course.machines.is_empty() { DEFAULT_MACHINES } else { course.machines.len() };
+    if exercise.is_fault() && exercise.setup.trim().is_empty() {
+        return Err(file.error("fault", format!("a fault needs a {SETUP} that causes it")));
+    }
+    let hits = exercise.node_count();
+    if exercise.is_fault() && hits != usize::MAX && !(1..=machines).contains(&hits) {
+        return Err(file.error("fault.members", format!("choose from 1 to {machines} members")));
+    }
+    if exercise.is_exam() && exercise.is_fault() {
+        return Err(file.error("exam", "an exercise is a fault or an exam; remove one table"));
+    }
+    if exercise.is_exam() && !(1..=machines).contains(&hits) {
+        return Err(file.error("exam.members", format!("choose from 1 to {machines} members")));
+    }
+    Ok(())
+}
+
+fn check_steps(file: &TomlFile<'_>, exercise: &Exercise) -> Result<(), CourseError> {
+    if exercise.steps.is_empty() {
+        return Err(file.error("step", "there are no steps; add a [[step]]"));
+    }
+    let is_tutorial = exercise.is_tutorial();
+    for (index, step) in exercise.steps.iter().enumerate() {
+        let problem = if is_tutorial && step.text.is_empty() {
+            "this step has no `text`; in a tutorial, it tells the student what to do"
+        } else if is_tutorial && step.hint.is_empty() {
+            "this step has no `hint`; in a tutorial, it tells the student how to do it"
+        } else if is_tutorial && step.command.is_none() {
+            "this step has no `command`; add its solution"
+        } else if exercise.is_fault() && step.command.is_none() && exercise.repair().is_none() {
+            "this step has no `command`; add its solution, or a `repair` to [fault]"
+        } else {
+            continue;
+        };
+        return Err(file.error(&format!("step.{index}"), problem));
+    }
+    Ok(())
+}
+
+/// The key that is wrong, and why.
+fn prediction_problem(
+    own: &Question,
+    earlier: &[Question],
+) -> Option<(&'static str, &'static str)> {
+    let is_drill = own.before == Step::Drill;
+    let hides = |other: &Question| {
+        other.before == own.before && other.down.is_none_or(|down| Some(down) == own.down)
+    };
+    let has_twice = (1..)
+        .zip(&own.answers)
+        .any(|(next, answer)| own.answers.get(next..).is_some_and(|later| later.contains(answer)));
+    Some(match &own.source {
+        _ if !is_drill
+            && (own.before == Step::Preflight || !Step::BOOTSTRAP.contains(&own.before)) =>
+        {
+            (
+                "before",
+                "nothing is asked there; choose from certificates, install, configure, start, verify, drill",
+            )
+        }
+        _ if !is_drill && own.down.is_some() => {
+            ("down", "only a question of the drill has `down`; remove it")
+        }
+        _ if own.down == Some(0) => {
+            ("down", "a stop takes at least one member down; write 1 or more")
+        }
+        _ if earlier.iter().any(hides) => {
+            ("before", "an earlier question is always asked in place of this one; remove one")
+        }
+        _ if !(2..=3).contains(&own.answers.len()) => ("answers", "list two or three answers"),
+        _ if has_twice => ("answers", "an answer is in the list twice; remove one"),
+        Source::Script(_) | Source::Watch(Watch::TestValue) if is_drill => {
+            ("source", "a question of the drill needs source.watch = \"writes\"")
+        }
+        Source::Watch(Watch::Writes) if !is_drill => {
+            ("source", "\"writes\" answers only a question of the drill; use source.script")
+        }
+        Source::Watch(Watch::TestValue) if own.before != Step::Verify => {
+            ("source", "\"test-value\" answers only a question before verify; use source.script")
+        }
+        Source::Watch(_) if own.answers != ["yes", "no"] => {
+            ("answers", "with source.watch, the answers are [\"yes\", \"no\"]")
+        }
+        _ => return None,
+    })
+}

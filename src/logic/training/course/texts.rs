@@ -1,0 +1,164 @@
+//! Checks each string of a course: its characters, its placeholders, and its size on the screen.
+
+use unicode_width::UnicodeWidthStr;
+
+use super::{Course, CourseError, CourseFiles, Location, source::TomlFile};
+use crate::{base::sanitize, cluster::character};
+
+/// The inside of a panel in a window of 80×24.
+const COLUMNS: usize = 76;
+const LONGEST_ADDRESS: &str = "198.18.230.132";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Manifest,
+    Exercise,
+    Predictions,
+}
+
+/// The room that the screen has for a string.
+#[derive(Clone, Copy)]
+enum Room {
+    /// One line of this many columns.
+    Line(usize),
+    /// A paragraph of this many rows.
+    Rows(usize),
+    Script,
+}
+
+/// Refuses characters that could control a terminal or hide text, even in a comment or a script.
+pub(super) fn check_characters(files: &CourseFiles) -> Result<(), CourseError> {
+    for (path, text) in files.iter() {
+        for (number, line) in (1..).zip(text.split('\n')) {
+            let problem = hidden_character(line);
+            problem.map_or(Ok(()), |problem| Err(Location::line(path, number).error(problem)))?;
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn check(file: &TomlFile<'_>, kind: Kind, course: &Course) -> Result<(), CourseError> {
+    let node = course.machines.iter().map(|name| name.as_str()).max_by_key(|name| name.len());
+    let node = node.unwrap_or("icc-etcd-1");
+    let placeholders: &[_] = match kind {
+        Kind::Manifest => &[],
+        Kind::Predictions => &[("down", "three"), ("members", "seven")],
+        Kind::Exercise => &[
+            ("node", node),
+            ("address", LONGEST_ADDRESS),
+            ("other_node", node),
+            ("other_address", LONGEST_ADDRESS),
+            ("etcdutl", "etcdutl"),
+        ],
+    };
+    for (key, text) in file.strings() {
+        let name = key.rsplit('.').find(|part| part.parse::<usize>().is_err()).unwrap_or(&key);
+        // TOML's escapes can make a character that the file does not have.
+        let problem = hidden_character(text)
+            .or_else(|| text.trim().is_empty().then(|| format!("`{name}` is empty; fill it in")))
+            .or_else(|| placeholder_problem(kind, name, text, placeholders))
+            .or_else(|| size_problem(name, room(kind, name), text, placeholders));
+        problem.map_or(Ok(()), |problem| Err(file.error(&key, problem)))?;
+    }
+    Ok(())
+}
+
+fn room(kind: Kind, name: &str) -> Room {
+    match (kind, name) {
+        (_, "check" | "solution" | "script") => Room::Script,
+        (Kind::Manifest, "title") => Room::Line(60),
+        (Kind::Predictions, "text") => Room::Line(68),
+        (_, "answers") => Room::Line(16),
+        (_, "title" | "symptom" | "goal") => Room::Line(40),
+        (_, "command") => Room::Line(2 * COLUMNS),
+        (_, "text" | "hint") => Room::Rows(2),
+        (_, "task") => Room::Rows(4),
+        _ => Room::Rows(3),
+    }
+}
+
+fn hidden_character(text: &str) -> Option<String> {
+    let hidden = text.chars().find(|c| sanitize::is_unsafe(*c))?;
+    Some(match hidden {
+        '\r' => {
+            "found a lone carriage return; save the file with LF or CRLF line endings".to_owned()
+        }
+        _ if hidden.is_control() => format!("found a {}; delete it", character::name(hidden)),
+        _ => format!("found an invisible character (U+{:04X}); delete it", u32::from(hidden)),
+    })
+}
+
+/// Each `{word}`, with the character before it.
+fn words_in_braces(text: &str) -> impl Iterator<Item = (Option<char>, &str)> {
+    text.match_indices('{').filter_map(|(start, _)| {
+        let (before, rest) = text.split_at(start);
+        let (word, _) = rest.strip_prefix('{')?.split_once('}')?;
+        let is_word =
+            !word.is_empty() && word.chars().all(|c| c.is_alphabetic() || "_-".contains(c));
+        is_word.then(|| (before.chars().next_back(), word))
+    })
+}
+
+fn placeholder_problem(
+    kind: Kind,
+    name: &str,
+    text: &str,
+    known: &[(&str, &str)],
+) -> Option<String> {
+    let is_filled = match kind {
+        Kind::Predictions => name == "text",
+        _ => matches!(name, "text" | "hint" | "command"),
+    };
+    let is_script = matches!(room(kind, name), Room::Script);
+    words_in_braces(text).find_map(|(before, word)| {
+        let is_known = known.iter().any(|(own, _)| *own == word);
+        let is_typo = known.iter().any(|(own, _)| strsim::damerau_levenshtein(own, word) == 1);
+        // The braces of the shell, of curl, and of awk or jq.
+        let is_code = matches!(before, Some('$' | '%')) || before == Some('\'') && !is_typo;
+        match (is_known, is_filled) {
+            (true, true) if before == Some('$') => Some(format!(
+                "${{{word}}} would become a dollar sign and a value; write {{{word}}}"
+            )),
+            (true, true) => None,
+            (true, false) if is_script => (before != Some('$')).then(|| {
+                format!(
+                    "{{{word}}} is not filled in for a script; use a variable, such as $address"
+                )
+            }),
+            (true, false) => Some(format!("{{{word}}} is not filled in for `{name}`; remove it")),
+            (false, _) if is_script || is_code => None,
+            (false, false) => Some(format!("`{name}` has no placeholders; remove {{{word}}}")),
+            (false, true) => {
+                let known: Vec<_> = known.iter().map(|(own, _)| format!("{{{own}}}")).collect();
+                Some(format!("{{{word}}} is not a placeholder; choose from {}", known.join(", ")))
+            }
+        }
+    })
+}
+
+fn size_problem(name: &str, room: Room, text: &str, known: &[(&str, &str)]) -> Option<String> {
+    let fill =
+        |text: String, (word, value): &(&str, &str)| text.replace(&format!("{{{word}}}"), value);
+    let text = known.iter().fold(text.to_owned(), fill);
+    match room {
+        Room::Script => None,
+        // In a shell, a line break would run a command, and a tab would complete it.
+        Room::Line(_) if text.contains(['\n', '\t']) => {
+            Some(format!("`{name}` has a line break or a tab; write it in one line"))
+        }
+        Room::Line(most) => (text.width() > most).then(|| {
+            format!(
+                "`{name}` has {} characters, too many for 80×24; the limit is {most}",
+                text.width()
+            )
+        }),
+        Room::Rows(most) => {
+            let label = if name == "hint" { "Hint:" } else { "" };
+            let words = label.split_whitespace().chain(text.split_whitespace()).collect::<Vec<_>>();
+            let rows = textwrap::wrap(&words.join(" ").replace('`', ""), COLUMNS).len();
+            (rows > most).then(|| {
+                format!("`{name}` takes {rows} rows at 80×24; shorten it to {most} rows of {COLUMNS} characters")
+            })
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! What the probe of a task by hand has found.
+//!
+//! Its first line says what is missing or wrong. Lines with one of the tags below are for the
+//! checklist; `manual/tags.sh` prints them.
+
+/// On a line of its own: the user did the task, and did it wrong.
+const MISTAKE: &str = "[mistake]";
+/// Precedes the command that helps now, if the task's own command no longer does.
+const COMMAND: &str = "[command] ";
+/// Precedes a warning about a way that works, but should not be learned.
+const RISK: &str = "[risk] ";
+/// The labels of `compare_settings`.
+const ACTUAL: &str = "is: ";
+const EXPECTED: &str = "should be: ";
+/// More missing settings than this are only counted.
+const MAX_MISSING_SHOWN: usize = 3;
+
+/// A view of a probe's output.
+#[derive(Clone, Copy, Debug)]
+pub struct Feedback<'a>(pub &'a [String]);
+
+impl<'a> Feedback<'a> {
+    /// The output without the tagged lines.
+    pub fn lines(self) -> impl Iterator<Item = &'a str> {
+        let is_tagged = |line: &str| [MISTAKE, COMMAND, RISK].iter().any(|t| line.starts_with(t));
+        self.0.iter().map(String::as_str).filter(move |line| !is_tagged(line))
+    }
+
+    /// The command that replaces the task's own.
+    #[must_use]
+    pub fn command(self) -> Option<&'a str> {
+        self.0.iter().find_map(|line| line.strip_prefix(COMMAND))
+    }
+
+    /// The sentences of a warning, from a probe that has passed.
+    pub fn risk(self) -> impl Iterator<Item = &'a str> {
+        self.0.iter().filter_map(|line| line.strip_prefix(RISK))
+    }
+
+    /// One reason for each mistake. Empty if the task is merely not done yet.
+    #[must_use]
+    pub fn mistakes(self) -> Vec<String> {
+        let settings = self.wrong_settings();
+        if !self.0.iter().any(|line| line == MISTAKE) {
+            self.risk().take(1).map(str::to_owned).collect()
+        } else if settings.is_empty() {
+            self.lines().take(1).map(str::to_owned).collect()
+        } else {
+            settings
+        }
+    }
+
+    /// One line for each setting that differs, with only the part that does.
+    #[must_use]
+    pub fn wrong_settings(self) -> Vec<String> {
+        let (mut wrong, mut missing, mut actual) = (Vec::new(), Vec::new(), None);
+        for line in self.lines() {
+            let Some(expected) = line.strip_prefix(EXPECTED) else {
+                actual = line.strip_prefix(ACTUAL).and_then(|rest| rest.trim().split_once('='));
+                continue;
+            };
+            match (actual.take(), expected.split_once('=')) {
+                (Some((key, actual)), Some((_, expected))) => {
+                    wrong.push(format!("{key}: {}", describe_difference(actual, expected)));
+                }
+                (Some((key, _)), None) => wrong.push(format!("{key}: remove this line")),
+                (None, setting) => missing.extend(setting.map(|(key, _)| key)),
+            }
+        }
+        match missing.as_slice() {
+            [first, others @ ..] if missing.len() > MAX_MISSING_SHOWN => {
+                wrong.push(format!("{first} and {} more lines are missing", others.len()));
+            }
+            _ => wrong.extend(missing.iter().map(|key| format!("{key} is missing"))),
+        }
+        wrong
+    }
+}
+
+/// Leaves out the items that both lists have, and of two URLs, the scheme and port that they share.
+fn describe_difference(actual: &str, expected: &str) -> String {
+    let only_in = |list: &str, other: &str| {
+        let items = list.split(',').filter(|item| other.split(',').all(|known| known != *item));
+        items.collect::<Vec<_>>().join(",")
+    };
+    let (extra, lacking) = (only_in(actual, expected), only_in(expected, actual));
+    match (extra.as_str(), lacking.as_str()) {
+        ("", "") => format!("{actual} should be {expected}"),
+        ("", _) => format!("{lacking} is missing"),
+        (_, "") => format!("remove {extra}"),
+        (extra, lacking) if extra.contains(',') || lacking.contains(',') => {
+            format!("{extra} should be {lacking}")
+        }
+        mut pair => {
+            if let Some((a, b)) = pair.0.split_once("://").zip(pair.1.split_once("://"))
+                && a.0 == b.0
+            {
+                pair = (a.1, b.1);
+            }
+            if let Some((a, b)) = pair.0.rsplit_once(':').zip(pair.1.rsplit_once(':'))
+                && a.1 == b.1
+                && !a.0.is_empty()
+            {
+                pair = (a.0, b.0);
+            }
+            format!("{} should be {}", pair.0, pair.1)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lines(text: &str) -> Vec<String> {
+        text.lines().map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn only_the_part_that_differs_is_shown() {
+        for (actual, expected, shown) in [
+            ("https://10.0.0.23:2380", "https://10.0.0.32:2380", "10.0.0.23 should be 10.0.0.32"),
+            (
+                "a=https://10.0.0.1:2380,b=https://10.0.0.22380",
+                "b=https://10.0.0.2:2380,a=https://10.0.0.1:2380",
+                "10.0.0.22380 should be 10.0.0.2:2380",
+            ),
+            ("http://a:2380", "https://a:2380", "http://a should be https://a"),
+            ("https://:2380", "https://a:2380", ":2380 should be a:2380"),
+            ("https://a:1", "https://a:1,https://localhost:1", "https://localhost:1 is missing"),
+            ("a,b", "a", "remove b"),
+            ("a,a", "a", "a,a should be a"),
+            ("new", "existing", "new should be existing"),
+        ] {
+            assert_eq!(describe_difference(actual, expected), shown);
+        }
+    }
+
+    #[test]
+    fn a_task_that_is_not_done_yet_is_no_mistake() {
+        assert!(Feedback(&lines("ca.pem does not exist")).mistakes().is_empty());
+        let output = lines(
+            "f has wrong lines\nis:   A=1\nshould be: A=2\nshould be: B=3\nis: C=4\n\
+             should be: no C\n[command] nano f\n[mistake]",
+        );
+        let feedback = Feedback(&output);
+        assert_eq!(
+            feedback.mistakes(),
+            ["A: 1 should be 2", "C: remove this line", "B is missing"]
+        );
+        assert_eq!(feedback.command(), Some("nano f"));
+    }
+}

@@ -1,0 +1,5 @@
+owner=$(stat -c '%U:%G %a' "$file")
+case $owner in
+  root:root\ * | root:etcd\ * | etcd:root\ * | etcd:etcd\ * | root:*00 | etcd:*00) ;;
+  *) mistake "others can read the key: $owner" "chown root:root $file" ;;
+esac

@@ -1,0 +1,3 @@
+probe || exit 1
+[ ! /run/systemd/system/etcd.service -ef /dev/null ] ||
+  { echo 'etcd is masked until the next boot'; echo '[command] systemctl unmask --runtime etcd'; exit 1; }

@@ -1,0 +1,75 @@
+//! The probes of a checklist. quorate's own probe asks whether a task can be skipped. A tick claims
+//! more, and a mistake has to be told from a task that is not done yet.
+
+use crate::{
+    event::Step,
+    logic::{
+        script::{
+            Script, ScriptBuilder, Task,
+            layout::{CA, CERT, KEY, PROFILE, quoted_data_dir},
+            task::OUTDATED,
+            task_name,
+        },
+        steps::{NodeContext, members, verify},
+    },
+};
+
+/// Defines `mistake`, whose output [`Feedback`](crate::logic::training::feedback::Feedback) reads.
+pub(super) const TAGS: &str = include_str!("tags.sh");
+
+/// Starts a script in which the function `probe` runs quorate's own probe of `task`.
+fn around(task: &Task) -> ScriptBuilder {
+    Script::builder().include(TAGS).line("probe() (").include(&task.probe.text).line(")")
+}
+
+/// A failure counts as a mistake once the shell word `path` exists.
+fn wrong_if_present(task: &Task, path: &str) -> ScriptBuilder {
+    around(task)
+        .line(format!("said=$(probe) || [ $? = {OUTDATED} ] && exit 0"))
+        .line(format!(r#"[ ! -e {path} ] || mistake "$said""#))
+        .line(r#"echo "$said"; exit 1"#)
+}
+
+pub(super) fn with_exact_probe(task: Task, node: &NodeContext<'_>) -> Task {
+    let tls_file =
+        |path| around(&task).var("file", path).include(include_str!("probe_tls_file.sh"));
+    let key_owner = include_str!("probe_key_owner.sh");
+    let probe = match (task.id.step, task.id.name.as_str()) {
+        (Step::Certificates, task_name::CA) => tls_file(CA),
+        // On a running member, this task replaces the key too.
+        (Step::Certificates, task_name::CERTIFICATE) => tls_file(CERT),
+        (Step::Certificates, task_name::KEY) => tls_file(KEY).include(key_owner),
+        (Step::Install, task_name::HOLD_BACK) => {
+            around(&task).include(include_str!("probe_held_back.sh"))
+        }
+        (Step::Install, task_name::RELEASE) => {
+            around(&task).include(include_str!("probe_unmasked.sh"))
+        }
+        (Step::Configure, task_name::DATA_DIR) => {
+            wrong_if_present(&task, &quoted_data_dir(node.cluster))
+        }
+        (Step::Configure, task_name::KEY) => {
+            let access = include_str!("probe_key_access.sh");
+            around(&task).var("file", KEY).include(access).include(key_owner)
+        }
+        // The wrapper for scripts is not part of the lesson, so an outdated one passes.
+        (Step::Configure, task_name::ETCDCTL) => wrong_if_present(&task, PROFILE),
+        (Step::Start, task_name::ENABLED) => around(&task).include(include_str!("probe_enabled.sh")),
+        // The unit stays active when the quorum is lost.
+        (Step::Start, task_name::READY) => Script::builder()
+            .include(&task.probe.text)
+            .line(format!(". {PROFILE}"))
+            .line(r#"etcdctl endpoint status -w fields 2>/dev/null | grep -q '^"Leader" : [1-9]' || { echo 'etcd has no leader'; exit 1; }"#),
+        (Step::Members, name) if task_name::verb(name) == task_name::ADD => {
+            let Some(prelude) = task.probe.text.strip_suffix(members::PROBE_ADDED) else {
+                return task;
+            };
+            Script::builder().include(TAGS).include(prelude).include(include_str!("probe_added.sh"))
+        }
+        (Step::Verify, task_name::WRITTEN) => {
+            around(&task).var("key", verify::KEY).include(include_str!("probe_written.sh"))
+        }
+        _ => return task,
+    };
+    Task { probe: Script { text: probe.into(), ..task.probe }, ..task }
+}

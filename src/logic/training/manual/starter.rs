@@ -1,0 +1,97 @@
+//! The files that quorate puts into root's home on practice machines, for the user to complete.
+
+use super::probes::TAGS;
+use crate::{
+    cluster::Digest,
+    event::Step,
+    logic::{
+        script::{Script, ScriptBuilder, Task, layout::ENV_FILE, task_name},
+        steps::{NodeContext, configure::env_file, files::cat},
+        survey::settings::READ_SETTINGS,
+    },
+};
+
+/// The lab's name for the settings file before it is moved into place.
+const SETTINGS: &str = "etcd.default";
+/// Ends the name of a task that supplies a starter file.
+pub(super) const SUFFIX: &str = "-starter";
+
+/// Sets `$starter`, and `$stamp`, a file that has `$sha256` once this `version` was supplied.
+fn variables(name: &str, version: &str) -> ScriptBuilder {
+    Script::builder()
+        .var("starter", format!("/root/{name}"))
+        .var("stamp", format!("/root/.{name}.sha256"))
+        .var("sha256", Digest::of(version.as_bytes()))
+}
+
+/// Starts a probe that passes if `task` is done.
+fn unless_done(task: &Task) -> ScriptBuilder {
+    Script::builder().subshell(&task.probe.text, ">/dev/null 2>&1 && exit 0")
+}
+
+fn supply(task: &Task, name: &str, content: &str, version: &str, probe: ScriptBuilder) -> Task {
+    let probe = probe.line(r#"[ -e "$starter" ] && grep -qsx "$sha256" "$stamp""#);
+    let change = variables(name, version)
+        .line("set -e")
+        .include(cat(content, r#""$starter""#))
+        .line(r#"chmod 0644 "$starter""#)
+        .line(r#"echo "$sha256" >"$stamp""#);
+    let (id, title) = (format!("{}{SUFFIX}", task.id.name), format!("Put {name} into /root"));
+    Task::new(task.id.step, &id, &title, probe.build(), change.build())
+}
+
+/// Puts a file for `task` into root's home, where the user's shell opens. The user's edits stay.
+pub(super) fn file(task: &Task, name: &str, content: &str) -> Task {
+    supply(task, name, content, content, unless_done(task).include(variables(name, content)))
+}
+
+/// Supplies the settings file with blanks, has them filled in, and then has the file put in place.
+pub(super) fn settings(task: Task, node: &NodeContext<'_>) -> Vec<Task> {
+    let content = with_names(env_file::content(node), node);
+    let (name, address) = (node.member.name.as_str(), node.member.address.to_string());
+    let is_new = content.contains(r#"ETCD_INITIAL_CLUSTER_STATE="new""#);
+    let state = if is_new { "new" } else { "existing" };
+    let with_blank = |line: &str| match line.split_once('=') {
+        Some((key @ "ETCD_NAME", _)) => format!("{key}=\"__NAME__\"\n"),
+        Some((key @ "ETCD_INITIAL_CLUSTER_STATE", _)) => format!("{key}=\"__STATE__\"\n"),
+        Some((key, _)) if key.ends_with("_URLS") => line.replace(&address, "__IP__") + "\n",
+        _ => format!("{line}\n"),
+    };
+    let starter: String = content.lines().map(with_blank).collect();
+    // Each join gets a new ID, and so a new starter file.
+    let listed = node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
+    let version = listed.fold(starter.clone(), |text, known| text + &known.id.to_string());
+    let prelude = unless_done(&task)
+        .include(variables(SETTINGS, &version))
+        .var("target", ENV_FILE)
+        .include(READ_SETTINGS)
+        .include(include_str!("settings_file.sh"));
+    let is_supplied = prelude.clone().line(r#"[ "$file" != "$target" ] || exit 0"#);
+    let fill = format!(r#"sed -i "s/__NAME__/{name}/; s/__IP__/{address}/; s/__STATE__/{state}/""#);
+    let prelude = prelude.include(TAGS);
+    let is_filled = prelude.clone().var("fill", &fill).include(include_str!("probe_blanks.sh"));
+    let is_right = prelude
+        .include(with_names(env_file::compare_function(node, &[]).into(), node))
+        .include(include_str!("probe_settings.sh"));
+    let command = format!("{fill} {SETTINGS}");
+    let (title, change) = ("Fill in the blanks", Script::new(format!("{command}\n")));
+    vec![
+        supply(&task, SETTINGS, &starter, &version, is_supplied),
+        Task::new(Step::Configure, task_name::BLANKS, title, is_filled.build(), change)
+            .with_command(command),
+        Task { probe: is_right.build(), ..task }.with_command(format!("mv {SETTINGS} {ENV_FILE}")),
+    ]
+}
+
+/// For a join, quorate lists the other members by ID. `member add` prints their names, so a user
+/// sees those.
+fn with_names(text: String, node: &NodeContext<'_>) -> String {
+    let listed = node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
+    listed.fold(text, |text, known| {
+        let mut members = node.cluster.members.iter();
+        match members.find(|member| known.peer_urls.contains(&member.address.peer_url())) {
+            Some(member) => text.replace(&format!("{}=", known.id), &format!("{}=", member.name)),
+            None => text,
+        }
+    })
+}

@@ -1,0 +1,269 @@
+//! The form at the end of a report: numbered questions, each with a label for its answer.
+//!
+//! Students type beside the label, below it or in its place, and their answers have numbered lists
+//! of their own. The form is a stored format, which all versions have written the same way.
+
+use std::{collections::BTreeSet, fmt::Write, ops::Range};
+
+use super::{
+    cells::cells,
+    checksums::{self, is_blank_row, significant_text},
+    commands,
+};
+
+const HEADING: &str = "## Questions";
+const LABEL: &str = "Answer";
+/// Up to version 0.3, a line with this followed the last answer.
+const OLD_FOOTER: &str = "To add every command that ran:";
+
+/// Renders nothing without questions.
+pub(super) fn render(questions: &[&str]) -> String {
+    let mut out = if questions.is_empty() { String::new() } else { format!("{HEADING}\n\n") };
+    for (number, question) in (1..).zip(questions) {
+        let _ = writeln!(out, "{number}. {question}\n\n   {LABEL}:\n");
+    }
+    out
+}
+
+/// The numbers of the questions without an answer. With the `expected` count, that includes
+/// questions that were deleted; without it, a report that has no questions gives `None`.
+#[must_use]
+pub fn unanswered(report: &str, expected: Option<usize>) -> Option<Vec<usize>> {
+    // The count comes from the file. No course has more questions.
+    const MAX_QUESTIONS: usize = 999;
+    let form = Form::read(report, expected);
+    let last = expected.or(form.items.last().map(|item| item.number))?.min(MAX_QUESTIONS);
+    let answered = form.items.iter().filter(|item| form.is_answered(item));
+    let answered: BTreeSet<_> = answered.map(|item| item.number).collect();
+    Some((1..=last).filter(|number| !answered.contains(number)).collect())
+}
+
+/// Fills what is blank in `report` from an `earlier` one: the answers to the same questions, and
+/// the name in the table at the top.
+#[must_use]
+pub fn carry_over(report: &str, earlier: &str) -> String {
+    let (own, old) = (Form::read(report, None), Form::read(earlier, None));
+    let mut lines = own.lines.clone();
+    // From the end, so that the other ranges stay valid.
+    for item in own.items.iter().rev().filter(|item| !own.is_answered(item)) {
+        let is_source = |other: &&Item| other.question == item.question && old.is_answered(other);
+        if let Some(source) = old.items.iter().find(is_source) {
+            let mut answer: Vec<_> = old.answer(source).collect();
+            while answer.pop_if(|line| line.trim().is_empty()).is_some() {}
+            lines.splice(item.answer.clone(), answer.into_iter().chain([""]));
+        }
+    }
+    let has_name =
+        |line: &str| cells(line).is_some_and(|row| row.get(1).is_some_and(|c| !c.is_empty()));
+    let named = old.lines.iter().find(|line| is_blank_row(line) && has_name(line));
+    let blank = lines.iter_mut().find(|line| is_blank_row(line) && !has_name(line));
+    if let Some((blank, named)) = blank.zip(named) {
+        *blank = named;
+    }
+    lines.iter().map(|line| format!("{line}\n")).collect()
+}
+
+/// Whether `earlier` is a report with text that someone has typed, and that `report` lacks.
+#[must_use]
+pub fn has_other_text(earlier: &str, report: &str) -> bool {
+    let old = Form::read(earlier, None);
+    let comparison = checksums::compare(earlier);
+    if comparison.is_none() && old.items.is_empty() {
+        return false;
+    }
+    let is_edited = comparison.is_none_or(|own| !own.edits.is_empty());
+    let kept: BTreeSet<_> = report.lines().map(str::trim).collect();
+    // The checksums cover neither what is above the first table, nor the name, nor the form.
+    let above = old.lines.iter().take_while(|line| cells(line).is_none());
+    let name = old.lines.iter().filter(|line| is_blank_row(line));
+    let name =
+        name.filter(|line| cells(line).is_some_and(|row| row.concat() != checksums::BLANK_ROW));
+    let below = old.lines.iter().skip(checksums::position(earlier).map_or(0, |line| line + 1));
+    let is_lost =
+        |line: &&str| !kept.contains(line.trim()) && !line.trim_start().starts_with(OLD_FOOTER);
+    is_edited || above.chain(name).chain(below).any(is_lost)
+}
+
+struct Form<'a> {
+    lines: Vec<&'a str>,
+    items: Vec<Item>,
+}
+
+struct Item {
+    number: usize,
+    /// Its letters and digits, which survive reformatting.
+    question: String,
+    /// The lines after the question, including the label.
+    answer: Range<usize>,
+}
+
+impl<'a> Form<'a> {
+    fn read(report: &'a str, expected: Option<usize>) -> Self {
+        let lines: Vec<_> = report.lines().collect();
+        let heading = || lines.iter().position(|line| line.trim() == HEADING);
+        let start = checksums::position(report).or_else(heading).unwrap_or(lines.len());
+        let is_appendix = |line: &&str| line.starts_with(commands::HEADING);
+        let end = start + lines.iter().skip(start).take_while(|line| !is_appendix(line)).count();
+        let part = |range: Range<usize>| lines.get(range).unwrap_or_default();
+        let numbered = (start..end).zip(part(start..end));
+        let numbered: Vec<_> =
+            numbered.filter_map(|(at, line)| Some((at, split_number(line)?))).collect();
+        let ends = numbered.iter().skip(1).map(|(at, _)| *at).chain([end]);
+        let candidates = numbered.iter().zip(ends).map(|(&(at, (number, text)), next)| {
+            let rest = part(at + 1..next);
+            let is_question = |line: &&&str| !line.trim().is_empty() && after_label(line).is_none();
+            let wrapped: Vec<_> = rest.iter().take_while(is_question).copied().collect();
+            let has_label = rest.iter().any(|line| after_label(line).is_some());
+            let answer = at + 1 + wrapped.len();
+            Candidate { at, number, text: [text, &wrapped.concat()].concat(), answer, has_label }
+        });
+        let questions = select(candidates.collect(), expected);
+        let ends = questions.iter().skip(1).map(|next| next.at).chain([end]);
+        let items = questions.iter().zip(ends).map(|(own, end)| Item {
+            number: own.number,
+            question: significant_text(&own.text).replace(['.', ':'], ""),
+            answer: own.answer..end,
+        });
+        Self { items: items.collect(), lines }
+    }
+
+    fn answer(&self, item: &Item) -> impl Iterator<Item = &'a str> {
+        let lines = self.lines.get(item.answer.clone()).unwrap_or_default().iter().copied();
+        lines.filter(|line| !line.trim_start().starts_with(OLD_FOOTER))
+    }
+
+    fn is_answered(&self, item: &Item) -> bool {
+        self.answer(item)
+            .any(|line| after_label(line).unwrap_or(line).contains(char::is_alphanumeric))
+    }
+}
+
+/// A numbered paragraph: a question, or a part of an answer.
+struct Candidate {
+    at: usize,
+    number: usize,
+    text: String,
+    /// The line after the paragraph.
+    answer: usize,
+    has_label: bool,
+}
+
+/// The questions: each paragraph that a label follows, and those whose label was typed over. The
+/// latter have the next number, which no paragraph with a label has.
+fn select(candidates: Vec<Candidate>, expected: Option<usize>) -> Vec<Candidate> {
+    let labeled: BTreeSet<_> =
+        candidates.iter().filter(|own| own.has_label).map(|own| own.number).collect();
+    let mut questions: Vec<Candidate> = Vec::new();
+    for mut own in candidates {
+        let next = questions.last().map_or(1, |last| last.number.saturating_add(1));
+        let is_plausible = expected.map_or(own.text.contains('?'), |count| next <= count);
+        if own.has_label || own.number == next && !labeled.contains(&next) && is_plausible {
+            // Some formatters give every item of a list the number 1.
+            own.number = own.number.max(next);
+            questions.push(own);
+        }
+    }
+    questions
+}
+
+/// Splits `3. text`, `**3.** text` or `### 3) text`.
+fn split_number(line: &str) -> Option<(usize, &str)> {
+    let line = line.trim_start_matches([' ', '\t', '>', '#', '*']);
+    let (digits, rest) = line.split_at_checked(line.find(|c: char| !c.is_ascii_digit())?)?;
+    let text = rest.trim_start_matches('\\').strip_prefix(['.', ')'])?;
+    Some((digits.parse().ok()?, text))
+        .filter(|_| text.starts_with(|c: char| c.is_whitespace() || c == '*'))
+}
+
+/// The rest of a line that begins with the label.
+fn after_label(line: &str) -> Option<&str> {
+    let line = line.trim_start_matches(|c: char| c.is_whitespace() || ">*_".contains(c));
+    let (word, rest) = line.split_at_checked(LABEL.len())?;
+    rest.trim_start_matches(['*', '_', ' '])
+        .strip_prefix(':')
+        .filter(|_| word.eq_ignore_ascii_case(LABEL))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn report(questions: &[&str]) -> String {
+        let covered = "# Report\n\n| submitted by |  |\n| runs | 1 |\n\n";
+        format!("{covered}{}\n{}", checksums::render(covered), render(questions))
+    }
+
+    /// A report with three questions, and `typed` in place of the first label.
+    fn answered(typed: &str) -> String {
+        report(&["Why?", "How?", "When?"]).replacen("   Answer:", typed, 1)
+    }
+
+    #[test]
+    fn an_answer_counts_wherever_it_is_typed() {
+        for typed in [
+            "   Answer: because",
+            "   Answer:\n\n   因为",
+            "**Answer:** because",
+            "because",
+            "because\n\n   Answer:",
+            "   Answer:\n1. one\n2. two\n3. three\n4. four",
+            "   Answer:\n\n## My heading",
+        ] {
+            for expected in [Some(3), None] {
+                assert_eq!(unanswered(&answered(typed), expected), Some(vec![2, 3]), "{typed}");
+            }
+        }
+    }
+
+    #[test]
+    fn reformatting_is_no_answer() {
+        let blank = answered("   Answer:");
+        for text in [
+            blank.replace("Answer:", "**Answer:** ..."),
+            blank.replace("Why?", "Why,\n   and why not?"),
+            blank.replace("2. ", "1. ").replace("3. ", "1. ").replace('\n', "\r\n"),
+            blank.replace("\n\n", "\n"),
+            format!("{blank}{OLD_FOOTER} `quorate report --commands`\n"),
+            format!("{blank}{} `quorate up`\n\n1. text\n", commands::HEADING),
+        ] {
+            assert_eq!(unanswered(&text, None), Some(vec![1, 2, 3]), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_deleted_question_has_no_answer() {
+        let text = report(&["Why?", "How?", "When?"]).replace("Answer:", "Answer: so");
+        let text = text.replace("2. How?\n\n   Answer: so\n", "");
+        assert_eq!(unanswered(&text, Some(4)), Some(vec![2, 4]));
+        assert_eq!(unanswered(&report(&[]), None), None);
+    }
+
+    #[test]
+    fn answers_follow_their_questions_into_a_new_report() {
+        let earlier = answered("   Answer: because\n\n   1. one\n   2. two")
+            .replace("| submitted by |  |", "| submitted by | Ada |");
+        let blank = report(&["What?", "Why?", "How?", "When?"]);
+        let merged = carry_over(&blank, &earlier.replace('\n', "\r\n"));
+        assert!(
+            merged.contains("2. Why?\n\n   Answer: because\n\n   1. one\n   2. two\n\n3. How?")
+        );
+        assert!(merged.contains("| submitted by | Ada |"), "{merged}");
+        assert_eq!(checksums::compare(&merged).unwrap().edits, Vec::<String>::new());
+        assert_eq!(carry_over(&merged, &answered("older")), merged, "the first answer stays");
+    }
+
+    #[test]
+    fn text_that_cannot_be_carried_over_is_noticed() {
+        let blank = answered("   Answer:");
+        let is_lost = |earlier: &str| has_other_text(earlier, &carry_over(&blank, earlier));
+        assert!(!is_lost(&blank) && !is_lost(&answered("because")) && !is_lost("no report"));
+        for earlier in [
+            answered("because").replace("Why?", "What for?"),
+            blank.replace("Why?", "Why? Because."),
+            blank.replace("# Report", "# Report\n\nFor Dr. Smith"),
+            blank.replace("| runs | 1 |", "| runs | 1 |\n\nMy answer"),
+        ] {
+            assert!(is_lost(&earlier), "{earlier}");
+        }
+    }
+}

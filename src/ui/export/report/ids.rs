@@ -1,0 +1,53 @@
+//! The report's section on the IDs, which ties a report to its cluster.
+
+use super::super::markdown::{row, table_header};
+use crate::{
+    cluster::{Address, MemberId, MemberName},
+    event::RunStarted,
+    logic::run_view::RunView,
+    runtime::history::runs::Run,
+    ui::screen::widgets::member_table,
+};
+
+/// Lists the IDs with their inputs, so that a reader can recompute them.
+pub(super) fn render(started: &RunStarted, runs: &[Run], latest: &RunView) -> String {
+    let mut out = "## IDs\n\n".to_owned();
+    out.push_str(&table_header(&["what", "name", "address", "ID"]));
+    if let Some(token) = &started.token {
+        out.push_str(&row(["token", &format!("`{token}`"), "", ""]));
+    }
+    let cluster = format!("`{}`", started.cluster_id);
+    out.push_str(&row(["cluster", started.cluster.as_str(), "", &cluster]));
+    for member in &started.members {
+        let (address, id) = (member.address.ip().to_string(), format!("`{}`", member.id));
+        out.push_str(&row(["member", member.name.as_str(), &address, &id]));
+    }
+    let (listed, _) = member_table::members(latest);
+    // A restore gives every member a new ID, even if another run has to finish it.
+    let restore = runs.iter().rposition(|run| run.state.is_restore() && run.state.went);
+    let after_restore =
+        restore.and_then(|index| runs.iter().skip(index).find(|run| run.succeeded()));
+    let restored = after_restore.map(|run| member_table::members(&run.state).0).unwrap_or_default();
+    // etcd derives the ID of a member that joins later from the time of its join.
+    for known in listed.iter().filter(|known| known.id != MemberId::NONE) {
+        let address = known.peer_urls.first().and_then(|url| Address::in_url(url));
+        let Some((name, address)) = known.name.parse::<MemberName>().ok().zip(address) else {
+            continue;
+        };
+        let kind = match started.members.iter().find(|member| member.name == name) {
+            Some(member) if (member.id, member.address) == (known.id, address) => continue,
+            _ if restored.iter().any(|member| member.id == known.id) => "restored",
+            Some(_) => "rejoined",
+            None => "joined",
+        };
+        let (address, id) = (address.ip().to_string(), format!("`{}`", known.id));
+        out.push_str(&row([kind, name.as_str(), &address, &id]));
+    }
+    out.push_str(if started.token.is_some() {
+        "\nThe IDs follow from the token and the addresses. To check them: `quorate report --verify \
+         FILE`\n\n"
+    } else {
+        "\nThe log of this run does not contain the token, so the IDs cannot be checked.\n\n"
+    });
+    out
+}

@@ -1,0 +1,54 @@
+//! The report's section on the mistakes that the checks caught in work by hand.
+
+use super::super::markdown::{escape_markdown, row, table_header};
+use crate::{
+    base::sanitize,
+    logic::record::mistake::{Mistake, Work},
+    runtime::history::{exercises::ExerciseRecord, runs::Run},
+};
+
+const MAX_REASON_CHARS: usize = 200;
+
+/// Each distinct mistake of the lab once, in the order in which they were caught.
+pub(super) fn list(runs: &[Run]) -> Vec<&Mistake> {
+    let mut mistakes = Vec::new();
+    for mistake in runs.iter().flat_map(|run| &run.state.by_hand.mistakes) {
+        if !mistakes.contains(&mistake) {
+            mistakes.push(mistake);
+        }
+    }
+    mistakes
+}
+
+/// Whether all work by hand was logged with its mistakes. Version 0.3 logged none, and no checklists.
+pub(super) fn are_logged(runs: &[Run]) -> bool {
+    runs.iter().all(|Run { state, .. }| {
+        let mut steps = state.credits.steps.iter();
+        steps.all(|own| state.by_hand.commands_seen(&own.node, own.step).is_some())
+            && (state.course.is_some() || state.exercise_events.is_empty())
+    })
+}
+
+/// Renders nothing if there were none.
+pub(super) fn render(mistakes: &[&Mistake], exercises: &[ExerciseRecord]) -> String {
+    if mistakes.is_empty() {
+        return String::new();
+    }
+    let mut out = format!("## Mistakes caught\n\n{}", table_header(&["node", "in", "mistake"]));
+    for Mistake { node, work, reason } in mistakes {
+        let place = match work {
+            Work::Step { step, .. } => step.title().to_owned(),
+            Work::Exercise { name, step } => {
+                let attempt = exercises.iter().find(|own| own.id.name == *name);
+                let title = attempt.map_or(name, |own| &own.title);
+                step.map_or_else(
+                    || title.clone(),
+                    |step| format!("{title}, step {}", step.saturating_add(1)),
+                )
+            }
+        };
+        let reason = sanitize::truncated_line(reason, MAX_REASON_CHARS);
+        out.push_str(&row([node.as_str(), &place, &reason].map(escape_markdown)));
+    }
+    out + "\n"
+}

@@ -1,0 +1,64 @@
+//! What a report says about its student's work, read from the rows that are meant for it.
+
+use super::{cells::cells, checksums::BLANK_ROW, required::MISSING_ROW, totals::Totals};
+
+/// The columns of the table at the top, since the first report that had it.
+pub(super) const SUMMARY_COLUMNS: [&str; 3] = ["done by hand", "predictions", "help used"];
+pub(super) const COURSE_ROW: &str = "course";
+pub(super) const COURSE_VERSION_ROW: &str = "course version";
+
+/// `None` is what the report does not state, or only in a section that was edited.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Statement {
+    /// The name that someone typed into a report without a student. Nothing checks it.
+    pub submitted_by: Option<String>,
+    pub first_run: Option<String>,
+    pub last_run: Option<String>,
+    pub course: Option<String>,
+    pub course_version: Option<String>,
+    pub totals: Option<Totals>,
+    /// The requirements that are not met.
+    pub missing: Option<Vec<String>>,
+    /// The summary in the report's own words, for a report without totals.
+    pub summary: Option<String>,
+}
+
+impl Statement {
+    /// `intact` has the lines that match their checksums, if the report has checksums.
+    pub(super) fn read(report: &str, intact: Option<&[&str]>) -> Self {
+        let intact = intact.unwrap_or_default();
+        let rows: Vec<_> = intact.iter().filter_map(|line| cells(line)).collect();
+        let values = |key: &'static str| rows.iter().filter_map(move |row| value(row, key));
+        // These identify a copy even if it was edited.
+        let anywhere = |key| {
+            let mut lines = report.lines().filter(|line| line.contains(key));
+            lines.find_map(|line| value(&cells(line)?, key))
+        };
+        let totals = Totals::read(intact);
+        let missing: Vec<_> = values(MISSING_ROW).collect();
+        let course = values(COURSE_ROW).next();
+        let is_listed = course.is_some() && totals.is_some_and(|own| own.missing == missing.len());
+        // The row below the header is the table's delimiter.
+        let summary = rows.iter().skip_while(|row| **row != SUMMARY_COLUMNS).nth(2).map(|row| {
+            let cells =
+                SUMMARY_COLUMNS.iter().zip(row).map(|(name, cell)| format!("{name}: {cell}"));
+            cells.collect::<Vec<_>>().join("; ")
+        });
+        Self {
+            submitted_by: anywhere(BLANK_ROW),
+            first_run: anywhere("first run"),
+            last_run: anywhere("last run"),
+            course,
+            course_version: values(COURSE_VERSION_ROW).next(),
+            totals,
+            missing: is_listed.then_some(missing),
+            summary: summary.filter(|_| totals.is_none()),
+        }
+    }
+}
+
+/// The rest of a row that begins with `key`, unless it is empty. A value can contain `|`.
+fn value(row: &[String], key: &str) -> Option<String> {
+    let (_, rest) = row.split_first().filter(|(first, _)| *first == key)?;
+    Some(rest.join("|")).filter(|value| !value.is_empty())
+}

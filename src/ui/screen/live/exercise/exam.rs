@@ -1,0 +1,116 @@
+//! An exam in progress: handing it in, and its end.
+//!
+//! The log records the end only once the lab's cluster is back. So an exam that is interrupted at any
+//! point is still in progress on the next visit, and can be ended again.
+
+use super::{Attempt, ExerciseJob, Phase, end_with, record, record_mistake};
+use crate::{
+    logic::{record::exercise::ExerciseAction, training::exercise::Progress},
+    ui::screen::{Context, Effect, Job},
+};
+
+/// What the user can do about an exam.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExamChoice {
+    Start,
+    /// Open a shell on the exam's node with this index.
+    Shell(usize),
+    HandIn,
+    GiveUp,
+}
+
+impl ExamChoice {
+    #[must_use]
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::Start => "Start the exam",
+            Self::Shell(_) => "Open a shell",
+            Self::HandIn => "Hand it in",
+            Self::GiveUp => "Give it up",
+        }
+    }
+}
+
+impl Attempt {
+    /// Whether an exam has passed its checks, even if the lab's cluster is not back yet.
+    #[must_use]
+    pub fn has_passed(&self) -> bool {
+        self.record.steps_passed >= self.exercise.steps.len()
+    }
+}
+
+/// What quorate is doing on the exam's nodes; `None` while it is the student's turn.
+#[must_use]
+pub fn activity(cx: &Context) -> Option<&'static str> {
+    let attempt = cx.live.exam()?;
+    match attempt.phase {
+        Phase::SettingUp => Some("Setting your lab's cluster aside. This takes up to a minute."),
+        Phase::Grading => Some("Checking your cluster. This restarts each member once."),
+        Phase::BringingBack if attempt.has_passed() => {
+            Some("Passed. Bringing your lab's cluster back.")
+        }
+        Phase::BringingBack => Some("Bringing your lab's cluster back."),
+        Phase::AwaitingSymptom { .. } | Phase::Running => None,
+    }
+}
+
+/// Why the exam has not passed when it was last handed in.
+#[must_use]
+pub fn objection(cx: &Context) -> Option<String> {
+    let attempt = cx.live.exam().filter(|attempt| attempt.phase == Phase::Running)?;
+    let grade = attempt.grade.as_ref()?;
+    let goal = &attempt.exercise.steps.get(grade.passed)?.goal;
+    Some(match &grade.finding {
+        Some((node, reason)) => format!("Not passed. On {node}: {reason}"),
+        None => format!("Not passed. This check fails: {goal}."),
+    })
+}
+
+fn start_job(cx: &mut Context, phase: Phase, job: fn(Attempt) -> ExerciseJob) -> Vec<Effect> {
+    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+    attempt.phase = phase;
+    vec![Effect::Job(Job::Exercise(job(attempt.clone())))]
+}
+
+pub(crate) fn hand_in(cx: &mut Context) -> Vec<Effect> {
+    start_job(cx, Phase::Grading, ExerciseJob::Grade)
+}
+
+/// Ends the exam. Unless it has passed, it is given up.
+pub(crate) fn bring_lab_back(cx: &mut Context) -> Vec<Effect> {
+    start_job(cx, Phase::BringingBack, ExerciseJob::CleanUp)
+}
+
+pub(super) fn is_bringing_back(cx: &Context) -> bool {
+    cx.live.exam().is_some_and(|attempt| attempt.phase == Phase::BringingBack)
+}
+
+pub(super) fn on_graded(cx: &mut Context, result: Result<Progress, String>) -> Vec<Effect> {
+    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+    (attempt.phase, attempt.grade) = (Phase::Running, result.as_ref().ok().cloned());
+    let total = attempt.exercise.steps.len();
+    match result {
+        Ok(grade) if grade.passed < total => Vec::from_iter(record_mistake(cx, &grade)),
+        Ok(_) => {
+            let passed = record(cx, &ExerciseAction::StepPassed { step: total.saturating_sub(1) });
+            passed.into_iter().chain(bring_lab_back(cx)).collect()
+        }
+        Err(error) => {
+            cx.notice = Some(format!("Not checked: {error}."));
+            Vec::new()
+        }
+    }
+}
+
+pub(super) fn on_brought_back(cx: &mut Context, result: Result<(), String>) -> Vec<Effect> {
+    let Some(attempt) = &mut cx.live.exercise else { return Vec::new() };
+    attempt.phase = Phase::Running;
+    if let Err(error) = result {
+        cx.notice = Some(format!("Your lab's cluster is not back: {error}."));
+        return Vec::new();
+    }
+    let end =
+        if attempt.has_passed() { ExerciseAction::DoneByHand } else { ExerciseAction::GivenUp };
+    cx.live.awaits_check = true;
+    end_with(cx, &end)
+}

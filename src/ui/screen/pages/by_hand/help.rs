@@ -1,0 +1,62 @@
+//! Help with the first open task of a step: a hint, its command if that is hidden, and at last
+//! quorate does the step.
+
+use super::{ByHand, record};
+use crate::{
+    event::{Hint, Step},
+    logic::record::Detail,
+    ui::screen::{Context, Effect, RunCommand},
+};
+
+/// The label of the key that gives this help.
+pub(super) fn label(hint: Hint) -> &'static str {
+    match hint {
+        Hint::Hint => "hint",
+        Hint::Line => "show the command",
+        Hint::Done => "do it for you",
+    }
+}
+
+impl ByHand {
+    /// Whether the first open task has a command that the user has not asked to see.
+    pub(super) fn hides_command(&self, cx: &Context) -> bool {
+        let Some((node, task)) = self.node.as_ref().zip(self.open_task(cx)) else { return false };
+        let is_revealed = self.hint >= Some(Hint::Line)
+            || cx.run.by_hand.revealed.contains(&(node.clone(), task.plan.id.clone()));
+        cx.hides_commands() && !is_revealed && self.command(cx).is_some()
+    }
+
+    /// The last level is unavailable once the step has ended, until it is undone or retried.
+    pub(super) fn next_hint(&self, cx: &Context) -> Option<Hint> {
+        match self.hint {
+            None => Some(Hint::Hint),
+            Some(Hint::Hint) if self.hides_command(cx) => Some(Hint::Line),
+            Some(Hint::Hint | Hint::Line) => (!self.ended(cx)).then_some(Hint::Done),
+            Some(Hint::Done) => None,
+        }
+    }
+
+    /// Gives the next help. quorate runs Start and Verify on all nodes, because one member alone
+    /// never becomes ready.
+    pub(super) fn hint(&mut self, cx: &Context) -> Vec<Effect> {
+        let Some(task) = self.open_task(cx).map(|t| t.plan.id.clone()) else { return Vec::new() };
+        let (Some(node), Some(hint)) = (self.node.clone(), self.next_hint(cx)) else {
+            return Vec::new();
+        };
+        (self.hint, self.hinted_task) = (Some(hint), Some(task.to_string()));
+        self.shell_mistake = None;
+        if hint == Hint::Line {
+            return vec![record(Detail::CommandRevealed { node, task })];
+        }
+        let step = task.step;
+        let mut effects =
+            vec![Effect::Send(RunCommand::RecordHint { node: node.clone(), task, hint })];
+        if hint == Hint::Done {
+            let all = cx.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
+            let needs_all_nodes = matches!(step, Step::Start | Step::Verify);
+            let nodes = if needs_all_nodes { all } else { vec![node] };
+            effects.push(Effect::Send(RunCommand::RunUntil { nodes, step }));
+        }
+        effects
+    }
+}

@@ -1,0 +1,79 @@
+//! Shown before a run if the cluster file calls its machines disposable, until the user confirms it.
+
+use ratatui::buffer::Buffer;
+
+use crate::ui::screen::{
+    Choice, Context, Dialog, DialogKind, Effect, Exit, Page, StepStatus,
+    input::{key_hints::KeyHint, keymap::Command},
+    widgets::{layout::Parts, panel::Panel, row_writer::RowWriter, sidebar, text, theme::Theme},
+};
+
+#[derive(Debug, Default)]
+pub struct Disposable;
+
+impl Page for Disposable {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        vec![KeyHint::new(&[Command::Enter], "confirm"), KeyHint::new(&[Command::Quit], "quit")]
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        "If these are your course's machines, press Enter.".to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        let name = cx.spec.as_ref().map(|spec| spec.cluster.name.to_string());
+        let Some(name) = name.filter(|_| command == Command::Enter) else {
+            return vec![Effect::Exit(Exit::Quit)];
+        };
+        cx.dialogs.push_front(Dialog::disposable(name));
+        Vec::new()
+    }
+
+    fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        let is_confirmed = kind == DialogKind::Disposable && choice == Choice::Submit;
+        Vec::from_iter(is_confirmed.then_some(Effect::Exit(Exit::Rerun)))
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let Some(spec) = &cx.spec else { return };
+        let mut writer =
+            Panel::new("Are these machines disposable?").active(true).draw(theme, parts.body, buf);
+        let warning = format!(
+            "The cluster file of {} says so. A course runs its scripts on them as root, stops their \
+             members, and destroys their data.",
+            spec.cluster.name
+        );
+        writer.message(theme.warning(), &warning);
+        writer.blank();
+        let members = &spec.cluster.members;
+        let column = members.iter().map(|own| own.name.as_str().len()).max().unwrap_or_default();
+        for member in members {
+            let route = member.ssh_host.as_ref().map(|host| format!(", as {host}"));
+            let route =
+                route.or_else(|| spec.jump.as_ref().map(|jump| format!(", through {jump}")));
+            let name = text::pad_to_width(member.name.as_str(), column);
+            writer.paragraph(&format!("  {name}  {}{}", member.address, route.unwrap_or_default()));
+        }
+        writer.blank();
+        writer
+            .paragraph("If anything on them matters, quit, and remove `disposable` from the file.");
+    }
+
+    fn wants_picture(&self) -> bool {
+        false
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "Why ask?".to_owned()
+    }
+
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+        let text = "A cluster file can be copied and edited. So your answer counts only for these \
+                    machines, and quorate asks again if the file leads to others.";
+        sidebar::paragraphs(writer, &[text.to_owned()]);
+    }
+
+    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+        Vec::new()
+    }
+}

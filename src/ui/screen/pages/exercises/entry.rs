@@ -1,0 +1,121 @@
+//! The rows of the course's list, and how far the student is with each.
+
+use crate::{
+    event::Step,
+    logic::training::exercise::Exercise,
+    runtime::history::{
+        exercises::{Ending, ExerciseRecord},
+        progress::LabProgress,
+    },
+    ui::screen::{
+        Context,
+        live::{Attempt, exercise},
+    },
+};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Entry {
+    Setup(Step),
+    Predictions,
+    Drill,
+    Exercise(&'static Exercise),
+    Surprise,
+    Report,
+}
+
+/// The sections of the list, in their order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Section {
+    Setup,
+    Tutorials,
+    Faults,
+    Finish,
+}
+
+pub(super) fn entries(cx: &Context) -> Vec<Entry> {
+    let steps = Step::BOOTSTRAP.into_iter().filter(|step| *step != Step::Preflight);
+    let has_faults = exercise::offered(cx).any(Exercise::is_fault);
+    let mut entries: Vec<_> = steps.map(Entry::Setup).collect();
+    entries.extend(Entry::Predictions.is_required(cx).then_some(Entry::Predictions));
+    entries.extend((cx.capabilities.drill && cx.run.nodes.len() > 2).then_some(Entry::Drill));
+    entries.extend(exercise::offered(cx).map(Entry::Exercise));
+    entries.extend(has_faults.then_some(Entry::Surprise));
+    entries.push(Entry::Report);
+    entries.sort_by_key(|entry| entry.section());
+    entries
+}
+
+/// The exercise in progress, or else the first entry that is not done, and can be done from here.
+pub(super) fn next(cx: &Context) -> Entry {
+    let is_open =
+        |entry: &Entry| matches!(entry, Entry::Drill | Entry::Exercise(_)) && !entry.is_done(cx);
+    let open = || entries(cx).into_iter().find(is_open).filter(|_| !cx.live.awaits_check);
+    cx.live.exercise.as_ref().map(Entry::of).or_else(open).unwrap_or(Entry::Report)
+}
+
+pub(super) fn progress(cx: &Context) -> LabProgress {
+    cx.live.earlier.clone().with(&cx.run)
+}
+
+impl Entry {
+    fn of(attempt: &Attempt) -> Self {
+        if attempt.record.id.is_surprise {
+            Self::Surprise
+        } else {
+            Self::Exercise(attempt.exercise)
+        }
+    }
+
+    pub(super) fn exercise(self) -> Option<&'static Exercise> {
+        if let Self::Exercise(exercise) = self { Some(exercise) } else { None }
+    }
+
+    pub(super) fn section(self) -> Section {
+        match self {
+            Self::Setup(_) | Self::Predictions => Section::Setup,
+            Self::Exercise(exercise) if exercise.is_fault() => Section::Faults,
+            Self::Exercise(exercise) if exercise.is_exam() => Section::Finish,
+            Self::Drill | Self::Exercise(_) => Section::Tutorials,
+            Self::Surprise => Section::Faults,
+            Self::Report => Section::Finish,
+        }
+    }
+
+    pub(super) fn attempt(self, cx: &Context) -> Option<&Attempt> {
+        cx.live.exercise.as_ref().filter(|attempt| Self::of(attempt) == self)
+    }
+
+    /// The latest attempt that succeeded.
+    pub(super) fn result(self, cx: &Context) -> Option<&ExerciseRecord> {
+        let name = self.exercise()?.name;
+        let is_done = |record: &ExerciseRecord| matches!(record.end, Some((Ending::Done(_), _)));
+        cx.live.history.iter().rfind(|record| record.id.name == name && is_done(record))
+    }
+
+    /// Whether the course requires it; a step of the setup, by hand.
+    pub(super) fn is_required(self, cx: &Context) -> bool {
+        let required = &cx.course.syllabus.required;
+        match self {
+            Self::Setup(step) => required.by_hand.contains(&step),
+            Self::Predictions => required.predictions > 0,
+            Self::Exercise(exercise) => {
+                required.exercises.iter().any(|own| own.name == exercise.name)
+            }
+            Self::Report => required.questions,
+            Self::Drill | Self::Surprise => false,
+        }
+    }
+
+    /// A report is never done: quorate does not see the answers in its file.
+    pub(super) fn is_done(self, cx: &Context) -> bool {
+        match self {
+            Self::Setup(step) => !self.is_required(cx) || progress(cx).by_hand.contains(&step),
+            Self::Predictions => {
+                progress(cx).predictions.len() >= cx.course.syllabus.required.predictions
+            }
+            Self::Drill => progress(cx).has_drilled,
+            Self::Exercise(_) => self.result(cx).is_some(),
+            Self::Surprise | Self::Report => false,
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! `quorate report --verify` with a class's files: one row for each, as a table, JSON and CSV.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    os::unix::fs::symlink,
+    process::Command,
+    time::{Duration, Instant},
+};
+
+use assert_cmd::cargo::cargo_bin;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::{quickest::quickest, quorate, read, root, verify::report_of};
+
+const ADA: &str = "Ada Lovelace";
+
+struct Class(TempDir);
+
+impl Class {
+    fn new(files: &[(&str, &str)]) -> Self {
+        let class = Self(TempDir::new().expect("a folder"));
+        for (name, text) in files {
+            class.add(name, text);
+        }
+        class
+    }
+
+    fn add(&self, name: &str, content: impl AsRef<[u8]>) {
+        let path = self.0.path().join("class").join(name);
+        fs::create_dir_all(path.parent().expect("a parent")).expect("a folder");
+        fs::write(path, content).expect("written");
+    }
+
+    fn verify(&self, args: &[&str]) -> (Option<i32>, String) {
+        let mut command = Command::new(cargo_bin("quorate"));
+        command.args(["report", "--verify"]).args(args).current_dir(&self.0);
+        let output = command.output().expect("quorate starts");
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).expect("UTF-8");
+        (output.status.code(), text)
+    }
+
+    /// The rows of `--json`, by their file's path in the folder.
+    fn rows(&self) -> BTreeMap<String, Value> {
+        let (_, output) = self.verify(&["class", "--json"]);
+        let row = |line: &str| {
+            let row: Value = serde_json::from_str(line).expect("JSON");
+            (row["file"].as_str().expect("a file").trim_start_matches("class/").to_owned(), row)
+        };
+        output.lines().map(row).collect()
+    }
+
+    fn spreadsheet(&self) -> Vec<BTreeMap<String, String>> {
+        let (_, output) = self.verify(&["class", "--csv"]);
+        assert!(output.starts_with("\u{feff}student,") && output.ends_with("\r\n"), "{output}");
+        let mut reader = csv::Reader::from_reader(output.as_bytes());
+        reader.deserialize().collect::<Result<_, _>>().expect("CSV")
+    }
+}
+
+/// A report without a student, from a cluster with the default token, and with `name` typed in.
+fn submitted_by(name: &str) -> String {
+    let report = read(&root().join("tests/export/report-with-checksums.md"));
+    report.replace("| submitted by |  |", &format!("| submitted by | {name} |"))
+}
+
+#[test]
+fn a_platforms_download_gives_one_row_for_each_student() {
+    let answered = report_of(ADA, &[]).replacen("Answer:", "Answer: because", 5);
+    let class = Class::new(&[
+        ("Ada Lovelace_11_assignsubmission_file/report.md", &answered),
+        ("Ada Lovelace_11_assignsubmission_file/report.md~", &answered),
+        ("__MACOSX/._report.md", "\0\u{5}"),
+        (".DS_Store", "\0\0"),
+        ("marks.csv", ""),
+    ]);
+    let utf16 = format!("\u{feff}{}", report_of("李娜", &["--commands"]).replace('\n', "\r\n"));
+    class.add(
+        "li/a/report.md.txt",
+        utf16.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>(),
+    );
+    // The second argument is in the first one.
+    let (code, table) = class.verify(&["class", "class/li"]);
+    assert_eq!(code, Some(0), "{table}");
+    insta::assert_snapshot!("marks", table.split("Course: ").next().expect("a table"));
+
+    let rows = class.rows();
+    let ada = &rows["Ada Lovelace_11_assignsubmission_file/report.md"];
+    assert_eq!((&ada["verified"], &ada["unanswered"]), (&json!(true), &json!([6, 7])));
+    assert_eq!(
+        (&ada["totals"]["steps_by_hand"], &ada["totals"]["help_uses"]),
+        (&json!(4), &json!(2))
+    );
+    assert_eq!(ada["missing"][0], "Verify by hand");
+    assert_eq!(ada["course"], "Bootstrapping a H/A etcd cluster");
+    let sheet = class.spreadsheet();
+    let cells = ["student", "verified", "steps_by_hand", "mistakes", "unanswered"];
+    assert_eq!(cells.map(|name| sheet[1][name].as_str()), ["李娜", "yes", "4", "", "7"]);
+}
+
+#[test]
+fn a_bad_file_gets_its_row_and_stops_no_other() {
+    let report = report_of(ADA, &[]);
+    let class = Class::new(&[
+        ("good.md", &report),
+        ("cut.md", report.get(..report.find("## IDs").expect("IDs")).expect("a part")),
+        ("edited.md", &report_of("Bob", &[]).replace("steps=4", "steps=5")),
+        ("empty.md", ""),
+        ("report.pdf", "%PDF-1.7"),
+        ("report.docx", "PK\u{3}\u{4}"),
+        ("all.zip", "PK\u{3}\u{4}"),
+    ]);
+    class.add("photo.png", b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR");
+    let at = |name| class.0.path().join("class").join(name);
+    File::create(at("huge.md")).expect("a file").set_len(1 << 34).expect("a sparse file");
+    symlink("nowhere", at("link.md")).expect("a link");
+    symlink(".", at("loop")).expect("a link");
+    assert!(Command::new("mkfifo").arg(at("pipe.md")).status().expect("mkfifo").success());
+    let rows = class.rows();
+    let problems = [
+        ("cut.md", "no row that begins with"),
+        ("edited.md", "\"IDs\" was edited"),
+        ("empty.md", "an empty file"),
+        ("report.pdf", "a PDF"),
+        ("report.docx", "word processor"),
+        ("all.zip", "unpack it"),
+        ("photo.png", "not a text file"),
+        ("huge.md", "over 8 MB"),
+        ("link.md", "failed to read it"),
+        ("loop", "not a regular file"),
+        ("pipe.md", "not a regular file"),
+    ];
+    for (file, problem) in problems {
+        let row = &rows[file];
+        assert!(row["problems"][0].as_str().is_some_and(|own| own.contains(problem)), "{row}");
+        assert!(row["verified"] == false && row["totals"].is_null(), "{row}");
+    }
+    assert!(rows.len() == problems.len() + 1 && rows["good.md"]["verified"] == true, "{rows:?}");
+    let (code, table) = class.verify(&["class/good.md", "class/gone.md"]);
+    assert!(code == Some(1) && table.contains("Verified: 1 of 2 files."), "{table}");
+}
+
+#[test]
+fn a_students_own_duplicate_is_told_from_two_names_on_one_cluster() {
+    let (ada, eve) = (report_of(ADA, &[]), report_of("Eve", &[]));
+    let class =
+        Class::new(&[("ada-1.md", &ada), ("ada-2.md", &ada.replace("Answer:", "Answer: a"))]);
+    assert_eq!(class.verify(&["class"]).0, Some(0));
+    class.add("eve.md", &eve);
+    class.add("mallory.md", eve.replace("| Eve |", "| Mallory |"));
+    class.add("kim.md", submitted_by("Kim"));
+    class.add("lee.md", submitted_by("Lee"));
+    // The default token and addresses give every student the same IDs.
+    class.add("max.md", submitted_by("Max").replace("03:53:43", "04:53:43"));
+    let rows = class.rows();
+    let link = |relation, student, file: &str| json!([{ "relation": relation, "student": student, "file": format!("class/{file}") }]);
+    for (file, expected) in [
+        ("ada-1.md", link("duplicate", ADA, "ada-2.md")),
+        ("ada-2.md", link("duplicate", ADA, "ada-1.md")),
+        ("eve.md", link("other_name", "Mallory", "mallory.md")),
+        ("mallory.md", link("other_name", "Eve", "eve.md")),
+        ("kim.md", link("other_name", "Lee", "lee.md")),
+        ("max.md", json!([])),
+    ] {
+        assert_eq!(rows[file]["same_cluster"], expected, "{file}");
+    }
+    let (code, table) = class.verify(&["class/kim.md", "class/lee.md"]);
+    assert!(code == Some(1) && table.contains("another name, as Lee (class/lee.md)"), "{table}");
+}
+
+#[test]
+fn a_students_text_is_only_text_in_a_spreadsheet_and_a_terminal() {
+    let class = Class::new(&[
+        ("a.md", &report_of("007", &[])),
+        ("b.md", &submitted_by("=HYPERLINK(\"x\",\"y\")")),
+        ("c\u{1b}[2J\n.md", &submitted_by("Kim\u{1b}]0;title\u{7}\u{202e}")),
+        ("d.md", &format!("{}| 1 | started | \u{1b}[2J | x |\n", report_of("Zed", &[]))),
+        ("e.md", "| member | \u{1b}[2J | x | y |\n"),
+    ]);
+    let names: Vec<_> = class.spreadsheet().iter().map(|row| row["student"].clone()).collect();
+    assert_eq!(names, ["'007", "'=HYPERLINK(\"x\",\"y\")", "Kim", "Zed", ""]);
+    for args in [&["class"][..], &["class", "--csv"], &["class/d.md"], &["class/e.md"]] {
+        let (_, output) = class.verify(args);
+        assert!(!output.contains(['\u{1b}', '\u{7}', '\u{202e}']), "{output:?}");
+    }
+}
+
+#[test]
+fn one_file_keeps_its_verdict_and_exit_codes_in_every_format() {
+    let report = report_of(ADA, &[]);
+    let class =
+        Class::new(&[("a.md", &report), ("b.md", &report.replace(ADA, "Bob")), ("c.md", "notes")]);
+    for (file, code) in [("class/a.md", 0), ("class/b.md", 1), ("class/c.md", 2), ("gone.md", 2)] {
+        for format in ["--plain", "--json", "--csv"] {
+            assert_eq!(class.verify(&[file, format]).0, Some(code), "{file} {format}");
+        }
+    }
+    assert!(class.verify(&["class/a.md"]).1.starts_with("✓ The IDs of the cluster"));
+    assert!(class.verify(&["class/a.md", "--json"]).1.starts_with("{\"student\":\"Ada"));
+    assert_eq!(class.verify(&["class", "--json", "--csv"]).0, Some(2));
+    assert_eq!(quorate(&["report", "--csv"]).0, Some(2));
+    fs::create_dir(class.0.path().join("none")).expect("a folder");
+    let (code, message) = class.verify(&["none"]);
+    assert!(code == Some(2) && message.contains("no files in none"), "{message}");
+}
+
+#[test]
+fn three_hundred_reports_take_under_two_seconds() {
+    let class = Class::new(&[]);
+    for student in 0..10 {
+        let report = report_of(&format!("Student {student}"), &[]);
+        for copy in 0..30 {
+            class.add(&format!("{student}-{copy}/report.md"), &report);
+        }
+    }
+    quickest(Duration::from_secs(2), || {
+        let started_at = Instant::now();
+        let (_, table) = class.verify(&["class"]);
+        assert!(table.contains("Verified: 300 of 300 files."), "{table}");
+        started_at.elapsed()
+    });
+}
