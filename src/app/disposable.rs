@@ -71,7 +71,7 @@ fn route(spec: &Spec, member: &Member) -> Route {
         cluster: spec.cluster.name.clone(),
         address: member.address,
         ssh_host: member.ssh_host.clone(),
-        port: member.login.port.or(spec.cluster.login.port).map(Into::into),
+        port: member.login.port.or(spec.cluster.login.port),
         jump: spec.jump.clone(),
     }
 }

@@ -165,7 +165,7 @@ impl Lab {
             }
             self.press(&[Down]);
         }
-        panic!("{text} on\n{}", self.text());
+        assert!(is_there(self), "{text} on\n{}", self.text());
     }
 
     fn log_setup(&mut self, Attempt { record, .. }: &Attempt) {

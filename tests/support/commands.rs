@@ -72,9 +72,9 @@ pub(crate) fn lines(block: &str) -> Vec<Line> {
                 "up" | "check" | "members" | "replace" | "recover" | "restart" | "reset" | "shell"
                 | "practice" | "backup" | "restore" | "defrag" | "status",
                 ..,
-            ] => Needs::Machines,
+            ]
+            | ["quorate", "course", "test", ..] => Needs::Machines,
             ["quorate", "connect", ..] if !has("--offline") && !has("--forget") => Needs::Machines,
-            ["quorate", "course", "test", ..] => Needs::Machines,
             ["quorate", "plan", ..] if has("--live") => Needs::Machines,
             ["quorate", ..] => Needs::Nothing,
             _ => Needs::Clone,

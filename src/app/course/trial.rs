@@ -41,6 +41,9 @@ use crate::{
 const PATIENCE: Duration = Duration::from_mins(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
+/// A part of a test. It returns whether the machines are fit for the next exercise.
+type Work = Box<dyn FnOnce(&Trial) -> Result<bool> + Send>;
+
 /// One result.
 #[derive(Debug)]
 pub(crate) struct Outcome {
@@ -99,29 +102,26 @@ pub(crate) fn run(
     stop: &AtomicBool,
     report: &mut dyn FnMut(Outcome),
 ) -> Result<()> {
-    let mut step = |work: Box<dyn FnOnce(&Trial) -> Result<bool> + Send>| {
-        in_background(lab.cluster()?, course, work, stop, report)
-    };
-    let mut is_intact = step(Box::new(move |trial| trial.set_up_cluster(has_predictions)))?;
+    let mut carry_out = |work: Work| in_background(lab.cluster()?, course, work, stop, report);
+    let mut is_intact = carry_out(Box::new(move |trial| trial.set_up_cluster(has_predictions)))?;
     for exercise in exercises {
         if stop.load(Ordering::SeqCst) {
             break;
         }
         if !is_intact {
             lab.replace_machines()?;
-            step(Box::new(|trial| trial.set_up_cluster(false)))?;
+            carry_out(Box::new(|trial| trial.set_up_cluster(false)))?;
         }
-        is_intact = step(Box::new(move |trial| Ok(trial.test_exercise(exercise))))?;
+        is_intact = carry_out(Box::new(move |trial| Ok(trial.test_exercise(exercise))))?;
     }
     Ok(())
 }
 
-/// Runs `work` on a thread, which is abandoned once `stop` is set. It returns whether the machines
-/// are fit for the next exercise.
+/// Runs `work` on a thread, which is abandoned once `stop` is set.
 fn in_background(
     loaded: LoadedCluster,
     course: &'static Course,
-    work: Box<dyn FnOnce(&Trial) -> Result<bool> + Send>,
+    work: Work,
     stop: &AtomicBool,
     report: &mut dyn FnMut(Outcome),
 ) -> Result<bool> {

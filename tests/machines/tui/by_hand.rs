@@ -11,7 +11,10 @@ use tempfile::TempDir;
 
 use super::{checklist::follow_checklist, guided::inspector};
 use crate::{
-    machines::support::{lab::Lab, run::read_run_log},
+    machines::support::{
+        lab::{Lab, program},
+        run::read_run_log,
+    },
     support::session::{Session, TIMEOUT},
 };
 
@@ -24,7 +27,7 @@ pub(super) const DOWN: &str = "\x1b[B";
 
 /// Starts `up` in guided mode, and continues to the Certificates step.
 pub(super) fn start_guided(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
-    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let program = &program();
     let state = state.display().to_string();
     let args = ["up", &lab.file()];
     let mut session = Session::start_with_env(program, &args, size, &[("QUORATE_STATE", &state)]);
@@ -278,7 +281,7 @@ pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab:
     session.wait_for("✓ by you");
 
     // Plain mode: first on a node that still needs the step, then on one that has finished it.
-    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let program = &program();
     for (node, title, tick) in [
         ("icc-etcd-2", "Step 2 of 6: Certificates, on icc-etcd-2", "✗ key copied, private"),
         ("icc-etcd-1", "Step 3 of 6: Install, on icc-etcd-1", "✗ etcd is installed"),

@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 use crate::{
     machines::support::{
-        lab::{Lab, NODES, wait_within},
+        lab::{Lab, NODES, program, wait_within},
         run::{parse_log, read_run_log},
     },
     support::session::Session,
@@ -37,7 +37,7 @@ fn leave_without_loss(session: &mut Session) {
 
 /// Opens the result page of a running cluster, with its logs in `state`.
 fn open_cluster(lab: &Lab, state: &Path) -> Session {
-    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let program = &program();
     let words = ["up", &lab.file()];
     let state = state.display().to_string();
     let mut session =

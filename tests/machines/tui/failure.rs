@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 use crate::{
     machines::support::{
-        lab::Lab,
+        lab::{Lab, program},
         proxy::{MIRROR, Proxy},
         run::{events, read_run_log, task_outcomes},
     },
@@ -37,7 +37,7 @@ const RESTORE_MIRROR: &str =
 
 /// Runs all steps until a node fails. Logs and saved files go to `folder`.
 fn run_until_failure(lab: &Lab, folder: &Path) -> Session {
-    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let program = &program();
     let folder = folder.display().to_string();
     let environment = [("QUORATE_STATE", folder.as_str()), ("cd", folder.as_str())];
     let mut session =

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use super::by_hand::{F2, open_shell, start_guided};
 use crate::{
     machines::support::{
-        lab::Lab,
+        lab::{Lab, program},
         run::{parse_log, read_run_log},
     },
     support::session::{Session, TIMEOUT},
@@ -102,7 +102,7 @@ fn outside<T>(
 }
 
 fn open(args: &[&str], state: &Path, (columns, rows): (u16, u16)) -> Session {
-    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let program = &program();
     let state = state.display().to_string();
     Session::start_with_env(
         program,

@@ -5,7 +5,7 @@ use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 use tempfile::TempDir;
 
 use crate::{
-    machines::support::lab::{Lab, NODES},
+    machines::support::lab::{Lab, NODES, program},
     support::session::Session,
 };
 
@@ -45,7 +45,7 @@ pub(super) fn wizard(home: &Path) -> Session {
         ("PATH", path.as_str()),
         ("QUORATE_STATE", state.as_str()),
     ];
-    Session::start_with_env(Path::new(env!("CARGO_BIN_EXE_quorate")), &[], (80, 24), &environment)
+    Session::start_with_env(&program(), &[], (80, 24), &environment)
 }
 
 /// Selects Continue, and waits for the text `page`.

@@ -1,9 +1,7 @@
 //! The wizard on real machines, as a new user meets it.
 
-use std::path::Path;
-
 use crate::{
-    machines::support::lab::{Lab, NODES},
+    machines::support::lab::{Lab, NODES, program},
     support::session::Session,
 };
 
@@ -15,7 +13,7 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     let (dir, release) = (lab.dir().display().to_string(), lab.release().to_string());
     let subnet = lab.subnet();
     let words = ["practice", "--dir", &dir, "--release", &release, "--subnet", &subnet];
-    let mut session = Session::start(Path::new(env!("CARGO_BIN_EXE_quorate")), &words, (80, 24));
+    let mut session = Session::start(&program(), &words, (80, 24));
     session.wait_for("Enter practice");
     session.press("\r");
     session.wait_for("Build practice machines?");

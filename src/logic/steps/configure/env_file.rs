@@ -581,7 +581,6 @@ mod tests {
         assert!(output.contains("is: ETCD_INITIAL_CLUSTER_STATE=existing"), "{output}");
     }
 
-    /// With this flag, etcd would remove all other members at its next start.
     #[test]
     fn other_spellings_of_a_value_are_accepted_by_the_probe_and_by_preflight() {
         for (key, old, new, is_same) in [
@@ -610,6 +609,7 @@ mod tests {
         }
     }
 
+    /// With this flag, etcd would remove all other members at its next start.
     #[test]
     fn a_leftover_force_flag_is_reported_and_removed() {
         let node = Node::new("");

@@ -3,7 +3,10 @@
 use unicode_width::UnicodeWidthStr;
 
 use super::{Course, CourseError, CourseFiles, Location, source::TomlFile};
-use crate::{base::sanitize, cluster::character};
+use crate::{
+    base::sanitize,
+    cluster::{MemberName, character},
+};
 
 /// The inside of a panel in a window of 80×24.
 const COLUMNS: usize = 76;
@@ -38,7 +41,7 @@ pub(super) fn check_characters(files: &CourseFiles) -> Result<(), CourseError> {
 }
 
 pub(super) fn check(file: &TomlFile<'_>, kind: Kind, course: &Course) -> Result<(), CourseError> {
-    let node = course.machines.iter().map(|name| name.as_str()).max_by_key(|name| name.len());
+    let node = course.machines.iter().map(MemberName::as_str).max_by_key(|name| name.len());
     let node = node.unwrap_or("icc-etcd-1");
     let placeholders: &[_] = match kind {
         Kind::Manifest => &[],

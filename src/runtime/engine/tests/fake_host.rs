@@ -16,6 +16,7 @@ use crate::{
         spec::Spec,
         steps::{NodeContext, NodeInputs},
         survey::Facts,
+        training::manual,
     },
     runtime::{
         engine::*,
@@ -62,7 +63,7 @@ impl FakeCluster {
                 inputs: &NodeInputs::default(),
             };
             for step in config.steps() {
-                for task in tasks(*step, &node) {
+                for task in [tasks(*step, &node), manual::tasks(*step, &node, false)].concat() {
                     let change = config.vault.fill_placeholder(&task.change);
                     let change = String::from_utf8(change.reveal().to_vec()).unwrap();
                     changes.insert(task.probe.text, change);

@@ -60,7 +60,7 @@ fn all_members_are_verified_even_after_manual_verification() {
     let (holds, written_flag) = (task.probe.text.clone(), Arc::clone(&written));
     let behavior: Behavior = Arc::new(move |_, text| {
         let written = written_flag.load(std::sync::atomic::Ordering::SeqCst);
-        (text == holds).then(|| Ok(i32::from(!written)))
+        text.contains(&holds).then(|| Ok(i32::from(!written)))
     });
     let mut verified = Vec::new();
     let (state, _) = run(config, &world, behavior, |event, commands| match event {

@@ -329,7 +329,7 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
     cx.live.last_result = Some(format!("{result} after {took}. The {subject}: {title}."));
     cx.live.history.push(attempt.record.clone());
     // An exam is cleaned up before it ends.
-    let cleanup = (!attempt.exercise.is_exam()).then(|| ExerciseJob::CleanUp(attempt));
+    let cleanup = (!attempt.exercise.is_exam()).then_some(ExerciseJob::CleanUp(attempt));
     let cleanup = cleanup.map(|job| Effect::Job(Job::Exercise(job)));
     [Effect::Send(RunCommand::Bookmark(result))].into_iter().chain(cleanup).collect()
 }

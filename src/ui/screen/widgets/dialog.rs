@@ -111,18 +111,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                     .to_owned(),
             ],
         ),
-        Dialog::Choose { kind: DialogKind::Install { packages }, .. } => (
-            "Build practice machines?",
-            ["The machines run on this computer, in a network of their own. \
-                 `quorate practice delete` removes everything."
-                .to_owned()]
-            .into_iter()
-            .chain((!packages.is_empty()).then(|| {
-                let names = packages.replace(',', "");
-                format!("This installs what they need, here, as root: apt-get install {names}")
-            }))
-            .collect(),
-        ),
+        Dialog::Choose { kind: DialogKind::Install { packages }, .. } => install_text(packages),
         Dialog::Choose { kind: DialogKind::HostKey(presented), .. } => host_key_text(model, presented),
         Dialog::Choose { kind: DialogKind::MoveAside { file }, .. } => (
             "There is already a cluster file",
@@ -178,6 +167,16 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }
+}
+
+fn install_text(packages: &str) -> (&'static str, Vec<String>) {
+    let machines = "The machines run on this computer, in a network of their own. \
+                    `quorate practice delete` removes everything.";
+    let tools = (!packages.is_empty()).then(|| {
+        let names = packages.replace(',', "");
+        format!("This installs what they need, here, as root: apt-get install {names}")
+    });
+    ("Build practice machines?", [machines.to_owned()].into_iter().chain(tools).collect())
 }
 
 fn disposable_text(name: &str) -> (&'static str, Vec<String>) {

@@ -296,9 +296,9 @@ fn no_password_is_sent_before_the_keys_are_settled() {
     // A wrong password is asked for again. A pasted one may end in a line break.
     update(&mut model, Msg::Prompt { id: 5, prompt: password(true) });
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty(), "nothing typed");
-    update(&mut model, Msg::Paste("right\n".to_owned()));
-    assert!(!format!("{model:?}").contains("right"), "a secret is not shown");
-    assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(5, b"right".to_vec())]);
+    update(&mut model, Msg::Paste("hunter2\n".to_owned()));
+    assert!(!format!("{model:?}").contains("hunter2"), "a secret is not shown");
+    assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(5, b"hunter2".to_vec())]);
 }
 
 #[test]
