@@ -1,6 +1,5 @@
 //! Persistent state: run logs, known clusters, locks and wizard drafts.
 
-pub mod by_hand;
 pub mod chapters;
 pub mod cluster_lock;
 pub mod connections;
@@ -13,7 +12,6 @@ pub mod last;
 pub mod lock;
 pub mod narration;
 pub mod paths;
-pub mod progress;
 pub mod run_log;
 pub mod run_log_reader;
 pub mod runs;

@@ -36,13 +36,11 @@ use crate::{
     },
     event::{Ended, Intent, RunEvent},
     logic::record::Record,
-    logic::run_view::lab_work::LabWork,
     pki::{Authority, describe::issuer},
-    runtime::ssh::ssh_config,
     runtime::{
         engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
-        history::{self, lock::RunLock, run_log::RunLog, runs},
-        ssh::network::Network,
+        history::{lock::RunLock, run_log::RunLog, runs},
+        ssh::{network::Network, ssh_config},
     },
     ui::{
         screen::{self, Capabilities, Context, Model, OpenedFrom, PageId, RunMode, live},
@@ -148,7 +146,6 @@ fn run_once(
         let earlier = runs::newest_first(log.path());
         runs::continued_lab(earlier.filter(|run| run.has_same_cluster(&started)))
     });
-    let earlier_work = earlier_work(&config, &log);
     let earlier_runs = earlier_runs.unwrap_or_default();
     let (prompter, questions) = terminal::prompter();
     let connector = if let Some(login) = login {
@@ -186,13 +183,11 @@ fn run_once(
         spec: Some(loaded.spec.clone()),
         used_for: loaded.used_for,
         opens_drill,
-        earlier_work,
         is_approved,
         mode,
         request,
         course,
         live: live::State::after(course, &earlier_runs),
-        earlier_lab_work: LabWork::of(earlier_runs.iter().map(|run| &run.state)),
         home: Some(ssh_config::home()),
         practice_dir: loaded.custom_practice_dir(),
         is_disposable: loaded.disposable && !loaded.practice,
@@ -225,14 +220,6 @@ fn run_once(
         Err(_) => return Err(Error::other("internal error in the log; please report it")),
     }
     Ok(outcome)
-}
-
-fn earlier_work(config: &RunConfig, log: &RunLog) -> history::by_hand::EarlierWork {
-    let lab = config.practice.then(|| {
-        let started = config.start_event("");
-        runs::lab(runs::newest_first(log.path()).filter(|run| run.has_same_cluster(&started)))
-    });
-    history::by_hand::EarlierWork::new(&lab.unwrap_or_default())
 }
 
 /// Writes every event to the log, even after the screen is closed, and passes it on to the screen.

@@ -1,4 +1,4 @@
-//! What the user has done by hand in all runs of a lab, and with how much help. The screen and the
+//! What the user has done in all runs of a lab, and with how much help. The screen and the
 //! report both count with it.
 
 use std::collections::BTreeSet;
@@ -25,6 +25,13 @@ pub struct LabWork {
     pub procedures: Vec<ManualProcedure>,
     /// In steps and procedures. Exercises count their own.
     pub help_uses: usize,
+    /// The step and the question of each prediction that was answered before its step began.
+    pub predictions: BTreeSet<(Step, String)>,
+    pub has_drilled: bool,
+    /// The user's latest choice, if there was one.
+    pub hides_commands: Option<bool>,
+    /// The steps of the setup that are done, by the user or by quorate.
+    pub finished: BTreeSet<(MemberName, Step)>,
     /// Where a checklist has had its commands on the screen without being asked, or may have had.
     shown: BTreeSet<(MemberName, Step)>,
     /// Everyone who has been a member.
@@ -113,7 +120,9 @@ impl LabWork {
             self = Self::default();
         }
         for (node, undone) in &run.credits.undone {
-            self.steps.retain(|(own, step)| own != node || step < undone);
+            for steps in [&mut self.steps, &mut self.finished] {
+                steps.retain(|(own, step)| own != node || step < undone);
+            }
         }
         let in_setup = run.credits.steps.iter().filter(|own| own.change.is_none());
         self.steps.extend(in_setup.clone().map(|own| (own.node.clone(), own.step)));
@@ -128,7 +137,16 @@ impl LabWork {
             let shown = SETUP_STEPS.into_iter().filter(is_shown);
             self.shown.extend(shown.map(|step| (node.clone(), step)));
         }
+        for node in &run.nodes {
+            let finished = SETUP_STEPS.into_iter().filter(|step| node.is_past(*step));
+            self.finished.extend(finished.map(|step| (node.plan.name.clone(), step)));
+        }
         self.help_uses += run.help_uses().len();
+        let answered =
+            run.predictions.all().iter().filter(|own| own.has_begun && own.predicted.is_some());
+        self.predictions.extend(answered.map(|own| (own.question.step, own.question.text.clone())));
+        self.has_drilled |= run.drill_began_ms.is_some();
+        self.hides_commands = run.by_hand.hides_commands.or(self.hides_commands);
         if run.went && !run.changes.is_empty() {
             self.add_changes(run);
         }
@@ -181,6 +199,12 @@ impl LabWork {
         } else {
             Procedure::Join
         }
+    }
+
+    /// Whether the user has done this step of the setup on some node.
+    #[must_use]
+    pub fn has_step(&self, step: Step) -> bool {
+        self.steps.iter().any(|(_, own)| *own == step)
     }
 
     /// Whether a step of the setup was done with commands that appeared only on request.

@@ -81,7 +81,7 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let mut out = render_header(&first.started, &runs, latest, course);
     out.push_str(&render_summary(&runs, &work, &effort));
     if let Some(Syllabus { required, .. }) = course {
-        let standing = Standing::new(required, &work, totals.predictions_answered, &exercises);
+        let standing = Standing::new(required, &work, &exercises);
         (totals.missing, totals.questions_required) = (standing.missing.len(), required.questions);
         out.push_str(&standing.render(questions.len()));
     }
@@ -202,7 +202,7 @@ fn count_totals(
         help_uses: work.help_uses + exercises.iter().map(|own| own.hints.len()).sum::<usize>(),
         mistakes: mistakes::are_logged(runs).then(|| mistakes::list(runs).len()),
         predictions_right: predictions.iter().filter(|own| own.is_right() == Some(true)).count(),
-        predictions_answered: predictions.iter().filter(|own| own.predicted.is_some()).count(),
+        predictions_answered: work.predictions.len(),
         predictions_asked: predictions.len(),
         exercises_done: distinct(|own| own.is_done()),
         exercises_begun: distinct(|_| true),

@@ -27,7 +27,7 @@ use crate::{
         student::Student,
         training::course::Course,
     },
-    runtime::{history::by_hand::EarlierWork, ssh::host_keys::EntryLocation},
+    runtime::ssh::host_keys::EntryLocation,
 };
 
 /// The kind of machines that a run targets.
@@ -167,8 +167,6 @@ pub struct Context {
     pub capabilities: Capabilities,
     pub page: PageId,
     pub run: RunView,
-    /// What the user has done by hand in the earlier runs of this lab.
-    pub earlier_lab_work: LabWork,
     /// When the first event arrived. The elapsed time keeps running between events.
     pub run_started_at: Option<Duration>,
     /// How long the run took to reach its verdict. The time on the screen after that does not count.
@@ -208,7 +206,6 @@ pub struct Context {
     pub backups: backups::State,
     pub applications: applications::State,
     pub predicting: predictions::State,
-    pub earlier_work: EarlierWork,
     /// The name to build practice machines for.
     pub student: Option<Student>,
     /// The drill opens once this run has found the cluster healthy.
@@ -289,7 +286,7 @@ impl Context {
 
     /// Whether the checklist of a step shows a command only when the user asks for it.
     pub(crate) fn hides_commands(&self) -> bool {
-        let chosen = self.run.by_hand.hides_commands.or(self.earlier_work.hides_commands);
+        let chosen = self.run.by_hand.hides_commands.or(self.live.earlier.hides_commands);
         self.practice() && chosen.unwrap_or(false)
     }
 
@@ -356,10 +353,10 @@ impl Context {
         self.run.started.is_some() && !self.run.over && !self.engine_exited
     }
 
-    /// What the user has done by hand in this lab, including this run.
+    /// What the user has done in this lab, including this run.
     #[must_use]
     pub fn lab_work(&self) -> LabWork {
-        self.earlier_lab_work.clone().with(&self.run)
+        self.live.earlier.clone().with(&self.run)
     }
 
     /// A path with `~` for the user's home directory.

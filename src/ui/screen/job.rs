@@ -12,12 +12,12 @@ use super::{
     },
 };
 use crate::{
-    app::report_file::SavedReport,
     app::{
         certificates::sorting::{FolderContents, FolderRequest},
         edits::{EditJob, EditReport},
         known_clusters::ClusterSummary,
         new_cluster::{Answers, SaveError},
+        report_file::SavedReport,
         user_files::completion::Completion,
     },
     cluster::{Address, Cluster, MemberName},

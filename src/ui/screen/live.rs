@@ -18,13 +18,12 @@ use crate::{
         state::NodeState,
     },
     logic::{
-        run_view::{FRESH_MS, cluster::ClusterHealth},
+        run_view::{FRESH_MS, cluster::ClusterHealth, lab_work::LabWork},
         status::DownCause,
         training::{course::Course, exercise::Exercise},
     },
     runtime::history::{
         exercises::{self, ExerciseRecord},
-        progress::LabProgress,
         runs::Run,
     },
     ui::screen::{Context, Effect, Job, PageId, RunCommand},
@@ -44,7 +43,7 @@ pub struct State {
     /// The earlier exercises of this lab, oldest first.
     pub history: Vec<ExerciseRecord>,
     /// What else the student has done in the earlier runs of this lab.
-    pub earlier: LabProgress,
+    pub earlier: LabWork,
     /// The report that was saved last.
     pub report: Option<PathBuf>,
     /// The cluster is back from an exam, which only a new run can confirm.
@@ -70,7 +69,7 @@ impl State {
     /// Starts with everything that the student has done in these runs.
     #[must_use]
     pub fn after(course: &'static Course, lab: &[Run]) -> Self {
-        let earlier = lab.iter().fold(LabProgress::default(), |all, run| all.with(&run.state));
+        let earlier = LabWork::of(lab.iter().map(|run| &run.state));
         Self { earlier, ..Self::resume(course, exercises::list(lab)) }
     }
 

@@ -21,14 +21,14 @@ impl Standing {
     pub(super) fn new(
         required: &Requirements,
         work: &LabWork,
-        predictions: usize,
         exercises: &[ExerciseRecord],
     ) -> Self {
-        let steps = required.by_hand.iter().map(|step| {
-            (work.steps.iter().any(|(_, own)| own == step), format!("{} by hand", step.title()))
-        });
+        let steps = required
+            .by_hand
+            .iter()
+            .map(|step| (work.has_step(*step), format!("{} by hand", step.title())));
         let predictions = (required.predictions > 0).then(|| {
-            match required.predictions.saturating_sub(predictions) {
+            match required.predictions.saturating_sub(work.predictions.len()) {
                 0 => (true, count(required.predictions, "prediction")),
                 left => (false, format!("{left} of {}", count(required.predictions, "prediction"))),
             }

@@ -189,7 +189,7 @@ fn cell(symbol: Span<'static>, texts: &[&str], width: usize) -> Line<'static> {
 fn step_detail(cx: &Context, node: &NodeState, step: Step) -> String {
     let was_by_user = node.outcome(step) == Some(StepOutcome::Unchanged)
         && step != Step::Verify
-        && cx.earlier_work.is_by_user(&node.plan.name, step);
+        && cx.live.earlier.steps.contains(&(node.plan.name.clone(), step));
     let changed = || {
         let tasks = node.tasks.iter().filter(|task| task.plan.id.step == step);
         tasks.filter(|task| matches!(task.outcome, Some((TaskOutcome::Changed, _))))

@@ -3,10 +3,7 @@
 use crate::{
     event::Step,
     logic::training::exercise::Exercise,
-    runtime::history::{
-        exercises::{Ending, ExerciseRecord},
-        progress::LabProgress,
-    },
+    runtime::history::exercises::ExerciseRecord,
     ui::screen::{
         Context,
         live::{Attempt, exercise},
@@ -53,10 +50,6 @@ pub(super) fn next(cx: &Context) -> Entry {
     cx.live.exercise.as_ref().map(Entry::of).or_else(open).unwrap_or(Entry::Report)
 }
 
-pub(super) fn progress(cx: &Context) -> LabProgress {
-    cx.live.earlier.clone().with(&cx.run)
-}
-
 impl Entry {
     fn of(attempt: &Attempt) -> Self {
         if attempt.record.id.is_surprise {
@@ -88,8 +81,7 @@ impl Entry {
     /// The latest attempt that succeeded.
     pub(super) fn result(self, cx: &Context) -> Option<&ExerciseRecord> {
         let name = self.exercise()?.name;
-        let is_done = |record: &ExerciseRecord| matches!(record.end, Some((Ending::Done(_), _)));
-        cx.live.history.iter().rfind(|record| record.id.name == name && is_done(record))
+        cx.live.history.iter().rfind(|record| record.id.name == name && record.is_done())
     }
 
     /// Whether the course requires it; a step of the setup, by hand.
@@ -109,11 +101,11 @@ impl Entry {
     /// A report is never done: quorate does not see the answers in its file.
     pub(super) fn is_done(self, cx: &Context) -> bool {
         match self {
-            Self::Setup(step) => !self.is_required(cx) || progress(cx).by_hand.contains(&step),
+            Self::Setup(step) => !self.is_required(cx) || cx.lab_work().has_step(step),
             Self::Predictions => {
-                progress(cx).predictions.len() >= cx.course.syllabus.required.predictions
+                cx.lab_work().predictions.len() >= cx.course.syllabus.required.predictions
             }
-            Self::Drill => progress(cx).has_drilled,
+            Self::Drill => cx.lab_work().has_drilled,
             Self::Exercise(_) => self.result(cx).is_some(),
             Self::Surprise | Self::Report => false,
         }

@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use super::{
     Exercises,
-    entry::{self, Entry, Section, entries, next},
+    entry::{Entry, Section, entries, next},
 };
 use crate::{
     base::units::TimeStyle,
@@ -116,11 +116,11 @@ fn state(
         };
         return (theme.running(), Span::styled(note, theme.busy));
     }
-    let progress = entry::progress(cx);
+
     let done = match entry {
-        Entry::Setup(step) if progress.by_hand.contains(&step) => Some("by hand".to_owned()),
+        Entry::Setup(step) if cx.lab_work().has_step(step) => Some("by hand".to_owned()),
         Entry::Setup(_) => Some("by quorate".to_owned()),
-        Entry::Predictions => Some(format!("{} answered", progress.predictions.len())),
+        Entry::Predictions => Some(format!("{} answered", cx.lab_work().predictions.len())),
         Entry::Report => cx.live.report.as_ref().map(|_| "saved".to_owned()),
         _ => entry.result(cx).map(|record| describe_result(record, entry, cx)),
     };
