@@ -393,6 +393,17 @@ impl Context {
         steps.iter().copied().find(|step| !self.run.nodes.iter().all(|n| n.is_past(*step)))
     }
 
+    /// The step at which earlier visits have left an unfinished setup.
+    pub(crate) fn resumed_step(&self) -> Option<Step> {
+        let is_finished = |step: &Step| {
+            let mut names = self.run.nodes.iter().map(|node| node.plan.name.clone());
+            names.all(|name| self.live.earlier.finished.contains(&(name, *step)))
+        };
+        let is_setup = self.run.has_intent(Intent::Up) && self.run.changes.is_empty();
+        let open = Step::BOOTSTRAP.into_iter().skip(1).find(|step| !is_finished(step));
+        open.filter(|step| is_setup && *step > Step::Certificates)
+    }
+
     /// The command-line argument that identifies this cluster: its name or its folder.
     #[must_use]
     pub fn cluster_arg(&self) -> String {

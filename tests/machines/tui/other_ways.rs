@@ -173,6 +173,8 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     session.wait_for_exit();
     let mut session = open(lab, &["up", &lab.file()]);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
+    let plan = session.text();
+    assert!(plan.contains("✓ Configure") && plan.contains("▸ Start"), "{plan}");
     session.press("\r");
     session.wait_longer("Do it by hand on ", STEP_TIMEOUT_FACTOR);
     let screen = session.text();

@@ -30,7 +30,8 @@ impl StepStatus {
 pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let has_failed_step = cx.run.nodes.iter().any(NodeState::failed) && cx.run.ended.is_some();
     if cx.run.changes.is_empty() || has_failed_step {
-        for_steps(cx, cx.step())
+        let is_in_review = cx.run.ready && !cx.run.went && cx.run.ended.is_none();
+        for_steps(cx, cx.resumed_step().filter(|_| is_in_review).or_else(|| cx.step()))
     } else {
         for_change(cx)
     }

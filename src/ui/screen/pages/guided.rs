@@ -406,7 +406,8 @@ impl Page for Guided {
         if is_change(cx) {
             return breadcrumbs::for_run(cx);
         }
-        breadcrumbs::for_steps(cx, Some(self.step(cx)))
+        let resumed = cx.resumed_step().filter(|_| self.is_checking(cx));
+        breadcrumbs::for_steps(cx, resumed.max(Some(self.step(cx))))
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {
