@@ -8,6 +8,7 @@ use quorate::{
         findings,
         record::{Detail, Entry, Record, guidance::ManualMode},
         run_view::by_hand::CommandsSeen,
+        training::course::Course,
     },
     ui::screen::{
         Appearance, Effect, Exit, Model, Msg, PageId, RunCommand, RunMode, pages::guided, update,
@@ -262,4 +263,34 @@ fn quitting_from_a_step_by_hand_stops_the_run_and_closes_the_screen() {
     receive(&mut model, RunEvent::StopAsked { at_once: false });
     let effects = receive(&mut model, RunEvent::Judged { ended: Ended::Stopped });
     assert!(matches!(effects.as_slice(), [Effect::CloseShell, Effect::Exit(Exit::Quit), ..]));
+}
+
+#[test]
+fn a_course_can_hide_the_commands_and_then_no_other_key_shows_them() {
+    let hiding = [("course.toml", "title = 'Unaided'\nhide_commands = true")];
+    let hiding = Course::parse(hiding.into_iter().collect()).expect("a course");
+    for (course, is_shown) in [(Course::built_in(), true), (hiding, false)] {
+        for (page, keys) in [
+            (PageId::Guided, "w"),
+            (PageId::Guided, "x"),
+            (PageId::Guided, "wx"),
+            (PageId::ByHand, "w"),
+            (PageId::ByHand, "wx"),
+        ] {
+            let mut model = configuring("", false);
+            let id = TaskId::new(Step::Install, "release");
+            let (title, holds) = Default::default();
+            let change = "systemctl unmask etcd\n".to_owned();
+            let tasks = vec![TaskPlan { id, title, holds, change, undo: None }];
+            let node = model.run.nodes[model.node].plan.name.clone();
+            receive(&mut model, RunEvent::Planned { node, step: Step::Install, tasks });
+            press(&mut model, KeyCode::F(2));
+            (model.course, model.page) = (course, page);
+            model.pages.guided.step = Some(Step::Install);
+            model.pages.by_hand.step = Some(Step::Install);
+            keys.chars().for_each(|key| press(&mut model, KeyCode::Char(key)));
+            let screen = draw(&model, 80, 60).backend().to_string();
+            assert_eq!(screen.contains("systemctl unmask etcd"), is_shown, "{keys}\n{screen}");
+        }
+    }
 }

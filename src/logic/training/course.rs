@@ -36,6 +36,8 @@ pub struct Course {
     pub syllabus: Syllabus,
     /// The names of the practice machines; empty if the course leaves them to quorate.
     pub machines: Vec<MemberName>,
+    /// Checklists show a command only on request, unless the student chooses otherwise.
+    pub hides_commands: bool,
     /// In the order of their folders' numbers.
     pub exercises: Vec<Exercise>,
     pub predictions: Vec<Question>,
@@ -104,6 +106,7 @@ impl Course {
         Self {
             syllabus,
             machines: Vec::new(),
+            hides_commands: false,
             exercises: Vec::new(),
             predictions: Vec::new(),
             files,

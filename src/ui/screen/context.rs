@@ -287,7 +287,7 @@ impl Context {
     /// Whether the checklist of a step shows a command only when the user asks for it.
     pub(crate) fn hides_commands(&self) -> bool {
         let chosen = self.run.by_hand.hides_commands.or(self.live.earlier.hides_commands);
-        self.practice() && chosen.unwrap_or(false)
+        self.practice() && chosen.unwrap_or(self.course.hides_commands)
     }
 
     /// Whether the user follows the course's lab: on practice machines, or with the lab's names.

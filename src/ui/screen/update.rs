@@ -357,6 +357,12 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
             return page.handle_command(cx, command);
         }
         (Command::Diffs, _) => toggle_overlay(model, Overlay::Diffs),
+        (Command::Script, PageId::Guided | PageId::ByHand)
+            if model.hides_commands() && model.replay.is_none() =>
+        {
+            model.notice =
+                Some("The commands are hidden. In guided mode, h shows them.".to_owned());
+        }
         (Command::Script, PageId::Guided)
             if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
         {

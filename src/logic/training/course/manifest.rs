@@ -22,6 +22,8 @@ struct Manifest {
     title: String,
     machines: Option<Vec<String>>,
     #[serde(default)]
+    hide_commands: bool,
+    #[serde(default)]
     required: Required,
 }
 
@@ -37,9 +39,10 @@ struct Required {
 /// Completes a course that has its exercises, predictions and questions.
 pub(super) fn read_into(course: &mut Course) -> Result<(), CourseError> {
     let file = TomlFile::parse(course.files, MANIFEST)?;
-    let Manifest { title, machines, required } = file.read()?;
+    let Manifest { title, machines, hide_commands, required } = file.read()?;
     course.machines = machines.map_or(Ok(Vec::new()), |names| machine_names(&file, &names))?;
     course.syllabus.required = requirements(&file, &required, course)?;
+    course.hides_commands = hide_commands;
     course.syllabus.title = title;
     Ok(())
 }

@@ -501,7 +501,7 @@ impl Page for ByHand {
             if self.can_undo(cx) {
                 key_hints.push(KeyHint::new(&[Command::Undo], "undo"));
             }
-            if !self.hides_command(cx) {
+            if !cx.hides_commands() {
                 key_hints.push(KeyHint::new(&[Command::Script], "commands"));
             }
         }

@@ -107,7 +107,7 @@ impl Guided {
             choices.push(GuidedChoice::ByHand(manual_node.plan.name.clone()));
         }
         choices.push(GuidedChoice::RunRemaining);
-        if step.has_tasks() {
+        if step.has_tasks() && !cx.hides_commands() {
             choices.push(GuidedChoice::Preview(first.plan.name.clone()));
         }
         choices
@@ -257,7 +257,8 @@ impl Page for Guided {
         }
         // The commands of a change are built when it begins.
         if cx.run.guidance.paused_change().is_none_or(|change| change.part.is_some()) {
-            key_hints.push(KeyHint::new(&[Command::Script], "commands"));
+            let label = if cx.hides_commands() { "" } else { "commands" };
+            key_hints.push(KeyHint::new(&[Command::Script], label));
         }
         if cx.capabilities.shell && (!is_change(cx) || cx.run.guidance.part().is_some()) {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
@@ -268,7 +269,7 @@ impl Page for Guided {
         let is_by_hand = |choice: &GuidedChoice| {
             matches!(choice, GuidedChoice::ByHand(_) | GuidedChoice::BeginByHand(_))
         };
-        if cx.practice() && choices.iter().any(is_by_hand) {
+        if cx.practice() && choices.iter().any(is_by_hand) || cx.hides_commands() {
             let label = if cx.hides_commands() { "show commands" } else { "hide commands" };
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }

@@ -19,7 +19,7 @@ use crate::{
 /// The lesson for `step`. Its sections about the course's lab are left out for an operator, who does
 /// not follow that lab.
 pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
-    drop_lab_unless_followed(cx, lesson_for(step, cx.run.installs_release))
+    for_reader(cx, lesson_for(step, cx.run.installs_release))
 }
 
 /// The lesson for the run's current work. A member that rejoins, and a restore, go through the same
@@ -40,16 +40,20 @@ pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
         Some(Repair::Restore) => Some(backups()),
         None => of_run.filter(|_| step != Step::Verify),
     };
-    lesson.map_or_else(|| of(cx, step), |own| drop_lab_unless_followed(cx, own))
+    lesson.map_or_else(|| of(cx, step), |own| for_reader(cx, own))
 }
 
 pub(crate) fn is_rebuild(cx: &Context) -> bool {
     matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover)
 }
 
-fn drop_lab_unless_followed(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
+/// Leaves out what this user has no use for, or has chosen not to see.
+fn for_reader(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
     if !cx.follows_lab() {
         (lesson.lab, lesson.rationale, lesson.question) = Default::default();
+    }
+    if cx.hides_commands() && cx.run.ended.is_none() {
+        (lesson.lab, lesson.commands) = Default::default();
     }
     lesson
 }

@@ -349,7 +349,7 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
             let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
             writer.line(Line::raw(format!("  {exit_status}")));
             // A probe can contain the command that corrects a mistake.
-            let script = task.plan.holds.lines().filter(|_| !page.hides_command(cx));
+            let script = task.plan.holds.lines().filter(|_| !cx.hides_commands());
             for line in script.flat_map(|line| text::wrap_code(line, available)) {
                 writer.line(theme.muted(format!("  | {line}")));
             }

@@ -81,10 +81,7 @@ fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Bu
         return writer.paragraph(text);
     }
     let size = (writer.width().saturating_sub(LABEL_WIDTH), writer.rows_left());
-    let mut lesson = lesson::of(cx, step);
-    if cx.hides_commands() {
-        lesson.lab.clear();
-    }
+    let lesson = lesson::of(cx, step);
     let sections = match env_file_lines(cx).filter(|_| step == Step::Configure) {
         Some(file) => file_preview_sections(&lesson, &file, theme, size),
         None => lesson_sections(step_summary(step, cx.run.installs_release), &lesson, theme, size)
