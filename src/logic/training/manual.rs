@@ -7,13 +7,17 @@
 mod probes;
 mod starter;
 
-use self::probes::with_exact_probe;
+use self::probes::{with_any_profile, with_exact_probe};
 use crate::{
     event::Step,
     logic::{
         plan::{Change, ChangeKind},
         reconcile,
-        script::{Script, Task, layout::PROFILE, task_name},
+        script::{
+            Script, Task,
+            layout::{PROFILE, profile_is_managed},
+            move_aside, task_name,
+        },
         steps::{NodeContext, backup::restore, certificates, configure::etcdctl_profile, verify},
     },
 };
@@ -77,7 +81,14 @@ fn split(task: Task, node: &NodeContext<'_>) -> Vec<Task> {
         (Step::Configure, task_name::ETCDCTL, _) => {
             let starter = starter::file(&task, "etcdctl.sh", &etcdctl_profile::profile(node));
             let mut wrapper = etcdctl_profile::task(node);
+            let task = with_any_profile(wrapper.clone(), node);
             wrapper.id.name.push_str("-wrapper");
+            // Exercises and later runs rely on quorate's profile.
+            wrapper.change = Script::builder()
+                .include(profile_is_managed())
+                .include(format!("profile_is_managed || {}", move_aside::rename(PROFILE)))
+                .include(&wrapper.change.text)
+                .build();
             vec![starter, task.with_command(format!("mv etcdctl.sh {PROFILE}")), wrapper]
         }
         (Step::Configure, task_name::RESTORE, Some((record, snapshot))) => {

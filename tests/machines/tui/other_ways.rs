@@ -12,7 +12,6 @@ use crate::{machines::support::lab::Lab, support::session::Session};
 
 const NODES: [&str; 3] = ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"];
 const DONE: &str = "All done. Press Enter";
-const ETCDCTL_SET_UP: &str = "install -m 444 etcdctl.sh /etc/profile.d";
 
 /// A line to type, and what the checklist then shows. `@1` stands for the first node's address.
 type Attempt<'a> = (&'a str, &'a str);
@@ -66,11 +65,22 @@ const SETUP: [(&str, [&[Attempt<'static>]; 2]); 3] = [
                 ),
                 ("cp etcd.default /etc/default/etcd", "Type:  nano /etc/default/etcd"),
                 ("", "ETCD_LISTEN_PEER_URLS: 10.9.8.7 should be @1"),
-                ("sed -i s/10.9.8.7/@1/ /etc/default/etcd; cp etcdctl.sh /etc/profile.d", DONE),
+                ("sed -i s/10.9.8.7/@1/ /etc/default/etcd", "✓ settings as planned"),
+                (
+                    "echo export ETCDCTL_CACERT=/etc/etcd/ca.pem ETCDCTL_CERT=/etc/etcd/kubernetes.pem >/etc/profile.d/etcdctl.sh",
+                    "ETCDCTL_KEY should be /etc/etcd/",
+                ),
+                (
+                    "echo export ETCDCTL_KEY=/etc/etcd/kubernetes-key.pem >>/etc/profile.d/etcdctl.sh",
+                    DONE,
+                ),
             ],
             &[
                 ("chown etcd: /etc/etcd/*key.pem", "etcd.default has __IP__"),
-                (ETCDCTL_SET_UP, "etcd.default has __IP__"),
+                (
+                    r#"echo "alias etcdctl='etcdctl --endpoints https://@1:2379 --cacert ~/ca.pem --cert ~/kubernetes.pem --key ~/kubernetes-key.pem'" >/etc/profile.d/etcdctl.sh"#,
+                    "✓ etcdctl is set up",
+                ),
                 (
                     r#"(echo '# mine'; tac etcd.default) | tr -d '"' | sed -E 's/__NAME__/icc-etcd-2/; s/__IP__/@2/; s/__STATE__/new/; s/=true/=1/; s/localhost/127.0.0.1/; s,lib/etcd,&/,; s/=([^,]*),(.*)/=\2,\1/; s/^(\w+)=/  \1 = /' >/etc/default/etcd"#,
                     DONE,
@@ -164,6 +174,8 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
         }
         run_step(&mut session, next);
     }
+
+    lab.run_on(NODES[1], "grep -q ^alias /etc/profile.d/etcdctl.sh.2*\n");
 
     // Quitting needs no dialog, and the next visit continues with the user's ticks.
     open_checklist(&mut session, "Do it by hand on icc-etcd-1");
@@ -312,12 +324,19 @@ pub(crate) fn a_restore_accepts_other_ways_and_names_a_wrong_one(lab: &Lab) {
     take(&mut session, "Run it on icc-etcd-3");
 
     session.wait_longer("On all three: Stop etcd, and exchange", STEP_TIMEOUT_FACTOR);
-    for (node, exchange) in NODES.into_iter().zip([
-        format!("service etcd stop; mv /var/lib/etcd/member old; mv {STAGED}/member /var/lib/etcd"),
-        format!("systemctl stop etcd; (cd /var/lib/etcd; mv member ../old; cp -a {STAGED}/member ../new; mv ../new member)"),
-    ]) {
-        by_hand(&mut session, &addresses, &format!("Do it by hand on {node}"), &[(&exchange, DONE)]);
-    }
+    let moved =
+        format!("service etcd stop; mv /var/lib/etcd/member old; mv {STAGED}/member /var/lib/etcd");
+    by_hand(&mut session, &addresses, "Do it by hand on icc-etcd-1", &[(&moved, DONE)]);
+    let in_part = format!("install -D -t /var/lib/etcd/member/wal {STAGED}/member/wal/*.wal");
+    let attempts = [
+        (
+            &*format!("systemctl stop etcd; mv /var/lib/etcd/member /var/lib/old; {in_part}"),
+            "the copy is not complete",
+        ),
+        (&format!("cp -r {STAGED}/member /var/lib/etcd"), "it belongs to root"),
+        ("chown -R etcd: /var/lib/etcd/member", DONE),
+    ];
+    by_hand(&mut session, &addresses, "Do it by hand on icc-etcd-2", &attempts);
     take(&mut session, "Run all remaining steps");
     session.wait_longer(" HEALTHY  checked", STEP_TIMEOUT_FACTOR);
     session.wait_longer("q quit", STEP_TIMEOUT_FACTOR);

@@ -6,7 +6,7 @@ use crate::{
     logic::{
         script::{
             Script, ScriptBuilder, Task,
-            layout::{CA, CERT, KEY, PROFILE, quoted_data_dir},
+            layout::{CA, CERT, KEY, PROFILE, client_pair, quoted_data_dir},
             task::OUTDATED,
             task_name,
         },
@@ -28,6 +28,21 @@ fn wrong_if_present(task: &Task, path: &str) -> ScriptBuilder {
         .line(format!("said=$(probe) || [ $? = {OUTDATED} ] && exit 0"))
         .line(format!(r#"[ ! -e {path} ] || mistake "$said""#))
         .line(r#"echo "$said"; exit 1"#)
+}
+
+/// Accepts any profile with which etcdctl reaches the cluster.
+pub(super) fn with_any_profile(task: Task, node: &NodeContext<'_>) -> Task {
+    let [cert, key] = client_pair(&node.inputs.etcd);
+    let urls: Vec<_> = node.cluster.members.iter().map(|own| own.address.client_url()).collect();
+    let probe = around(&task)
+        .var("outdated", OUTDATED)
+        .var("profile", PROFILE)
+        .var("ca", CA)
+        .var("cert", cert)
+        .var("key", key)
+        .var("urls", urls.join(" "))
+        .include(include_str!("probe_profile.sh"));
+    Task { probe: probe.build(), ..task }
 }
 
 pub(super) fn with_exact_probe(task: Task, node: &NodeContext<'_>) -> Task {

@@ -100,6 +100,11 @@ pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord, exchange: Ta
         .line(format!("[ -e {data}/member ] || exit 0"))
         .subshell(&exchange.probe.text, ">/dev/null && exit 0")
         .line(format!("echo {data}/member has the old data; exit 1"));
+    let is_in_place = Script::builder()
+        .subshell(&exchange.probe.text, "|| exit 1")
+        .line(format!("data={data} staged={staged}"))
+        .include(include_str!("probe_in_place.sh"));
+    let exchange = Task { probe: is_in_place.build(), ..exchange };
     let write_record = record.write_function().line("set -e").line("record_restore").build();
     let remove_staged = Script::new(format!("rm -r {staged}\n"));
     let (stop, move_aside) =
