@@ -13,6 +13,7 @@ use super::{
     certificates::expiry_warning,
     cluster_file::{CLUSTER_FILE, LoadedCluster, find_file},
     connector::status_reader,
+    course,
     launch::open_vault,
     machines::options_if_all_off,
 };
@@ -20,10 +21,16 @@ use crate::{
     base::units::relative_time,
     cluster::ClusterName,
     event::{Ended, Intent, RunState, Step},
-    logic::status::{Health, MemberStatus, NoAnswerKind},
+    logic::{
+        status::{Health, MemberStatus, NoAnswerKind},
+        training::exercise::Exercise,
+    },
     pki::Verdict,
     runtime::{
-        history::{cluster_lock, known, last::last_run},
+        history::{
+            cluster_lock, known,
+            last::{last_run, open_exercise},
+        },
         practice::{Options, is_practice_dir},
     },
 };
@@ -63,6 +70,12 @@ pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSumma
         let loaded = find_file(&file);
         let known =
             recorded_status(name, run.as_deref(), &file, loaded.as_ref().ok(), &Zoned::now());
+        // Any member that answers is the student's own.
+        if !known.is_switched_off && loaded.as_ref().is_ok_and(is_in_exam) {
+            let summary = "exam in progress".to_owned();
+            emit(ClusterSummary { verdict: Verdict::Look, summary, unfinished: false, ..known });
+            continue;
+        }
         emit(known.clone());
         let loaded = loaded.ok().filter(|_| was_up || may_be_up);
         to_query.extend(loaded.map(|loaded| (known, loaded, was_up)));
@@ -81,6 +94,11 @@ pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSumma
         drop(sender);
         receiver.iter().for_each(emit);
     });
+}
+
+fn is_in_exam(loaded: &LoadedCluster) -> bool {
+    let exercise = || course::of(loaded).ok()?.exercise(&open_exercise(&loaded.cluster.name)?);
+    (loaded.practice || loaded.disposable) && exercise().is_some_and(Exercise::is_exam)
 }
 
 /// Queries a cluster's health. Returns `None` if it cannot be determined from this computer, or if

@@ -3,21 +3,33 @@
 use std::{
     fs::{self, File},
     io::{BufRead, BufReader},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
-use super::{paths::state_dir, run_log_reader};
+use super::{exercises, paths::state_dir, run_log_reader, runs};
 use crate::{cluster::ClusterName, logic::run_view::RunView};
 
 /// Returns the final state of the cluster's most recent run, if any.
 #[must_use]
 pub fn last_run(cluster: &ClusterName) -> Option<RunView> {
+    logs(cluster)?.iter().rev().find_map(|log| replay(log))
+}
+
+/// The name of the exercise that the cluster's last visit has left unfinished.
+#[must_use]
+pub fn open_exercise(cluster: &ClusterName) -> Option<String> {
+    let last = exercises::so_far(runs::newest_first(logs(cluster)?.last()?)).pop()?;
+    last.end.is_none().then_some(last.id.name)
+}
+
+/// Oldest first.
+fn logs(cluster: &ClusterName) -> Option<Vec<PathBuf>> {
     let dir = state_dir().ok()?.join("runs").join(cluster.as_str());
     let files = fs::read_dir(dir).ok()?.flatten().map(|file| file.path());
     // Names start with a timestamp. Another log from the same second gets the suffix `-2`.
     let mut logs: Vec<_> = files.filter(|f| f.extension().is_some_and(|e| e == "ndjson")).collect();
     logs.sort_by_key(|log| log.file_stem().map(ToOwned::to_owned));
-    logs.iter().rev().find_map(|log| replay(log))
+    Some(logs)
 }
 
 /// Folds a log into a state, stopping at the first unreadable line.

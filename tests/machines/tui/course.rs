@@ -8,6 +8,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::{
     by_hand::{F3, STEP_TIMEOUT_FACTOR, open_shell},
     exercises::{RIGHT, shell_node},
+    guided::open,
 };
 use crate::{
     machines::support::{
@@ -47,10 +48,6 @@ fn test_args(lab: &Lab, course: &str) -> Vec<String> {
 fn test_course(lab: &Lab, course: &str, more: &[&str]) -> RunOutput {
     let args = test_args(lab, course);
     lab.quorate(&args.iter().map(String::as_str).chain(more.iter().copied()).collect::<Vec<_>>())
-}
-
-fn open(lab: &Lab, args: &[&str]) -> Session {
-    Session::start_with_env(&program(), args, (80, 24), &[("QUORATE_STATE", lab.state())])
 }
 
 fn do_greeting(session: &mut Session) -> String {

@@ -5,7 +5,8 @@ use quorate::logic::training::course::Course;
 
 use super::{
     by_hand::{DOWN, STEP_TIMEOUT_FACTOR},
-    exercises::{ESC, cluster_in, leave_shell, open_cluster, open_page, shell_node},
+    exercises::{ESC, cluster_in, leave_shell, open_cluster, open_known, open_page, shell_node},
+    guided::open,
 };
 use crate::{machines::support::lab::Lab, support::session::Session};
 
@@ -87,7 +88,9 @@ pub(crate) fn the_exam_is_passed_with_its_solution_and_the_lab_comes_back(lab: &
     assert!(reset.contains("set aside for an exam"), "{reset}");
     assert_eq!(run(lab, NODES[2], left), "");
 
-    let mut session = open_cluster(lab.state());
+    let mut session = open(lab, &[]);
+    session.wait_longer("exam in progress", STEP_TIMEOUT_FACTOR);
+    let mut session = open_known(session);
     session.wait_longer("▸ … Build a cluster unaided", STEP_TIMEOUT_FACTOR);
     answer(&mut session, "Open a shell on icc-etcd-2");
     assert_eq!(shell_node(&mut session), "icc-etcd-2");
