@@ -742,6 +742,8 @@ fn the_list_leads_from_the_setup_to_the_report() {
     let saved = SavedReport { path: "/home/ada/report.md".into(), unanswered: Some(7) };
     lab.send(Msg::Done(JobResult::ReportWritten(Ok(saved))));
     insta::assert_snapshot!("course-report", lab.text());
+    lab.press(&[Char('w')]);
+    lab.assert_shows(&["1. Which of the things", "7. How many of these members"], &["8. "]);
 }
 
 #[test]

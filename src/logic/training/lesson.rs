@@ -162,7 +162,7 @@ fn parse(text: &str) -> Lesson<'_> {
             "By hand" => lesson.by_hand = blocks(body),
             "More" => lesson.background = blocks(body),
             "Try it" => lesson.try_it = blocks(body),
-            "Question for your report" => lesson.question = blocks(body),
+            "Think about it" => lesson.question = blocks(body),
             "Defects" => {
                 lesson.defects = body.split("- defect: ").filter_map(parse_defect).collect();
             }

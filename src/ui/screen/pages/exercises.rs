@@ -183,7 +183,11 @@ impl Page for Exercises {
         "How it works".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        let questions = view::questions(cx, theme, writer.width());
+        if self.selected(cx) == Entry::Report && cx.overlay.is_some() && !questions.is_empty() {
+            return writer.lines(questions);
+        }
         let lines = [
             "A lab is your work on these machines, from the setup to the report. This list has all \
              of it, and marks what your course requires.",

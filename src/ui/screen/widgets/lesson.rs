@@ -81,7 +81,7 @@ pub(crate) fn sections(lesson: &Lesson<'_>, theme: &Theme, writer: &mut RowWrite
         ("Because", &lesson.rationale, all),
         ("", &lesson.background, true),
         ("Try it", &lesson.try_it, true),
-        ("Question for your report", &lesson.question, true),
+        ("Think about it", &lesson.question, true),
     ];
     let shown = parts.into_iter().filter(|(_, blocks, shown)| *shown && !blocks.is_empty());
     for (title, blocks, _) in shown {

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     base::units::TimeStyle,
+    event::Step,
     logic::training::lesson::Block,
     runtime::history::exercises::ExerciseRecord,
     ui::screen::{
@@ -54,7 +55,11 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     let panel = Panel::new(title(selected)).summary(edge).joined(true).active(true);
     let mut details = panel.fill(theme, &mut writer, below);
     details.lines(description);
-    let steps = steps(selected, theme);
+    let steps = if selected == Entry::Report {
+        questions(cx, theme, width)
+    } else {
+        steps(selected, theme)
+    };
     if details.rows_left() > steps.len() {
         details.blank();
         details.lines(steps);
@@ -191,11 +196,17 @@ fn describe_report(cx: &Context, width: usize) -> Vec<Line<'static>> {
     let intro = saved.as_deref().unwrap_or("Save a record of your work, as a Markdown file.");
     let mut rows = text::wrap_code(intro, width);
     if !cx.course.syllabus.questions.is_empty() {
-        let questions =
-            "The file has questions for you. Answer them in an editor, and then hand it in.";
+        let questions = "The file has questions for you. Answer them in an editor, and then hand it in. Press w to read them now.";
         rows.extend(text::wrap(questions, width, "", ""));
     }
     rows.into_iter().map(Line::from).collect()
+}
+
+/// The questions that the report of a setup has.
+pub(super) fn questions(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+    let questions = cx.course.syllabus.questions.iter().filter(|own| own.step != Step::Reset);
+    let numbered = (1..).zip(questions).map(|(number, own)| format!("{number}. {}", own.text));
+    numbered.flat_map(|text| prose::lines(&Block::Text(&text), theme, width)).collect()
 }
 
 /// The steps of a tutorial, or the checks of an exam. Those of a fault would give it away.
