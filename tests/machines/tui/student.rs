@@ -177,8 +177,7 @@ fn assert_report_counts_all_visits(lab: &Lab) {
         (&["| icc-etcd-1 | Certificates | "], 1),
         (&["| restored |"], 3),
         (&["| rejoined |"], 0),
-        (&["| missing | Install by hand |"], 1),
-        (&["| missing | 2 of 5 predictions |"], 1),
+        (&["| missing | Install by hand; ", "; 2 of 5 predictions; "], 1),
         (&["steps=2 procedures=2 ", "mistakes=1 "], 1),
     ] {
         assert_eq!(rows(parts), expected, "{parts:?}\n{report}");

@@ -7,8 +7,10 @@ use crate::{
     runtime::history::exercises::ExerciseRecord,
 };
 
-/// Begins the row of each requirement that is not met. Marking reads these rows.
+/// Begins the row of the requirements that are not met, which marking reads.
 pub(super) const MISSING_ROW: &str = "missing";
+
+pub(super) const SEPARATOR: &str = "; ";
 
 /// The requirements, each as a few words.
 pub(super) struct Standing {
@@ -35,7 +37,7 @@ impl Standing {
         });
         let exercises = required.exercises.iter().map(|wanted| {
             let is_done = |own: &ExerciseRecord| own.id.name == wanted.name && own.is_done();
-            (exercises.iter().any(is_done), wanted.title.clone())
+            (exercises.iter().any(is_done), wanted.title.replace(';', ","))
         });
         let mut standing =
             Self { met: Vec::new(), missing: Vec::new(), requires_answers: required.questions };
@@ -47,11 +49,13 @@ impl Standing {
 
     /// Renders nothing if the course requires nothing.
     pub(super) fn render(&self, questions: usize) -> String {
-        let met = (!self.met.is_empty()).then(|| ["done".to_owned(), self.met.join("; ")]);
-        let missing = self.missing.iter().map(|text| [MISSING_ROW.to_owned(), text.clone()]);
+        let lists = [("done", &self.met), (MISSING_ROW, &self.missing)].into_iter();
+        let lists = lists
+            .filter(|(_, list)| !list.is_empty())
+            .map(|(status, list)| [status.to_owned(), list.join(SEPARATOR)]);
         let answers = (self.requires_answers && questions > 0)
             .then(|| ["below".to_owned(), format!("answers to {}", count(questions, "question"))]);
-        let rows = met.into_iter().chain(missing).chain(answers);
+        let rows = lists.chain(answers);
         let rows: String =
             rows.map(|cells| row(cells.map(|cell| escape_markdown(&cell)))).collect();
         if rows.is_empty() {

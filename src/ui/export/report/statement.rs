@@ -1,6 +1,11 @@
 //! What a report says about its student's work, read from the rows that are meant for it.
 
-use super::{cells::cells, checksums::BLANK_ROW, required::MISSING_ROW, totals::Totals};
+use super::{
+    cells::cells,
+    checksums::BLANK_ROW,
+    required::{MISSING_ROW, SEPARATOR},
+    totals::Totals,
+};
 
 /// The columns of the table at the top, since the first report that had it.
 pub(super) const SUMMARY_COLUMNS: [&str; 3] = ["done by hand", "predictions", "help used"];
@@ -35,7 +40,9 @@ impl Statement {
             lines.find_map(|line| value(&cells(line)?, key))
         };
         let totals = Totals::read(intact);
-        let missing: Vec<_> = values(MISSING_ROW).collect();
+        let missing = values(MISSING_ROW).next();
+        let missing: Vec<_> =
+            missing.iter().flat_map(|list| list.split(SEPARATOR)).map(str::to_owned).collect();
         let course = values(COURSE_ROW).next();
         let is_listed = course.is_some() && totals.is_some_and(|own| own.missing == missing.len());
         // The row below the header is the table's delimiter.
