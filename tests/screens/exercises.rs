@@ -804,3 +804,34 @@ fn an_exam_outlasts_the_session_and_its_stopped_cluster_gets_no_advice() {
     let records = exercises::list(&runs::split(&[first.log, next.log].concat()));
     assert_eq!(records[0].end.map(|(ending, _)| ending), Some(exercises::Ending::GivenUp));
 }
+
+#[test]
+fn a_teachers_longest_texts_can_be_read_to_their_end_at_80_by_24() {
+    let text = |rows: usize, end: &str| format!("{}{end}", "word ".repeat(rows * 15 - 4));
+    let (title, command) = ("T".repeat(40), format!("{}typed", "echo ".repeat(199)));
+    let tutorial = format!(
+        "title = '{title}'\nsummary = '{}'\nconclusion = '{}'\n\
+         [[step]]\ngoal = '{title}'\ntext = '{}'\nhint = '{}'\ncommand = '{command}'\ncheck = 'false'",
+        text(3, "summed"),
+        text(3, "concluded"),
+        text(20, "told"),
+        text(20, "hinted"),
+    );
+    let files = [("course.toml", "title = 'Long'"), ("exercises/1-a/exercise.toml", &tutorial)];
+    let course = Course::parse(files.into_iter().collect()).expect("a course");
+    let mut lab = Lab::new(HEALTHY);
+    lab.model.course = course;
+    lab.select(&course.exercises[0]);
+    lab.assert_shows(&[&title, "summed"], &[]);
+    lab.start(&course.exercises[0]);
+    lab.pass(0);
+    lab.press(&[F(2)]);
+    for end in ["told", "hinted", "typed"] {
+        lab.assert_shows(&["then w: more"], &[]);
+        lab.press(&[Char('w')]);
+        lab.move_to(end);
+        lab.press(&[Esc, Char('h')]);
+    }
+    lab.pass(1);
+    lab.assert_shows(&["concluded"], &[]);
+}

@@ -111,7 +111,7 @@ fn a_mistake_in_an_exercise_names_its_line() {
             ("check =", "# =", 5, "missing field `check`"),
             ("goal", "gaol", 6, "unknown field `gaol`"),
             ("{other_node}", "{leader}", 7, "{leader} is not a placeholder; choose from {node}"),
-            ("Use put.", &long, 8, "`hint` takes 3 rows at 80×24"),
+            ("Use put.", &long.repeat(8), 8, "`hint` takes 22 rows at 80×24"),
             ("{print}", "{adress}", 9, "{adress} is not a placeholder"),
             ("echo ", "echo\\n", 9, "write it in one line"),
             ("${address}", "{address}", 10, "use a variable"),

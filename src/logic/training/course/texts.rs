@@ -60,22 +60,28 @@ pub(super) fn check(file: &TomlFile<'_>, kind: Kind, course: &Course) -> Result<
         let problem = hidden_character(text)
             .or_else(|| text.trim().is_empty().then(|| format!("`{name}` is empty; fill it in")))
             .or_else(|| placeholder_problem(kind, name, text, placeholders))
-            .or_else(|| size_problem(name, room(kind, name), text, placeholders));
+            .or_else(|| size_problem(name, room(kind, &key, name), text, placeholders));
         problem.map_or(Ok(()), |problem| Err(file.error(&key, problem)))?;
     }
     Ok(())
 }
 
-fn room(kind: Kind, name: &str) -> Room {
+fn is_script(name: &str) -> bool {
+    matches!(name, "check" | "solution" | "script")
+}
+
+/// `name` is the last word of `key`. A step and an exam's task can be long, because `w` shows what
+/// does not fit above the shell.
+fn room(kind: Kind, key: &str, name: &str) -> Room {
     match (kind, name) {
-        (_, "check" | "solution" | "script") => Room::Script,
+        _ if is_script(name) => Room::Script,
         (Kind::Manifest, "title") => Room::Line(60),
         (Kind::Predictions, "text") => Room::Line(68),
         (_, "answers") => Room::Line(16),
         (_, "title" | "symptom" | "goal") => Room::Line(40),
-        (_, "command") => Room::Line(2 * COLUMNS),
-        (_, "text" | "hint") => Room::Rows(2),
-        (_, "task") => Room::Rows(4),
+        (_, "command") => Room::Line(1000),
+        _ if name == "task" || key.starts_with("step.") => Room::Rows(20),
+        (_, "hint" | "reason") => Room::Rows(2),
         _ => Room::Rows(3),
     }
 }
@@ -112,7 +118,7 @@ fn placeholder_problem(
         Kind::Predictions => name == "text",
         _ => matches!(name, "text" | "hint" | "command"),
     };
-    let is_script = matches!(room(kind, name), Room::Script);
+    let is_script = is_script(name);
     words_in_braces(text).find_map(|(before, word)| {
         let is_known = known.iter().any(|(own, _)| *own == word);
         let is_typo = known.iter().any(|(own, _)| strsim::damerau_levenshtein(own, word) == 1);
