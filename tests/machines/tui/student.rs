@@ -1,18 +1,21 @@
 //! A student's lab, from the name to the verified report.
 
-use std::fs;
+use std::{fs, process::Command};
 
 use tempfile::TempDir;
 
 use super::{
-    by_hand::{F3, STEP_TIMEOUT_FACTOR, leave_shell, open_shell, run_step, start_guided},
+    by_hand::{F3, STEP_TIMEOUT_FACTOR, do_step, leave_shell, open_shell, run_step, start_guided},
     checklist::{ETCDCTL, follow_checklist},
     guided::{
         LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand, wait_for_step,
     },
 };
 use crate::{
-    machines::support::lab::{Lab, program},
+    machines::{
+        setup::baseline,
+        support::lab::{Lab, program},
+    },
     support::session::Session,
 };
 
@@ -183,4 +186,50 @@ fn assert_report_counts_all_visits(lab: &Lab) {
         assert_eq!(rows(parts), expected, "{parts:?}\n{report}");
     }
     lab.quorate(&["report", "--verify", &file]).assert_exit(0);
+}
+
+pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
+    let (older, dir) = (baseline::program().expect("a baseline"), lab.dir().display().to_string());
+    let environment = [("QUORATE_STATE", lab.state())];
+    let mut build = Command::new(&older);
+    build.args(["practice", "up", "--yes", "--machines", "3", "--student", "Ada Lovelace"]);
+    let built = build.args(["--dir", &dir, "--subnet", &lab.subnet()]).envs(environment).output();
+    assert!(built.as_ref().is_ok_and(|output| output.status.success()), "{built:?}");
+    let mut session = Session::start_with_env(&older, &["up", &lab.file()], (80, 24), &environment);
+    session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_for("▸ Next: Certificates");
+    session.press("\r");
+    predict(&mut session, "read the private key?", ("2", "no"));
+    open_shell(&mut session);
+    session.press("install -D -m 644 -t /etc/etcd *.pem; chmod 600 /etc/etcd/*key.pem\r");
+    session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
+    leave_shell(&mut session);
+    run_step(&mut session, "Install");
+    session.wait_longer("As you predicted", STEP_TIMEOUT_FACTOR);
+    run_step(&mut session, "Configure");
+    // This leaves the older build's starter files.
+    open_shell(&mut session);
+    session.wait_longer("etcd.default has __IP__", STEP_TIMEOUT_FACTOR);
+    session.close();
+
+    let mut session = open(lab, &["up", &lab.file()]);
+    session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    wait_for_step(&mut session, "4 of 6");
+    session.wait_for("✓ by you");
+    open_shell(&mut session);
+    do_step(lab, &mut session);
+    run_step(&mut session, "Start");
+    run_step(&mut session, "Verify");
+    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_longer("Done by you: 2 of 5 steps on icc-etcd-1", STEP_TIMEOUT_FACTOR);
+    session.close();
+    let file = lab.state().join("report.md").display().to_string();
+    lab.quorate(&["report", "-o", &file]).assert_exit(0);
+    let row = lab.quorate(&["report", "--verify", &file, "--json"]);
+    for expected in [r#""Ada Lovelace""#, r#""steps_by_hand":2"#, r#""predictions_right":1"#] {
+        row.assert_exit(0).assert_prints(expected);
+    }
 }
