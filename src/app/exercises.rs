@@ -195,8 +195,7 @@ impl PracticeMachines {
 /// Runs the check of the step with this index. `None` if it passes.
 fn run_check(node: &mut Node, index: usize, check: &Script) -> Result<Option<Progress>, NodeError> {
     let output = node.output(check)?;
-    let line = output.stdout.lines().map(str::trim).rfind(|line| !line.is_empty());
-    let reason = line.map(|line| sanitize::text(line).chars().take(MAX_FINDING_CHARS).collect());
+    let reason = output.last_line().map(|line| sanitize::truncated_line(line, MAX_FINDING_CHARS));
     let finding = reason.map(|reason| (node.name().clone(), reason));
     Ok((output.status != 0).then_some(Progress { passed: index, finding }))
 }

@@ -71,6 +71,12 @@ pub struct ScriptOutput {
 impl ScriptOutput {
     /// The maximum number of bytes kept per stream. The sink still receives every line.
     pub const MAX_CAPTURED_BYTES: usize = 256 * 1024;
+
+    /// The last line of `stdout` that is not blank.
+    #[must_use]
+    pub fn last_line(&self) -> Option<&str> {
+        self.stdout.lines().map(str::trim).rfind(|line| !line.is_empty())
+    }
 }
 
 /// A failed operation on a node. The message follows a prefix such as "failed to start etcd on n3:

@@ -126,7 +126,7 @@ fn an_exercise_replays_its_faults_and_is_reported_with_who_repaired_them() {
             &["DEGRADED", "icc-etcd-2 is down"],
             &["Add icc-etcd-2 as a learner"],
             &["HEALTHY"],
-            &["DEGRADED", "icc-etcd-2 cannot reach the others"],
+            &["DEGRADED", "icc-etcd-2 cannot serve clients"],
             &["NO QUORUM"],
             &["Restore the snapshot"],
             &["HEALTHY"],

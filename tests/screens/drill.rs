@@ -214,9 +214,8 @@ fn the_run_once_more_and_back() {
 #[test]
 fn a_report_is_written_and_where_is_said() {
     let mut model = result();
-    (0..5).for_each(|_| key(&mut model, KeyCode::Right));
+    key(&mut model, KeyCode::Right);
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Report)]));
-    model.mode = quorate::ui::screen::RunMode::Practice;
     let saved = SavedReport { path: "/root/quorate-report-1.md".into(), unanswered: Some(7) };
     update(&mut model, Msg::Done(JobResult::ReportWritten(Ok(saved))));
     assert!(

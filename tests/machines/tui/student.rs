@@ -191,9 +191,9 @@ fn assert_report_counts_all_visits(lab: &Lab) {
 pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     let (older, dir) = (baseline::program().expect("a baseline"), lab.dir().display().to_string());
     let environment = [("QUORATE_STATE", lab.state())];
-    let mut build = Command::new(&older);
-    build.args(["practice", "up", "--yes", "--machines", "3", "--student", "Ada Lovelace"]);
-    let built = build.args(["--dir", &dir, "--subnet", &lab.subnet()]).envs(environment).output();
+    let mut command = Command::new(&older);
+    command.args(["practice", "up", "--yes", "--machines", "3", "--student", "Ada Lovelace"]);
+    let built = command.args(["--dir", &dir, "--subnet", &lab.subnet()]).envs(environment).output();
     assert!(built.as_ref().is_ok_and(|output| output.status.success()), "{built:?}");
     let mut session = Session::start_with_env(&older, &["up", &lab.file()], (80, 24), &environment);
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
