@@ -7,6 +7,7 @@ use quorate::{
         record::{Detail, Record},
         steps::OperationKind,
         student::Student,
+        training::course::Course,
     },
 };
 
@@ -37,8 +38,9 @@ pub(super) fn report_of(name: &str, flags: &[&str]) -> String {
         started.members.iter().map(|m| (m.id.to_string(), identity.members[&m.name].to_string())),
     );
     let (kind, student) = (OperationKind::Apply, Some(student.to_string()));
+    let course = Some(Box::new(Course::built_in().syllabus.clone()));
     first.detail =
-        Some(Box::new(Detail::Operation { kind, installs_release: false, student, course: None }));
+        Some(Box::new(Detail::Operation { kind, installs_release: false, student, course }));
     let log = format!("{}\n{rest}", serde_json::to_string(&first).expect("JSON"));
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, ids.iter().fold(log, |log, (old, new)| log.replace(old, new)))

@@ -71,20 +71,20 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let (Some(first), Some(latest)) = (runs.first(), latest) else { return String::new() };
     let work = LabWork::of(runs.iter().map(|run| &run.state));
     let (effort, exercises) = (effort::measure(&runs), exercises::list(&runs));
-    let (syllabus, steps) = (syllabus(&runs), work::steps(&records));
+    // Live machines and older logs name no course. They get its questions, but no requirements.
+    let course = runs.iter().rev().find_map(|run| run.state.course.as_deref());
+    let (syllabus, steps) = (course.unwrap_or(&Course::built_in().syllabus), work::steps(&records));
     let questions = syllabus.questions.iter().filter(|question| steps.contains(&question.step));
     let questions: Vec<_> = questions.map(|question| question.text.as_str()).collect();
     let mut totals = count_totals(&runs, &work, &exercises, questions.len());
-    // An operator's report has no course.
-    let is_lab = runs.iter().any(|run| run.started.practice || run.state.course.is_some());
-    let course = is_lab.then_some(syllabus);
+
     let mut out = render_header(&first.started, &runs, latest, course);
-    out.push_str(&render_summary(&runs, &work, &effort));
     if let Some(Syllabus { required, .. }) = course {
         let standing = Standing::new(required, &work, &exercises);
         (totals.missing, totals.questions_required) = (standing.missing.len(), required.questions);
-        out.push_str(&standing.render(questions.len()));
+        out.push_str(&standing.render());
     }
+    out.push_str(&render_summary(&runs, &work, &effort));
     let is_up = matches!(latest.state.ended, Some(Ended::Well | Ended::WithFindings));
     let _ = write!(out, "## Result\n\n{} ", if is_up { '✓' } else { '✗' });
     out.push_str(&render_result(latest));
@@ -109,7 +109,10 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     }
     out.push_str(&ids::render(&first.started, &runs, &latest.state));
     // In the section of the IDs, so that they cannot be copied without another student's token.
-    if is_lab || work.summary().is_some() {
+    if course.is_some()
+        || work.summary().is_some()
+        || totals.predictions_asked + totals.exercises_begun > 0
+    {
         let _ = writeln!(out, "{totals}\n");
     }
     if detail == Detail::Summary {
@@ -177,12 +180,6 @@ fn render_summary(runs: &[Run], work: &LabWork, effort: &Effort) -> String {
 
 fn format_time(time: Option<Timestamp>) -> String {
     time.map(|time| utc_time(time, TimeStyle::IsoMinute)).unwrap_or_default()
-}
-
-/// The course that the lab followed last. Logs that name none get the built-in one.
-fn syllabus(runs: &[Run]) -> &Syllabus {
-    let logged = runs.iter().rev().find_map(|run| run.state.course.as_deref());
-    logged.unwrap_or(&Course::built_in().syllabus)
 }
 
 /// The numbers for marking.

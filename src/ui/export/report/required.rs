@@ -1,6 +1,6 @@
-//! The report's section on what the course requires, and what is missing.
+//! The report's rows on what the course requires, and what is missing.
 
-use super::super::markdown::{escape_markdown, row, table_header};
+use super::super::markdown::{escape_markdown, row};
 use crate::{
     event::words::count,
     logic::{record::syllabus::Requirements, run_view::lab_work::LabWork},
@@ -16,7 +16,6 @@ pub(super) const SEPARATOR: &str = "; ";
 pub(super) struct Standing {
     met: Vec<String>,
     pub(super) missing: Vec<String>,
-    requires_answers: bool,
 }
 
 impl Standing {
@@ -39,28 +38,17 @@ impl Standing {
             let is_done = |own: &ExerciseRecord| own.id.name == wanted.name && own.is_done();
             (exercises.iter().any(is_done), wanted.title.replace(';', ","))
         });
-        let mut standing =
-            Self { met: Vec::new(), missing: Vec::new(), requires_answers: required.questions };
+        let mut standing = Self { met: Vec::new(), missing: Vec::new() };
         for (is_met, text) in steps.chain(predictions).chain(exercises) {
             if is_met { standing.met.push(text) } else { standing.missing.push(text) }
         }
         standing
     }
 
-    /// Renders nothing if the course requires nothing.
-    pub(super) fn render(&self, questions: usize) -> String {
-        let lists = [("done", &self.met), (MISSING_ROW, &self.missing)].into_iter();
-        let lists = lists
-            .filter(|(_, list)| !list.is_empty())
-            .map(|(status, list)| [status.to_owned(), list.join(SEPARATOR)]);
-        let answers = (self.requires_answers && questions > 0)
-            .then(|| ["below".to_owned(), format!("answers to {}", count(questions, "question"))]);
-        let rows = lists.chain(answers);
-        let rows: String =
-            rows.map(|cells| row(cells.map(|cell| escape_markdown(&cell)))).collect();
-        if rows.is_empty() {
-            return rows;
-        }
-        format!("## Required\n\n{}{rows}\n", table_header(&["status", "what the course requires"]))
+    /// Rows for the table at the top; none if the course requires nothing.
+    pub(super) fn render(&self) -> String {
+        let lists = [("required, and done", &self.met), (MISSING_ROW, &self.missing)].into_iter();
+        let lists = lists.filter(|(_, list)| !list.is_empty());
+        lists.map(|(label, list)| row([label, &escape_markdown(&list.join(SEPARATOR))])).collect()
     }
 }
