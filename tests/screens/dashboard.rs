@@ -169,7 +169,10 @@ fn the_help_is_a_dialog_in_a_large_window_and_never_scrolls_out_of_view() {
     for _ in 0..9 {
         key(&mut scene.model, KeyCode::PageDown);
     }
-    assert_shows(&scene.model, &["WAL  "], &["Your cluster is up"]);
+    assert_shows(&scene.model, &["bundle  "], &["Your cluster is up"]);
+    for _ in 0..9 {
+        key(&mut scene.model, KeyCode::PageUp);
+    }
     let screen = draw(&scene.model, 200, 50).backend().to_string();
     for text in ["Your cluster is up", "Ctrl-C", "WAL  ", "○ not started"] {
         assert!(screen.contains(text), "{text}\n{screen}");

@@ -9,6 +9,7 @@ use ratatui::{
 
 use super::{
     header::cells,
+    layout::split_bottom,
     panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
     row_writer::RowWriter,
     text,
@@ -25,6 +26,8 @@ use crate::{
 const DESCRIPTION_COLUMN: usize = 10;
 /// Wide enough for the legend, and for most definitions in one line.
 const DIALOG_WIDTH: u16 = 96;
+/// With less room than this, a text that has to scroll takes the whole page.
+const MIN_SCROLLING_ROWS: u16 = 30;
 /// The least of the page that stays visible around the dialog.
 const DIALOG_MARGIN: Margin = Margin::new(6, 2);
 
@@ -33,6 +36,8 @@ pub(crate) fn dialog_area(model: &Model, theme: &Theme, area: Rect) -> Option<Re
     let rows = lines(model, theme, (DIALOG_WIDTH - FRAME_COLUMNS).into()).len();
     // A blank row and the legend follow the text.
     let (height, room) = (cells(rows + 2) + FRAME_ROWS, area.inner(DIALOG_MARGIN));
+    // A student's glossary is longer than most windows.
+    let height = height.min(room.height.max(MIN_SCROLLING_ROWS));
     let x = room.x + room.width.checked_sub(DIALOG_WIDTH)? / 2;
     let y = room.y + room.height.checked_sub(height)? / 2;
     Some(Rect::new(x, y, DIALOG_WIDTH, height))
@@ -40,18 +45,24 @@ pub(crate) fn dialog_area(model: &Model, theme: &Theme, area: Rect) -> Option<Re
 
 pub(crate) fn draw_dialog(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
     Clear.render(area.outer(Margin::new(1, 0)), buf);
-    let mut writer = panel().draw(theme, area, buf);
-    writer.lines(lines(model, theme, writer.width()));
+    panel().draw(theme, area, buf);
+    let area = Panel::inner(area);
+    let (text, last) = split_bottom(area, 2);
+    draw_lines(model, theme, RowWriter::new(text, buf));
+    let mut writer = RowWriter::new(last, buf);
     writer.blank();
     writer.line(legend(theme, writer.width()));
 }
 
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
-    let mut inner = panel().fill(theme, &mut writer, 1);
+    draw_lines(model, theme, panel().fill(theme, &mut writer, 1));
+    writer.put(1, legend(theme, writer.width().saturating_sub(1)));
+}
+
+fn draw_lines(model: &Model, theme: &Theme, mut inner: RowWriter<'_>) {
     let lines = lines(model, theme, inner.width());
     model.scroll.draw(&mut inner, |writer| writer.lines(lines.iter().cloned()));
     inner.overflow_hint(theme.muted("… PgDn: more keys and a glossary"));
-    writer.put(1, legend(theme, writer.width().saturating_sub(1)));
 }
 
 fn panel() -> Panel {
