@@ -6,7 +6,7 @@ use quorate::logic::training::course::Course;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{
-    by_hand::{F3, STEP_TIMEOUT_FACTOR, open_shell},
+    by_hand::{DOWN, F3, STEP_TIMEOUT_FACTOR, open_shell},
     exercises::{RIGHT, shell_node},
     guided::open,
 };
@@ -54,7 +54,8 @@ fn do_greeting(session: &mut Session) -> String {
     session.wait_longer(" Exercises ", STEP_TIMEOUT_FACTOR);
     session.choose(RIGHT, "Enter exercises");
     session.press("\r");
-    session.wait_for("Say hello.");
+    session.wait_for("╭ Exercises");
+    session.choose(DOWN, "Say hello.");
     session.wait_longer("Enter start", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     let node = shell_node(session);

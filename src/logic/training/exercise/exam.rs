@@ -97,6 +97,11 @@ impl Exam {
     /// The solution, for the first of [`Self::nodes`].
     #[must_use]
     pub fn solution_script(&self, cluster: &Cluster, member: &Member) -> Script {
-        self.prelude(cluster, member).line(self.solution.trim()).build().with_timeout(TIMEOUT * 2)
+        // As in the student's shell. Other scripts run under `umask 077`.
+        self.prelude(cluster, member)
+            .line("umask 022")
+            .line(self.solution.trim())
+            .build()
+            .with_timeout(TIMEOUT * 2)
     }
 }
