@@ -40,6 +40,8 @@ pub fn find(
     let known = findings::journal(&member.name, &lines).into_iter();
     // Warnings about unreachable peers are expected while the member waits for them to start.
     found.extend(known.filter(|f| waiting_finding.is_none() || f.severity == Severity::Stop));
+    // Once a learner is up, the status polls of this computer reach its peer port, and are refused.
+    found.retain(|f| waiting_finding.is_some() || f.id() != "san-dns-mismatch");
     found.extend(waiting_finding);
     let mut seen = Vec::new();
     found.retain(|f| {
@@ -135,6 +137,17 @@ fn finding(id: &str, member: &Member, values: &[(&str, &dyn Display)], line: &st
 mod tests {
     use super::*;
     use crate::cluster::file::tests::lab;
+
+    #[test]
+    fn a_refused_peer_is_a_mistake_only_while_the_member_waits() {
+        let cluster = lab();
+        let log =
+            [r#"tls: "198.18.30.1" does not match any of DNSNames ["a"]"#, "starts since 3 s"]
+                .map(str::to_owned);
+        let found = |log| find(&cluster, &cluster.members[0], &[], log);
+        assert!(found(&log[..1]).is_empty());
+        assert_eq!(found(&log)[0].id(), "san-dns-mismatch");
+    }
 
     #[test]
     fn lab_mistakes_are_reported_with_the_correct_value() {

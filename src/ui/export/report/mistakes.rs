@@ -24,8 +24,9 @@ pub(super) fn list(runs: &[Run]) -> Vec<&Mistake> {
 pub(super) fn are_logged(runs: &[Run]) -> bool {
     runs.iter().all(|Run { state, .. }| {
         let mut steps = state.credits.steps.iter();
-        steps.all(|own| state.by_hand.commands_seen(&own.node, own.step).is_some())
-            && (state.course.is_some() || state.exercise_events.is_empty())
+        state.course.is_some()
+            || state.exercise_events.is_empty()
+                && steps.all(|own| state.by_hand.commands_seen(&own.node, own.step).is_some())
     })
 }
 
