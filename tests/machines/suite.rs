@@ -220,6 +220,7 @@ fn tui() -> Vec<Test> {
         by_hand::in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt => bare(5),
         other_ways::a_setup_accepts_other_ways_and_names_wrong_ones => bare(3),
         other_ways::a_rejoin_accepts_other_ways_and_names_wrong_ones => cluster(3).gate(),
+        other_ways::a_promotion_accepts_another_way_and_names_a_wrong_one => cluster(3),
         other_ways::a_restore_accepts_other_ways_and_names_a_wrong_one => cluster(3),
         common_mistakes::each_mistake_in_the_labs_commands_is_explained_within_3_s => bare(5).alone(),
         dashboard::the_dashboard_is_cheap_follows_the_journal_and_offers_only_real_repairs => cluster(5),

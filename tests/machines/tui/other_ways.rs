@@ -12,6 +12,7 @@ use crate::{machines::support::lab::Lab, support::session::Session};
 
 const NODES: [&str; 3] = ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"];
 const DONE: &str = "All done. Press Enter";
+const NEEDS_ID: &str = "needs the member's ID, not its name";
 
 /// A line to type, and what the checklist then shows. `@1` stands for the first node's address.
 type Attempt<'a> = (&'a str, &'a str);
@@ -234,7 +235,8 @@ pub(crate) fn a_rejoin_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
         lab.run_on(NODES[2], LOSE_DATA);
         let mut session = open(lab, &["up", &lab.file()]);
         choose_guided(&mut session);
-        by_hand(&mut session, &addresses, "Do it by hand", &[(&patiently(remove), DONE)]);
+        let by_name = ("etcdctl member remove icc-etcd-3", NEEDS_ID);
+        by_hand(&mut session, &addresses, "Do it by hand", &[by_name, (&patiently(remove), DONE)]);
         wait_for_step(&mut session, "2 of 4");
         session
     };
@@ -291,6 +293,21 @@ pub(crate) fn a_rejoin_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
     assert!(read_run_logs(lab).contains("Add icc-etcd-3 as a voter"));
     assert_mistakes(lab, &["You added it as a voter"]);
     assert_accepted(lab);
+}
+
+pub(crate) fn a_promotion_accepts_another_way_and_names_a_wrong_one(lab: &Lab) {
+    lab.run_on(NODES[2], LOSE_DATA);
+    let mut session = open(lab, &["up", &lab.file()]);
+    choose_guided(&mut session);
+    take(&mut session, "Remove icc-etcd-3's old entry");
+    take(&mut session, "Add icc-etcd-3 as a learner");
+    wait_for_step(&mut session, "3 of 4");
+    let promote = patiently(
+        "etcdctl member list | sed -n '/true$/s/,.*//p' | xargs etcdctl --endpoints @2:2379 member promote",
+    );
+    let attempts = [("etcdctl member promote icc-etcd-3", NEEDS_ID), (&promote, DONE)];
+    by_hand(&mut session, &addresses(lab), "Do it by hand", &attempts);
+    verify(&mut session);
 }
 
 pub(crate) fn a_restore_accepts_other_ways_and_names_a_wrong_one(lab: &Lab) {
