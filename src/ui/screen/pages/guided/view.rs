@@ -200,6 +200,13 @@ pub(super) fn describe_by_hand(cx: &Context) -> &'static str {
     }
 }
 
+/// Whether the course requires this step by hand, and the student has not done it yet.
+fn is_still_required(cx: &Context, step: Step) -> bool {
+    let is_required =
+        cx.run.course.as_ref().is_some_and(|own| own.required.by_hand.contains(&step));
+    is_required && !cx.lab_work().has_step(step)
+}
+
 fn describe_choice(page: &Guided, cx: &Context, option: &GuidedChoice) -> (String, String) {
     let total = cx.run.nodes.len();
     match option {
@@ -217,6 +224,10 @@ fn describe_choice(page: &Guided, cx: &Context, option: &GuidedChoice) -> (Strin
                 None => "so that the first one is not alone".to_owned(),
             };
             (format!("Run it on the other {}", number(nodes.len())), text)
+        }
+        GuidedChoice::ByHand(node) if is_still_required(cx, page.step(cx)) => {
+            let toggle = if cx.hides_commands() { "shows" } else { "hides" };
+            (format!("Do it by hand on {node}"), format!("required; h {toggle} its commands"))
         }
         GuidedChoice::ByHand(node) => {
             (format!("Do it by hand on {node}"), describe_by_hand(cx).to_owned())
