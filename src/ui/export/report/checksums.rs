@@ -86,12 +86,41 @@ fn sections<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Section<'a>> {
 }
 
 pub(super) fn is_blank_row(line: &str) -> bool {
-    cells(line).is_some_and(|row| row.first().is_some_and(|cell| cell == BLANK_ROW))
+    line.contains(BLANK_ROW)
+        && cells(line).is_some_and(|row| row.first().is_some_and(|cell| cell == BLANK_ROW))
 }
 
 /// The ASCII letters and digits of a line, and the punctuation inside numbers such as `1.2`. A
 /// checksum covers only these, so that it survives an editor that reformats the report.
 pub(super) fn significant_text(line: &str) -> String {
-    let words = line.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | ':'));
-    words.map(|word| word.trim_matches(['.', ':'])).collect()
+    // One pass over the bytes, because marking a class spends most of its time here.
+    let (mut text, mut settled, mut is_in_word) = (Vec::with_capacity(line.len()), 0, false);
+    for &byte in line.as_bytes() {
+        match byte {
+            b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => {
+                text.push(byte);
+                (settled, is_in_word) = (text.len(), true);
+            }
+            b'.' | b':' if is_in_word => text.push(byte),
+            _ if is_in_word => {
+                text.truncate(settled);
+                is_in_word = false;
+            }
+            _ => {}
+        }
+    }
+    text.truncate(settled);
+    String::from_utf8(text).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    proptest::proptest! {
+        #[test]
+        fn punctuation_counts_only_inside_a_word(line in "[aZ7.: |é]{0,12}") {
+            let words = line.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | ':'));
+            let expected: String = words.map(|word| word.trim_matches(['.', ':'])).collect();
+            assert_eq!(super::significant_text(&line), expected);
+        }
+    }
 }
