@@ -214,7 +214,7 @@ fn the_run_once_more_and_back() {
 #[test]
 fn a_report_is_written_and_where_is_said() {
     let mut model = result();
-    key(&mut model, KeyCode::Right);
+    (0..2).for_each(|_| key(&mut model, KeyCode::Right));
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Report)]));
     let saved = SavedReport { path: "/root/quorate-report-1.md".into(), unanswered: Some(7) };
     update(&mut model, Msg::Done(JobResult::ReportWritten(Ok(saved))));

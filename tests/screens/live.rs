@@ -77,9 +77,9 @@ fn report_status(model: &mut Model, down: &[usize]) {
 #[test]
 fn a_member_that_dies_later_is_seen_and_can_be_repaired() {
     let mut model = result();
+    let before = draw(&model, 80, 24).backend().to_string();
     // Make changes is in the menu before the fault, and during it.
     update(&mut model, Msg::Key(KeyCode::Right.into()));
-    let before = draw(&model, 80, 24).backend().to_string();
     assert!(after(&mut model, 0).is_empty(), "the run has just asked");
     report_status(&mut model, &[3]);
     let screen = draw(&model, 80, 24).backend().to_string();
