@@ -389,7 +389,10 @@ impl Coordinator {
         let is_up = self.config.intent == Intent::Up;
         stop |= is_up && overview.plan.refusal().is_some();
         // A machine that the user does not trust must not get into firewalls and certificates.
-        stop |= self.state.findings.iter().any(|finding| finding.id == "host-key-unknown");
+        stop |=
+            self.state.findings.iter().any(|finding| {
+                matches!(finding.id.as_str(), "host-key-unknown" | "not-disposable")
+            });
         let reconciles = is_up && !overview.plan.has(ChangeKind::SetUp);
         if reconciles {
             // The planner has already accounted for unreachable nodes.

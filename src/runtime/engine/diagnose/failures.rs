@@ -50,7 +50,7 @@ pub(crate) fn switched_off(node: &MemberName, start_command: &str) -> ConnectFai
 /// The machines are no longer those that the user has confirmed as disposable.
 pub(crate) fn not_disposable(node: &MemberName) -> ConnectFailure {
     let reason = "the machines are not those that you confirmed as disposable".to_owned();
-    let finding = found("no-way-in/not-disposable", Some(node), &[]);
+    let finding = found("not-disposable", Some(node), &[]);
     ConnectFailure { reason, retryable: false, finding }
 }
 
