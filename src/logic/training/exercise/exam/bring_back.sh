@@ -21,10 +21,11 @@ fi
 
 if [ -e "$exam/saved" ]; then
   # The package would start an etcd of its own.
-  ln -sf /dev/null /etc/systemd/system/etcd.service
+  unmask
+  ln -s /dev/null /etc/systemd/system/etcd.service
   systemctl daemon-reload
   if [ -s "$exam/packages" ]; then install_packages --no-upgrade; else remove_packages; fi || exit 1
-  rm -f /etc/systemd/system/etcd.service
+  unmask
   # Purging the package removes the user etcd, which can come back with other IDs.
   id etcd >/dev/null 2>&1 || useradd -r -U -M -s /usr/sbin/nologin etcd || exit 1
   chown -hR --from="$(cat "$exam/uid")" etcd "$exam/lab" && chown -hR --from=":$(cat "$exam/gid")" :etcd "$exam/lab" &&

@@ -21,7 +21,13 @@ etcd_packages() {
 
 apt_get() { apt-get -y -q -o DPkg::Lock::Timeout=60 "$@" >&2; }
 
-remove_packages() { for package in $(etcd_packages); do apt_get remove "$package" || return 1; done; }
+# Debian 11 masks the unit of a removed package. It notes that, and the next install then lifts any mask.
+unmask() { rm -f /etc/systemd/system/etcd.service /var/lib/systemd/deb-systemd-helper-masked/etcd.service; }
+
+remove_packages() {
+  for package in $(etcd_packages); do apt_get remove "$package" || return 1; done
+  unmask
+}
 
 # install_packages [FLAG…]: those that the lab's member had.
 install_packages() {
