@@ -30,7 +30,8 @@ impl<'a> TomlFile<'a> {
 
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, CourseError> {
         toml::from_str(self.text).map_err(|error| {
-            self.at(error.span().map_or(0, |span| span.start)).error(error.message())
+            let problem = error.message().replace("expected usize", "expected a whole number");
+            self.at(error.span().map_or(0, |span| span.start)).error(problem)
         })
     }
 

@@ -67,6 +67,7 @@ fn a_course_has_what_its_files_say() {
     assert_eq!(exercises, [("key", "Key"), ("stop", "Down")]);
     assert_eq!(*digest, parse_with(SETUP, "\n", "\r\n").unwrap().syllabus.digest);
     assert_ne!(*digest, parse_with(SETUP, "stop", "kill").unwrap().syllabus.digest);
+    assert!(parse_with(TUTORIAL, "Store.", "⚠\u{fe0f} 👩\u{200d}🎨").is_ok());
     assert!(Course::parse([("course.toml", "title = 'Bare'")].into_iter().collect()).is_ok());
 }
 
@@ -88,6 +89,8 @@ fn a_mistake_in_the_manifest_names_its_line() {
             ("'start'", "'preflight'", 7, "not a step to do by hand"),
             ("'stop'", "'lease'", 8, "no exercise is named \"lease\"; the course has stop, key"),
             ("'stop'", "'key'", 8, "in the list twice"),
+            ("= 1", "= '1'", 9, "expected a whole number"),
+            ("Ops", "O\u{200d}ps", 1, "an invisible character (U+200D)"),
             ("= 1", "= 2", 9, "predictions.toml has only 1"),
         ],
     );

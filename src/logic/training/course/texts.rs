@@ -87,7 +87,12 @@ fn room(kind: Kind, key: &str, name: &str) -> Room {
 }
 
 fn hidden_character(text: &str) -> Option<String> {
-    let hidden = text.chars().find(|c| sanitize::is_unsafe(*c))?;
+    // Emoji, Persian and Indic scripts need joiners and selectors. After ASCII, they only hide something.
+    let is_spelling = |(before, c): &(char, char)| {
+        !before.is_ascii() && matches!(c, '\u{200c}' | '\u{200d}' | '\u{fe0f}')
+    };
+    let mut pairs = std::iter::once(' ').chain(text.chars()).zip(text.chars());
+    let (_, hidden) = pairs.find(|pair| sanitize::is_unsafe(pair.1) && !is_spelling(pair))?;
     Some(match hidden {
         '\r' => {
             "found a lone carriage return; save the file with LF or CRLF line endings".to_owned()

@@ -74,7 +74,9 @@ impl Section<'_> {
 fn sections<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Section<'a>> {
     let mut sections = vec![Section { name: "the table at the top".to_owned(), lines: Vec::new() }];
     for line in lines.skip_while(|line| !is_row(line)) {
-        if let Some(title) = line.strip_prefix("## ") {
+        if let Some(title) =
+            line.strip_prefix("##").filter(|rest| rest.starts_with(char::is_whitespace))
+        {
             let name = format!("the section {:?}", title.trim());
             sections.push(Section { name, lines: Vec::new() });
         }
