@@ -13,7 +13,9 @@ use jiff::tz::Offset;
 use super::{
     Dialog, Effect, Exit, MenuItem, PageId, RunCommand,
     answers::{access, certificates, clients, etcd, nodes},
-    applications, backups, firewalls, live, predictions, replay,
+    applications, backups, firewalls,
+    input::mouse::Mouse,
+    live, predictions, replay,
     widgets::scroll::Scroll,
 };
 use crate::{
@@ -175,12 +177,15 @@ pub struct Context {
     pub engine_exited: bool,
     /// Index of the selected node.
     pub node: usize,
+    /// The user has selected that node, so the selection no longer follows the run.
+    pub is_node_picked: bool,
     /// The last step that may run, if the run is paused.
     pub run_until: Option<Step>,
     pub overlay: Option<Overlay>,
     /// The lesson shown in the overlay, if it is not the one for the page's step.
     pub lesson: Option<Step>,
     pub scroll: Scroll,
+    pub mouse: Mouse,
     /// Open dialogs; the first one is shown.
     pub dialogs: VecDeque<Dialog>,
     /// A message in the status line, until the next key.
@@ -308,12 +313,18 @@ impl Context {
         self.node = index.unwrap_or(self.node);
     }
 
+    /// Selects a node on the user's behalf.
+    pub(crate) fn pick_node(&mut self, index: usize) {
+        self.node = index.min(self.run.nodes.len().saturating_sub(1));
+        self.is_node_picked = true;
+    }
+
     pub(crate) fn select_previous_node(&mut self) {
-        self.node = self.node.saturating_sub(1);
+        self.pick_node(self.node.saturating_sub(1));
     }
 
     pub(crate) fn select_next_node(&mut self) {
-        self.node = (self.node + 1).min(self.run.nodes.len().saturating_sub(1));
+        self.pick_node(self.node + 1);
     }
 
     /// Milliseconds since the run began: by the clock while it runs, then by its last event.

@@ -10,7 +10,7 @@ pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
     DrillStep, Effect, Exit, Model, RunCommand,
     answers::nodes::PastedMembers,
-    input::{key_hints::KeyHint, keymap::Command},
+    input::{key_hints::KeyHint, keymap::Command, mouse},
     live::exercise::exam::ExamChoice,
 };
 use crate::{
@@ -326,6 +326,30 @@ impl Dialog {
         }
     }
 
+    /// Selects a choice, and returns whether it was selected already.
+    pub(crate) fn select(&mut self, index: usize) -> bool {
+        let index = index.min(self.choices().len().saturating_sub(1));
+        match self {
+            Self::Choose { selected, .. } => mouse::select(selected, index),
+            Self::Prompt(pending) => mouse::select(&mut pending.selected, index),
+            Self::Input { .. } => false,
+        }
+    }
+
+    /// Whether the selected choice confirms nothing.
+    pub(crate) fn is_selection_harmless(&self) -> bool {
+        matches!(
+            self.choices().get(self.selected()),
+            Some(
+                Choice::Cancel
+                    | Choice::KeepGoing
+                    | Choice::OtherFolder
+                    | Choice::StopOneByOne
+                    | Choice::List(_)
+            )
+        )
+    }
+
     pub(crate) fn key_hints(&self) -> Vec<KeyHint> {
         let input = match self {
             Self::Input { input, .. } => Some(input),
@@ -365,16 +389,9 @@ impl Dialog {
 /// Handles a command while a dialog is open.
 pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
     let Some(dialog) = model.dialogs.front_mut() else { return Vec::new() };
-    let last = dialog.choices().len().saturating_sub(1);
-    let mut unused = 0;
-    let selected = match dialog {
-        Dialog::Choose { selected, .. } => selected,
-        Dialog::Prompt(pending) => &mut pending.selected,
-        Dialog::Input { .. } => &mut unused,
-    };
     match command {
-        Command::Up | Command::Left => *selected = selected.saturating_sub(1),
-        Command::Down | Command::Right => *selected = (*selected + 1).min(last),
+        Command::Up | Command::Left => drop(dialog.select(dialog.selected().saturating_sub(1))),
+        Command::Down | Command::Right => drop(dialog.select(dialog.selected() + 1)),
         Command::Enter => return submit(model),
         Command::Back => return decline(model),
         Command::Interrupt => return on_interrupt(model),

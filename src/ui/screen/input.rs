@@ -4,4 +4,5 @@ pub(crate) mod addresses;
 pub mod form;
 pub mod key_hints;
 pub mod keymap;
+pub mod mouse;
 pub mod questions;

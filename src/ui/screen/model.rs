@@ -128,4 +128,10 @@ impl Model {
             && self.dialogs.is_empty()
             && self.overlay.is_none()
     }
+
+    /// Whether the screen handles the mouse. In a shell, the user needs it to copy and paste.
+    #[must_use]
+    pub fn takes_mouse(&self) -> bool {
+        !self.mouse.is_off && !self.shell_has_focus()
+    }
 }

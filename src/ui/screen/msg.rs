@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crossterm::event::KeyEvent;
+use crossterm::event::{KeyEvent, MouseEvent};
 
 use super::{
     Destination, Job, JobProgress, JobResult, RunCommand,
@@ -24,6 +24,7 @@ pub enum Msg {
     /// Time since the screen opened: the first message of every batch.
     Tick(Duration),
     Key(KeyEvent),
+    Mouse(MouseEvent),
     /// Pasted text, as the terminal sent it.
     Paste(String),
     /// An event of the run.

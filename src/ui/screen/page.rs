@@ -10,6 +10,7 @@ use super::{
     input::{
         form::{Form, LetterKeys},
         keymap::Command,
+        mouse,
     },
     navigation::{
         breadcrumbs::{self, StepStatus},
@@ -51,6 +52,24 @@ pub(crate) trait Page {
     /// a run counts as [`Choice::Cancel`].
     fn on_answer(&mut self, _: &mut Context, _: DialogKind, _: Choice) -> Vec<Effect> {
         Vec::new()
+    }
+
+    /// Selects the entry that the page has drawn as a target with this index. Returns whether it was
+    /// selected already: the click then stands for Enter.
+    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
+        self.form(cx)
+            .is_some_and(|form| mouse::select(&mut form.focus, index.min(form.fields.len())))
+    }
+
+    /// Called when the user clicks on a node's row.
+    fn select_node(&mut self, cx: &mut Context, index: usize) {
+        cx.pick_node(index);
+    }
+
+    /// Whether Enter would change a machine or a certificate, with no plan or dialog first. On the
+    /// user's own machines, a click cannot stand for it then.
+    fn enter_commits(&self, _: &Context) -> bool {
+        false
     }
 
     /// The steps shown in the header.

@@ -40,8 +40,7 @@ pub struct State {
     pub pause_at_chapters: bool,
     /// The run is still going: new events are shown as they arrive.
     pub following: bool,
-    /// The viewer selected a node, instead of the one selected in the recording.
-    pub manual_selection: bool,
+
     /// Run time of the next event.
     pub next_ms: Option<u64>,
     /// Whether an [`Effect::Seek`] is in flight.
@@ -158,7 +157,7 @@ fn request_events(model: &mut Model) -> Vec<Effect> {
 }
 
 /// Jumps to `to`, in milliseconds of playback time.
-fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
+pub(crate) fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
     let now = model.now;
     let Some(replay) = &mut model.replay else { return Vec::new() };
     replay.position_ms = to.min(replay.length());
@@ -236,7 +235,7 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
     key_hints.push(KeyHint::new(&[Command::Script], "commands"));
     key_hints.push(KeyHint::new(&[Command::Why], "why"));
     key_hints.push(KeyHint::new(&[Command::Table], ""));
-    if replay.manual_selection {
+    if model.is_node_picked {
         key_hints.push(KeyHint::new(&[Command::Back], "back to the recorded view"));
     } else if replay.nested {
         key_hints.push(KeyHint::new(&[Command::Back], "back"));
@@ -246,7 +245,7 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
 }
 
 pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
-    let now = model.now;
+    let (now, is_node_picked) = (model.now, model.is_node_picked);
     let Some(replay) = &mut model.replay else { return Vec::new() };
     let (position_ms, speed) = (replay.position_ms, replay.speed);
     match command {
@@ -276,18 +275,12 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
         }
         Command::First => return seek(model, 0),
         Command::Last => return seek(model, u64::MAX),
-        Command::Up => {
-            replay.manual_selection = true;
-            model.select_previous_node();
-        }
-        Command::Down => {
-            replay.manual_selection = true;
-            model.select_next_node();
-        }
-        Command::Back if replay.nested && !replay.manual_selection => nested::leave(model),
+        Command::Up => model.select_previous_node(),
+        Command::Down => model.select_next_node(),
+        Command::Back if replay.nested && !is_node_picked => nested::leave(model),
         Command::Quit | Command::Interrupt if replay.nested => nested::leave(model),
         Command::Back => {
-            replay.manual_selection = false;
+            model.is_node_picked = false;
             follow_replay(model);
         }
         Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],

@@ -1,6 +1,7 @@
 //! Handles messages and returns effects: the dispatch that all pages share.
 
 mod follow;
+mod mouse;
 mod open;
 mod run_events;
 
@@ -31,7 +32,8 @@ const PAGE_LINES: usize = 8;
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     // Record view changes caused by keys or by a pause, so that a replay can reproduce them.
     let is_pause = matches!(&msg, Msg::Run(record) if matches!(record.detail.as_deref(), Some(Detail::Paused { .. })));
-    let view_before = (is_pause || matches!(msg, Msg::Key(_))).then(|| recorded_view(model));
+    let view_before =
+        (is_pause || matches!(msg, Msg::Key(_) | Msg::Mouse(_))).then(|| recorded_view(model));
     model.pages.cluster.pin_selection(&model.cx);
     let effects = dispatch(model, msg);
     let mut effects = open_pages(model, effects);
@@ -103,6 +105,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Progress(progress) => return on_job_progress(model, progress),
         Msg::Done(result) => return on_job_done(model, result),
         Msg::Key(key) => return on_key(model, &key),
+        Msg::Mouse(event) => return mouse::on_event(model, event),
         Msg::Paste(text) => return on_paste(model, &text),
         Msg::HostKey(presented) => return access::on_host_key(cx, &presented),
         Msg::Run(record) => return run_events::apply(model, &record),
@@ -226,6 +229,10 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     }
     let typing = model.typing();
     let command = command_for(key, typing);
+    if command == Some(Command::Mouse) {
+        mouse::toggle(model);
+        return Vec::new();
+    }
     if typing {
         return on_key_while_editing(model, key, command);
     }

@@ -1,7 +1,7 @@
 //! Draws the screen: [`view`] puts a [`Model`] into a frame of any size.
 //!
-//! Drawing changes no state, except that a scroll position learns its limit. Symbols and colors only
-//! repeat what the text conveys.
+//! Drawing changes no state, except that a scroll position learns its limit, and the mouse its
+//! targets. Symbols and colors only repeat what the text conveys.
 
 use ratatui::{Frame, layout::Rect};
 
@@ -19,6 +19,7 @@ use super::{
 
 pub fn view(model: &Model, frame: &mut Frame<'_>) {
     let area = frame.area();
+    model.clear_targets();
     let theme = Theme { has_keys: !model.is_export, ..Theme::new(model.appearance.color) };
     if layout::too_small(area) {
         let text = layout::too_small_message(area);
@@ -58,7 +59,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     }
     if let Some(area) = parts.sidebar {
         match model.replay.as_ref().filter(|_| !is_why) {
-            Some(replay) => replay::draw_sidebar(replay, theme, area, buf),
+            Some(replay) => replay::draw_sidebar(model, replay, theme, area, buf),
             None => sidebar::draw_column(model, theme, area, buf),
         }
     }
@@ -66,7 +67,10 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
         draw(model, theme, RowWriter::new(area, buf));
     }
     if let Some((replay, area)) = timeline.zip(parts.timeline) {
-        replay::draw_progress_bar(replay, theme, area, buf);
+        replay::draw_progress_bar(model, replay, theme, area, buf);
+    }
+    if help_area.is_some() || !model.dialogs.is_empty() {
+        model.clear_targets();
     }
     hints::draw(model, theme, &parts, buf);
     if let Some(area) = help_area {

@@ -14,6 +14,7 @@ use crossterm::{
     cursor,
     event::{DisableBracketedPaste, EnableBracketedPaste},
     execute,
+    style::Print,
     terminal::{EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode},
 };
 use rustix::{
@@ -22,6 +23,12 @@ use rustix::{
 };
 
 static TAKEN: AtomicBool = AtomicBool::new(false);
+static REPORTS_MOUSE: AtomicBool = AtomicBool::new(false);
+
+/// xterm's modes for buttons, drags and SGR coordinates. crossterm's own command would also report
+/// every movement, and so wake an idle screen.
+const MOUSE_ON: &str = "\x1b[?1000h\x1b[?1002h\x1b[?1006h";
+const MOUSE_OFF: &str = "\x1b[?1006l\x1b[?1002l\x1b[?1000l";
 
 /// Holds the terminal in raw mode on the alternate screen until dropped.
 #[derive(Debug)]
@@ -56,8 +63,17 @@ fn take() -> io::Result<()> {
 /// there is no screen to show them on.
 pub(crate) fn restore() {
     if TAKEN.swap(false, Ordering::SeqCst) {
+        report_mouse(false);
         let _ = execute!(stdout(), DisableBracketedPaste, LeaveAlternateScreen, cursor::Show);
         let _ = disable_raw_mode();
+    }
+}
+
+/// Turns the terminal's mouse reports on or off. A write error shows with the next frame.
+pub(crate) fn report_mouse(is_wanted: bool) {
+    let is_on = is_wanted && TAKEN.load(Ordering::SeqCst);
+    if REPORTS_MOUSE.swap(is_on, Ordering::SeqCst) != is_on {
+        let _ = execute!(stdout(), Print(if is_on { MOUSE_ON } else { MOUSE_OFF }));
     }
 }
 

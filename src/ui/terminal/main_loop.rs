@@ -55,7 +55,8 @@ pub(crate) fn run<B: Backend>(
         let (mut has_message, mut has_started_job) = (false, false);
         let batch = std::iter::once(tick).chain(first).chain(inbox.try_iter().take(MAX_BATCH));
         for msg in batch {
-            has_input |= matches!(msg, Msg::Key(_) | Msg::Paste(_) | Msg::Resized(..));
+            has_input |=
+                matches!(msg, Msg::Key(_) | Msg::Mouse(_) | Msg::Paste(_) | Msg::Resized(..));
             has_message |= !matches!(msg, Msg::Tick(_));
             for effect in update(model, msg) {
                 has_started_job |= matches!(effect, Effect::Job(_));

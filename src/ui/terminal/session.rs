@@ -26,6 +26,8 @@ pub struct Session {
     active: Option<ActiveTerminal>,
     /// Printed once the terminal is restored.
     exit_lines: Vec<String>,
+    /// As the last screen has left it.
+    is_mouse_off: Option<bool>,
 }
 
 /// The fields' drop order ensures that no signal finds the terminal half restored.
@@ -71,7 +73,7 @@ impl Session {
     pub(super) fn show(
         &mut self,
         model: &mut Model,
-        view: impl FnMut(&Model, &mut Frame<'_>),
+        mut view: impl FnMut(&Model, &mut Frame<'_>),
         effects: &mut EffectRunner,
         start_threads: impl FnOnce(&EffectRunner, &SyncSender<Msg>) -> io::Result<()>,
     ) -> io::Result<Exit> {
@@ -85,11 +87,21 @@ impl Session {
         signals.set_listener(messages.clone());
         let input = Input::start(messages.clone())?;
         start_threads(effects, &messages)?;
+        model.mouse.is_off = self.is_mouse_off.unwrap_or_else(|| {
+            std::env::var_os("QUORATE_NO_MOUSE").is_some_and(|value| !value.is_empty())
+        });
+        let view = |model: &Model, frame: &mut Frame<'_>| {
+            guard::report_mouse(model.takes_mouse());
+            view(model, frame);
+        };
         let exit = main_loop::run(screen, model, inbox, view, |effect, screen| {
             effects.perform(effect, screen, &messages)
         });
         // Keys that are typed from now on are for the next screen, or for the shell.
         drop(input);
+        // Until the next screen, nothing reads the reports.
+        guard::report_mouse(false);
+        self.is_mouse_off = Some(model.mouse.is_off);
         exit
     }
 }

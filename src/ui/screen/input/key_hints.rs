@@ -61,6 +61,14 @@ impl KeyHint {
         let names: Vec<_> = shown.iter().filter_map(|c| key_of(*c)).map(|k| k.name).collect();
         names.join(separator)
     }
+
+    /// The command that a click on the hint stands for; `None` if the hint names several keys.
+    pub(crate) fn single_command(&self) -> Option<Command> {
+        match self.commands {
+            [command] | [command @ Command::Enter, ..] => Some(*command),
+            _ => None,
+        }
+    }
 }
 
 /// The active key bindings of the topmost dialog, overlay or page.
@@ -107,7 +115,7 @@ fn with_global_hints(model: &Model, mut key_hints: Vec<KeyHint>) -> Vec<KeyHint>
     if !model.typing() && !model.shell_has_focus() {
         key_hints.push(KeyHint::new(&[Command::Help], "help"));
     }
-    key_hints.push(KeyHint::new(&[Command::Interrupt, Command::Suspend], ""));
+    key_hints.push(KeyHint::new(&[Command::Interrupt, Command::Suspend, Command::Mouse], ""));
     key_hints
 }
 

@@ -57,6 +57,8 @@ pub enum Command {
     TypeCommand,
     /// Give the shell the whole page, or shrink it again.
     Enlarge,
+    /// Give the mouse to the terminal, or take it again.
+    Mouse,
     Help,
     /// Toggle member 1 to 5 of the quorum demo.
     Member(u8),
@@ -154,6 +156,7 @@ pub const KEYS: &[KeyBinding] = &[
     plain(KeyCode::F(2), Command::Focus, "F2", "switch between shell and checklist"),
     plain(KeyCode::F(3), Command::TypeCommand, "F3", "type the command for the next check"),
     plain(KeyCode::F(4), Command::Enlarge, "F4", "enlarge the shell, or shrink it again"),
+    plain(KeyCode::F(5), Command::Mouse, "F5", "mouse off, to select text; or on again"),
     letter('1', Command::Member(1), "1", "switch the first member on or off"),
     letter('2', Command::Member(2), "2", "switch the second member on or off"),
     letter('3', Command::Member(3), "3", "switch the third member on or off"),

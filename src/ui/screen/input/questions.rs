@@ -51,6 +51,11 @@ impl Questions {
         self.is_touched = false;
     }
 
+    pub(crate) fn focus(&mut self, index: usize) {
+        self.is_touched &= self.form.focus == index;
+        self.form.focus = index;
+    }
+
     /// `submit` labels Enter in the last field.
     pub(crate) fn key_hints(&self, submit: &'static str) -> Vec<KeyHint> {
         let fields = if self.form.fields.len() > 1 { "field" } else { "" };

@@ -23,6 +23,7 @@ use crate::{
         input::{
             form::{Form, LetterKeys},
             keymap::Command,
+            mouse,
         },
         widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -140,6 +141,12 @@ impl Page for Access {
         Vec::new()
     }
 
+    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
+        let clicked = focus_order(cx).into_iter().nth(index).unwrap_or(Focus::Continue);
+        cx.access.focus_moved = true;
+        mouse::select(&mut cx.access.focus, clicked) && cx.access.focus != Focus::Secret
+    }
+
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(cx, theme, RowWriter::new(parts.body, buf));
     }
@@ -226,14 +233,19 @@ fn key_to_compare<'a>(cx: &'a Context, name: &str) -> Option<&'a PresentedHostKe
     row.key.filter(|key| key.has_details()).map(|key| &key.presented)
 }
 
-/// Selects the next item if `forward`, otherwise the previous one.
-fn move_focus(cx: &mut Context, forward: bool) {
+fn focus_order(cx: &Context) -> Vec<Focus> {
     let mut items: Vec<_> = rows(cx).into_iter().map(|row| Focus::Row(row.name)).collect();
     items.push(Focus::Login);
     if !cx.access.secrets.is_empty() {
         items.push(Focus::Secret);
     }
     items.push(Focus::Continue);
+    items
+}
+
+/// Selects the next item if `forward`, otherwise the previous one.
+fn move_focus(cx: &mut Context, forward: bool) {
+    let items = focus_order(cx);
     let current = items.iter().position(|item| *item == cx.access.focus).unwrap_or_default();
     let next = if forward { current + 1 } else { current.saturating_sub(1) };
     if let Some(item) = items.into_iter().nth(next) {

@@ -18,7 +18,7 @@ use crate::{
         Context, Destination, Effect, Exit, Job, Page, PageId,
         backups::{self, BackupJob, BackupReport},
         edits::EditKind,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{key_hints::KeyHint, keymap::Command, mouse},
         live::outlook,
         widgets::{self, layout::Parts, row_writer::RowWriter, theme::Theme},
     },
@@ -165,6 +165,17 @@ impl Page for Backups {
             _ => {}
         }
         Vec::new()
+    }
+
+    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
+        self.suggests_restore = false;
+        // The first row is *Back up now*.
+        let entry = index.checked_sub(1).and_then(|index| entries(cx).get(index));
+        self.job.is_none() && mouse::select(&mut self.selected, entry.cloned())
+    }
+
+    fn enter_commits(&self, _: &Context) -> bool {
+        self.selected.is_some() && self.action == BackupAction::Rehearse
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {

@@ -568,6 +568,10 @@ impl Page for ByHand {
         Vec::new()
     }
 
+    fn enter_commits(&self, _: &Context) -> bool {
+        true
+    }
+
     fn status_line(&self, cx: &Context) -> String {
         let name = self.node.as_ref().map(ToString::to_string).unwrap_or_default();
         if let Some(reason) = &self.ended {

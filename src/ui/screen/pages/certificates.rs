@@ -16,6 +16,7 @@ use crate::{
         input::{
             form::{Form, LetterKeys},
             keymap::Command,
+            mouse,
         },
         widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -135,6 +136,17 @@ impl Page for Certificates {
         // Letter keys type text only in the folder field.
         cx.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
         Vec::new()
+    }
+
+    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
+        let index = index.min(focus_order(cx).len().saturating_sub(1));
+        let was_selected = mouse::select(&mut cx.certificates.focus_index, index);
+        cx.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
+        was_selected
+    }
+
+    fn enter_commits(&self, cx: &Context) -> bool {
+        matches!(current_focus(cx), Focus::Row(_) | Focus::Choice(Choice::Request))
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {

@@ -7,7 +7,7 @@ use crate::{
     ui::screen::{
         Context, Destination, Effect, Exit, Page, PageId,
         edits::EditKind,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{key_hints::KeyHint, keymap::Command, mouse},
         operations,
         widgets::{
             buttons, cluster_overview, layout::Parts, panel::Panel, row_writer::RowWriter, sidebar,
@@ -90,12 +90,16 @@ impl Page for Changes {
         Vec::new()
     }
 
+    fn select(&mut self, _: &mut Context, index: usize) -> bool {
+        mouse::select(&mut self.choice, index)
+    }
+
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer = RowWriter::new(parts.body, buf);
         let entries: Vec<_> = entries(cx).iter().map(Entry::title_and_description).collect();
         let panel = Panel::new("Make changes").active(true);
         let mut list = panel.around(theme, &mut writer, entries.len());
-        buttons::choices(&mut list, theme, entries, self.choice);
+        buttons::choices(cx, &mut list, theme, entries, self.choice);
         cluster_overview::draw(cx, theme, &mut writer);
     }
 

@@ -10,7 +10,11 @@ pub(crate) mod view;
 
 use ratatui::buffer::Buffer;
 
-use self::failure::FailurePanel;
+pub use self::choices::{ClusterAction, choices};
+use self::{
+    choices::{can_drill, remedy, should_offer_renewal},
+    failure::FailurePanel,
+};
 use crate::{
     app::report_file::SavedReport,
     event::{Step, words::count},
@@ -20,7 +24,7 @@ use crate::{
         Overlay, Page, PageId, ReplaySource,
         edits::EditKind,
         health::shows_failure,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{key_hints::KeyHint, keymap::Command, mouse},
         live::{
             self, Status,
             exercise::{self, help},
@@ -31,9 +35,6 @@ use crate::{
         widgets::{layout::Parts, menu, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
-
-pub use self::choices::{ClusterAction, choices};
-use self::choices::{can_drill, remedy, should_offer_renewal};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
@@ -270,6 +271,27 @@ impl Page for Cluster {
             _ => {}
         }
         Vec::new()
+    }
+
+    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
+        if shows_failure(cx) {
+            let clicked = self.failure.actions(cx).get(index).copied();
+            return mouse::select(&mut self.failure.choice, clicked);
+        }
+        let was_in_table = std::mem::take(&mut self.in_table);
+        mouse::select(&mut self.choice, choices(cx).get(index).copied()) && !was_in_table
+    }
+
+    fn enter_commits(&self, cx: &Context) -> bool {
+        if shows_failure(cx) {
+            return self.failure.enter_commits(cx);
+        }
+        self.selected(cx) == Some(ClusterAction::Renew)
+    }
+
+    fn select_node(&mut self, cx: &mut Context, index: usize) {
+        cx.pick_node(index);
+        self.in_table = !shows_failure(cx);
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {

@@ -14,7 +14,9 @@ use crate::{
     },
     ui::screen::{
         Context, Destination, Effect, Exit, Job, Overlay, Page, PageId,
-        input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
+        input::{
+            form::LetterKeys, key_hints::KeyHint, keymap::Command, mouse, questions::Questions,
+        },
         kubernetes,
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -177,6 +179,14 @@ impl Page for Connect {
             _ => {}
         }
         Vec::new()
+    }
+
+    fn select(&mut self, _: &mut Context, index: usize) -> bool {
+        self.naming.is_none() && self.busy_with.is_none() && mouse::select(&mut self.choice, index)
+    }
+
+    fn enter_commits(&self, _: &Context) -> bool {
+        true
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {

@@ -2,6 +2,8 @@
 
 pub(crate) mod view;
 
+use std::mem::{Discriminant, discriminant};
+
 use ratatui::buffer::Buffer;
 
 use super::PageId;
@@ -20,14 +22,15 @@ use crate::{
         input::{key_hints::KeyHint, keymap::Command},
         live,
         predictions::Topic,
-        widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
+        widgets::{layout::Parts, menu, prose, row_writer::RowWriter, theme::Theme},
     },
 };
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Drill {
-    /// Index into [`choices`].
-    pub choice: usize,
+    /// The kind of action that the user has moved to; `None` for the first. Elections and timers change
+    /// the menu, so an index would come to mean another action.
+    choice: Option<Discriminant<DrillAction>>,
     /// Leave the page once all members are up again.
     pub leaving: bool,
     /// Whether the user opened the drill to lose the quorum on purpose.
@@ -118,7 +121,20 @@ pub fn choices(cx: &Context) -> Vec<DrillAction> {
     choices
 }
 
+fn kinds(cx: &Context) -> Vec<Discriminant<DrillAction>> {
+    choices(cx).iter().map(discriminant).collect()
+}
+
 impl Drill {
+    /// `None` if the menu has lost the selected action.
+    fn selected_index(&self, cx: &Context) -> Option<usize> {
+        kinds(cx).into_iter().position(|kind| self.choice.is_none_or(|choice| choice == kind))
+    }
+
+    fn selected(&self, cx: &Context) -> Option<DrillAction> {
+        choices(cx).into_iter().nth(self.selected_index(cx)?)
+    }
+
     /// Leaves the page. A running drill is ended first, and the page waits for that.
     fn end(&mut self, cx: &mut Context) -> Vec<Effect> {
         if active_drill(cx).is_none() {
@@ -130,7 +146,7 @@ impl Drill {
 
     /// Returns to the Cluster page if the user was waiting to leave.
     pub(crate) fn on_ended(&mut self, cx: &mut Context) {
-        self.choice = 0;
+        self.choice = None;
         if cx.page == PageId::Drill && self.leaving {
             (cx.page, self.leaving) = (PageId::Cluster, false);
         }
@@ -139,7 +155,7 @@ impl Drill {
 
 impl Page for Drill {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let label = choices(cx).get(self.choice).map_or("back", DrillAction::enter_label);
+        let label = self.selected(cx).as_ref().map_or("select", DrillAction::enter_label);
         let (back, quit) =
             if active_drill(cx).is_some() { ("end", "stop") } else { ("back", "quit") };
         vec![
@@ -154,20 +170,19 @@ impl Page for Drill {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let choices = choices(cx);
-        let index = self.choice;
+        let kinds = kinds(cx);
+        let selected = menu::selected(&kinds, self.choice);
         match command {
-            Command::Left | Command::Up => self.choice = index.saturating_sub(1),
-            Command::Right | Command::Down => {
-                self.choice = (index + 1).min(choices.len().saturating_sub(1));
-            }
+            Command::Left | Command::Up => self.choice = menu::previous(&kinds, selected),
+            Command::Right | Command::Down => self.choice = menu::next(&kinds, selected),
             Command::Quit | Command::Interrupt if active_drill(cx).is_none() => {
                 return vec![Effect::Exit(Exit::Quit)];
             }
             Command::Back | Command::Quit | Command::Interrupt => return self.end(cx),
             Command::Enter => {
-                let Some(next) = choices.into_iter().nth(index) else { return Vec::new() };
-                self.choice = 0;
+                let next = self.selected(cx);
+                self.choice = None;
+                let Some(next) = next else { return Vec::new() };
                 let step = match next {
                     DrillAction::Stop(node) | DrillAction::StopAnother(node, _) => {
                         return stop(node, None);
@@ -185,6 +200,16 @@ impl Page for Drill {
             _ => {}
         }
         Vec::new()
+    }
+
+    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
+        let was_selected = self.selected_index(cx) == Some(index);
+        self.choice = kinds(cx).get(index).copied();
+        was_selected
+    }
+
+    fn enter_commits(&self, cx: &Context) -> bool {
+        self.selected(cx) != Some(DrillAction::Leave)
     }
 
     fn status_line(&self, cx: &Context) -> String {

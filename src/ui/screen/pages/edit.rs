@@ -157,6 +157,11 @@ impl Page for Edit {
         Vec::new()
     }
 
+    fn select(&mut self, _: &mut Context, index: usize) -> bool {
+        self.questions.focus(index);
+        false
+    }
+
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
         self.error = refusal(cx);
         if self.error.is_some() {

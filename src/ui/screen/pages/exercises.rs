@@ -153,6 +153,12 @@ impl Page for Exercises {
         Vec::new()
     }
 
+    fn select(&mut self, cx: &mut Context, index: usize) -> bool {
+        let was_selected = self.selected_index(cx) == index;
+        self.choice = Some(index);
+        was_selected
+    }
+
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
         let (Choice::Exam(choice), Some(exercise)) = (choice, self.selected(cx).exercise()) else {
             return Vec::new();

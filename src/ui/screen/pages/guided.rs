@@ -16,7 +16,7 @@ use crate::{
     logic::record::{Detail, Entry, Record, guidance::Pause},
     ui::screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{key_hints::KeyHint, keymap::Command, mouse},
         navigation::breadcrumbs,
         predictions::Topic,
         widgets::{
@@ -310,6 +310,15 @@ impl Page for Guided {
             _ => {}
         }
         Vec::new()
+    }
+
+    fn select(&mut self, _: &mut Context, index: usize) -> bool {
+        mouse::select(&mut self.choice, index)
+    }
+
+    fn enter_commits(&self, cx: &Context) -> bool {
+        let choice = self.choices(cx).into_iter().nth(self.choice);
+        !matches!(choice, None | Some(GuidedChoice::Next(_) | GuidedChoice::Preview(_)))
     }
 
     fn status_line(&self, cx: &Context) -> String {

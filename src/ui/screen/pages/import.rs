@@ -9,7 +9,13 @@ use crate::{
     ui::screen::{
         Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
         importing::{self, ImportJob, ImportReport},
-        input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
+        input::{
+            form::LetterKeys,
+            key_hints::KeyHint,
+            keymap::Command,
+            mouse::{self, Target},
+            questions::Questions,
+        },
         widgets::{
             buttons::choice,
             cluster_file,
@@ -157,7 +163,7 @@ impl Import {
     fn draw_stage(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         match &self.stage {
             Stage::Asking => {
-                questions::draw(&self.questions, theme, writer);
+                questions::draw(cx, &self.questions, theme, writer);
                 writer.blank();
                 writer.paragraph(HELP);
             }
@@ -168,6 +174,8 @@ impl Import {
                     writer.paragraph(question);
                     writer.blank();
                     for (copies, (title, text)) in [false, true].into_iter().zip(KEY_CHOICES) {
+                        cx.add_target(writer.next_row(), Target::Entry(copies.into()));
+
                         choice(
                             writer,
                             theme,
@@ -247,6 +255,20 @@ impl Page for Import {
             (Stage::Saved { cluster: saved, .. }, _) => return importing::open_cluster(cx, saved),
         }
         Vec::new()
+    }
+
+    fn select(&mut self, _: &mut Context, index: usize) -> bool {
+        match &mut self.stage {
+            _ if self.is_busy => {}
+            Stage::Asking => self.questions.focus(index),
+            Stage::Found { copy_keys, .. } => return mouse::select(copy_keys, index > 0),
+            Stage::Saved { .. } => {}
+        }
+        false
+    }
+
+    fn enter_commits(&self, _: &Context) -> bool {
+        matches!(self.stage, Stage::Found { copy_keys: true, .. })
     }
 
     fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {

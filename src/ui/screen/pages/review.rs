@@ -15,7 +15,7 @@ use crate::{
     ui::screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
         Page, RunCommand, RunMode,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{key_hints::KeyHint, keymap::Command, mouse},
         problems::replaceable_node,
         widgets::{diffs, layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -207,6 +207,10 @@ impl Page for Review {
             _ => {}
         }
         Vec::new()
+    }
+
+    fn select(&mut self, _: &mut Context, index: usize) -> bool {
+        mouse::select(&mut self.choice, index)
     }
 
     fn status_line(&self, cx: &Context) -> String {

@@ -14,7 +14,7 @@ use crate::{
         Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, MenuItem, Page, PageId,
         StepStatus,
         answers::draft::Draft,
-        input::{key_hints::KeyHint, keymap::Command},
+        input::{key_hints::KeyHint, keymap::Command, mouse},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -189,6 +189,11 @@ impl Page for Welcome {
             _ => {}
         }
         Vec::new()
+    }
+
+    fn select(&mut self, _: &mut Context, index: usize) -> bool {
+        (self.touched, self.practice_pending) = (true, false);
+        mouse::select(&mut self.choice, index)
     }
 
     fn status_line(&self, cx: &Context) -> String {

@@ -23,12 +23,13 @@ pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
     if model.parent.is_some() || !model.dialogs.is_empty() {
         return;
     }
-    let parent = std::mem::take(model);
+    let mut parent = std::mem::take(model);
     let nested = Model::from(Context {
         now: parent.now,
         offset: parent.offset,
         appearance: parent.appearance,
         window: parent.window,
+        mouse: std::mem::take(&mut parent.mouse),
         ..Context::default()
     });
     *model = super::open(nested, State { nested: true, ..state }, run, true);
@@ -37,7 +38,8 @@ pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
 
 /// Closes the replay and restores the parent screen, which has kept receiving its events.
 pub(crate) fn leave(model: &mut Model) {
-    let Some(parent) = model.parent.take() else { return };
+    let Some(mut parent) = model.parent.take() else { return };
+    parent.mouse.is_off = model.mouse.is_off;
     let (now, window) = (model.now, model.window);
     *model = *parent;
     (model.now, model.window) = (now, window);

@@ -31,7 +31,7 @@ pub fn follow_replay(model: &mut Model) {
     }
     (model.pages.cluster.choice, model.pages.cluster.failure.choice) = (None, None);
     model.pages.cluster.select_default(&mut model.cx);
-    if model.replay.as_ref().is_some_and(|replay| replay.manual_selection) {
+    if model.is_node_picked {
         return;
     }
     let index = view.and_then(|view| model.run.nodes.iter().position(|n| n.plan.name == view.node));

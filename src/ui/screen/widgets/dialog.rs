@@ -12,7 +12,7 @@ use crate::{
     cluster::MemberName,
     event::{Remedy, words::list},
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt},
-    ui::screen::{Dialog, DialogKind, Model},
+    ui::screen::{Dialog, DialogKind, Model, input::mouse::Target},
 };
 
 const MAX_WIDTH: u16 = 60;
@@ -61,6 +61,7 @@ pub(crate) fn draw(
     let visible = writer.visible(answers, dialog.selected(), 0);
     for (index, choice) in dialog.choices().iter().enumerate().take(visible.end).skip(visible.start)
     {
+        model.add_target(writer.next_row(), Target::Entry(index));
         let (pointer, style) = theme.pointer(index == dialog.selected());
         writer.line(Line::from(vec![pointer, Span::styled(dialog.label(*choice), style)]));
     }

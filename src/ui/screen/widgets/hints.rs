@@ -6,7 +6,14 @@ use ratatui::{
 };
 
 use super::{header::cells, layout::Parts, row_writer::RowWriter, text, theme::Theme};
-use crate::ui::screen::{KeyHint, Model, input::keymap::Command, key_hints, status_line};
+use crate::ui::screen::{
+    KeyHint, Model,
+    input::{keymap::Command, mouse::Target},
+    key_hints, status_line,
+};
+
+/// The space between two hints, in cells.
+const GAP: usize = 3;
 
 pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
     let width = usize::from(parts.status_line.width);
@@ -19,33 +26,34 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     // Back, Help and Quit are always right-aligned, in this order.
     let hint_for =
         |command: &Command| key_hints.iter().find(|entry| entry.commands.contains(command));
-    let right = hint_line(trailing.iter().filter_map(hint_for), theme);
-    let column = width.saturating_sub(right.width() + 1);
-    let mut left = Line::default();
-    for key_hint in
-        key_hints.iter().filter(|entry| !entry.commands.iter().any(|c| trailing.contains(c)))
-    {
-        let hint = hint_line(std::iter::once(key_hint), theme);
-        // Hints that do not fit are still listed in the help.
-        if 1 + left.width() + hint.width() + 3 > column {
-            break;
-        }
-        left.extend(hint);
-        left.push_span("   ");
-    }
+    let right: Vec<_> = trailing.iter().filter_map(hint_for).collect();
+    let right_width: usize = right.iter().map(|hint| hint_line(hint, theme).width() + GAP).sum();
+    let right_column = (width + GAP).saturating_sub(right_width + 1);
+    let left =
+        key_hints.iter().filter(|entry| !entry.commands.iter().any(|c| trailing.contains(c)));
     let mut writer = RowWriter::new(parts.hints, buf);
-    writer.put(1, left);
-    writer.put(cells(column), right);
+    for (hints, mut column, end) in
+        [(left.collect(), 1, right_column), (right, right_column, usize::MAX)]
+    {
+        for hint in hints {
+            let line = hint_line(hint, theme);
+            let next = column + line.width() + GAP;
+            // Hints that do not fit are still listed in the help.
+            if next > end {
+                break;
+            }
+            if let Some(command) = hint.single_command() {
+                model.add_target(writer.next_cells(column, line.width()), Target::Key(command));
+            }
+            writer.put(cells(column), line);
+            column = next;
+        }
+    }
 }
 
-fn hint_line<'o>(key_hints: impl Iterator<Item = &'o KeyHint>, theme: &Theme) -> Line<'static> {
-    let mut line = Line::default();
-    for hint in key_hints {
-        if !line.spans.is_empty() {
-            line.push_span("   ");
-        }
-        line.push_span(Span::styled(hint.keys(), theme.accent));
-        line.push_span(theme.muted(format!(" {}", hint.label)));
-    }
-    line
+fn hint_line(hint: &KeyHint, theme: &Theme) -> Line<'static> {
+    Line::from(vec![
+        Span::styled(hint.keys(), theme.accent),
+        theme.muted(format!(" {}", hint.label)),
+    ])
 }

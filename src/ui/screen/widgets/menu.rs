@@ -1,11 +1,9 @@
-//! A menu on one line. The page's status line has the sentence about the selected entry.
+//! A menu below a page. The page's status line has the sentence about the selected entry.
 
-use ratatui::text::{Line, Span};
+use ratatui::{buffer::Buffer, layout::Rect, text::Span};
 
-use super::{text, theme::Theme};
-
-/// An arrow and its space at each end, for entries that are scrolled out of view.
-const ARROWS_WIDTH: usize = 4;
+use super::{header::cells, layout::split_bottom, row_writer::RowWriter, text, theme::Theme};
+use crate::ui::screen::{Context, input::mouse::Target};
 
 /// The status line of a menu that has lost its selected entry.
 pub(crate) const NOTHING_SELECTED: &str = "The menu has changed. Choose again with the arrow keys.";
@@ -27,54 +25,41 @@ pub(crate) fn previous<T: Copy + PartialEq>(entries: &[T], selected: Option<T>) 
     entries.get(index.map_or(0, |index| index.saturating_sub(1))).copied()
 }
 
-/// The entries side by side in `width` cells. If they do not fit, the line scrolls to the selected
-/// one. `selected` is `None` while the focus is elsewhere.
-pub(crate) fn line<S: AsRef<str>>(
+/// Draws the entries side by side, in as many of the last rows of `area` as they need, and returns
+/// the area above. `selected` is `None` while the focus is elsewhere. An export has no menu.
+pub(crate) fn draw(
+    cx: &Context,
     theme: &Theme,
-    labels: &[S],
+    labels: &[String],
     selected: Option<usize>,
-    width: usize,
-) -> Line<'static> {
-    // Each entry has room for the pointer before it, and a space after it.
-    let widths: Vec<_> = labels.iter().map(|label| text::width(label.as_ref()) + 3).collect();
-    let fits = |first: usize, end: usize| {
-        let arrows = if (first, end) == (0, labels.len()) { 0 } else { ARROWS_WIDTH };
-        widths.iter().take(end).skip(first).sum::<usize>() + arrows <= width
-    };
-    let focus = selected.unwrap_or(0);
-    let last_from = |first| (focus + 1..=labels.len()).rfind(|end| fits(first, *end));
-    let (first, end) = (0..=focus)
-        .find_map(|first| Some((first, last_from(first)?)))
-        .unwrap_or((focus, focus + 1));
-
-    let mut line = Line::default();
-    line.extend((first > 0).then(|| Span::styled("← ", theme.accent)));
-    for (index, label) in labels.iter().enumerate().take(end).skip(first) {
-        let label = label.as_ref();
-        line.push_span(if selected == Some(index) {
-            Span::styled(format!("▸ {label} "), theme.selected)
-        } else {
-            Span::raw(format!("  {label} "))
-        });
+    area: Rect,
+    buf: &mut Buffer,
+) -> Rect {
+    if !theme.has_keys {
+        return area;
     }
-    line.extend((end < labels.len()).then(|| Span::styled(" →", theme.accent)));
-    line
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_menu_that_does_not_fit_scrolls_to_the_selected_entry() {
-        let labels = ["Drill", "Backups", "Check", "More"];
-        for (selected, width, expected) in [
-            (Some(0), 33, "▸ Drill   Backups   Check   More "),
-            (None, 24, "  Drill   Backups  →"),
-            (Some(2), 24, "←   Backups ▸ Check  →"),
-            (Some(3), 24, "←   Check ▸ More "),
-        ] {
-            assert_eq!(line(&Theme::new(true), &labels, selected, width).to_string(), expected);
+    let (mut places, mut column, mut row) = (Vec::new(), 1, 0);
+    for label in labels {
+        // Each entry has room for the pointer before it, and a space after it.
+        let width = cells(text::width(label) + 3);
+        if column > 1 && width > area.width.saturating_sub(column) {
+            (column, row) = (1, row + 1);
         }
+        places.push(Rect::new(area.x + column, row, width, 1));
+        column = column.saturating_add(width);
     }
+    let (rest, menu) = split_bottom(area, row + 1);
+    for (index, (label, place)) in labels.iter().zip(places).enumerate() {
+        let place = Rect { y: menu.y + place.y, ..place }.intersection(menu);
+        cx.add_target(place, Target::Entry(index));
+        RowWriter::new(place, buf).put(
+            0,
+            if selected == Some(index) {
+                Span::styled(format!("▸ {label} "), theme.selected)
+            } else {
+                Span::raw(format!("  {label} "))
+            },
+        );
+    }
+    rest
 }

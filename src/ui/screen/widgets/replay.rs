@@ -6,17 +6,14 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{
-    header::cells, help, layout::split_top, panel::Panel, row_writer::RowWriter, text, theme::Theme,
-};
+use super::{header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     base::units,
-    ui::screen::{StepStatus, replay::State},
+    ui::screen::{Context, StepStatus, input::mouse::Target, replay::State},
 };
 
-/// The note below the chapters, in the narrowest sidebar.
-const NOTE_ROWS: usize = 3;
-const MIN_GLOSSARY_ROWS: u16 = 9;
+/// The symbol and the time before a chapter's title, in cells.
+const LEAD_WIDTH: usize = 9;
 
 /// Formats the position as `2:31 of 4:02`.
 pub(crate) fn position_label(replay: &State) -> String {
@@ -24,7 +21,13 @@ pub(crate) fn position_label(replay: &State) -> String {
 }
 
 /// Draws the current chapter's title, the progress bar and the speed.
-pub(crate) fn draw_progress_bar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
+pub(crate) fn draw_progress_bar(
+    cx: &Context,
+    replay: &State,
+    theme: &Theme,
+    area: Rect,
+    buf: &mut Buffer,
+) {
     let speed = match (replay.speed / 100, replay.speed % 100) {
         (whole, 0) => format!("{whole}×"),
         (whole, rest) => format!("{whole}.{}×", format!("{rest:02}").trim_end_matches('0')),
@@ -55,44 +58,49 @@ pub(crate) fn draw_progress_bar(replay: &State, theme: &Theme, area: Rect, buf: 
     let title = replay.current_chapter().map_or("", |chapter| &chapter.title);
     let mut writer = RowWriter::new(area, buf);
     writer.put(1, Span::styled(text::fit(title, column), theme.accent));
+    cx.add_target(writer.next_cells(column + 3, available), Target::Timeline);
     let bar = vec![Span::styled(played, theme.busy), theme.muted(rest), theme.muted(text)];
     writer.put(cells(column + 3), Line::from(bar));
 }
 
-/// The chapters, and the glossary in the rows that they do not need.
-pub(crate) fn draw_sidebar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let rows = cells(replay.chapters.len() + NOTE_ROWS + 3);
-    let is_alone = area.height < rows.saturating_add(MIN_GLOSSARY_ROWS);
-    let (chapters, glossary) = split_top(area, if is_alone { area.height } else { rows });
-    draw_chapters(replay, theme, Panel::new("Chapters").draw(theme, chapters, buf));
-    help::draw_glossary(theme, &mut RowWriter::new(glossary, buf));
-}
-
-/// The chapters, with the current one selected.
-fn draw_chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>) {
-    let current = replay.chapter();
-    // Scroll to keep the current chapter centered.
-    let available = writer.rows_left().saturating_sub(NOTE_ROWS + 1).max(1);
-    let skip = current.unwrap_or_default().saturating_sub(available / 2);
-    let skip = skip.min(replay.chapters.len().saturating_sub(available));
-    for (index, chapter) in replay.chapters.iter().enumerate().skip(skip).take(available) {
-        let status =
-            current.map_or(StepStatus::Pending, |current| StepStatus::for_index(index, current));
-        let style = if status == StepStatus::Current { theme.accent } else { theme.plain };
-        let time = text::align_right(&units::elapsed(chapter.ms), 5);
-        let title = text::fit(&chapter.title, writer.width().saturating_sub(9));
-        let title = Span::styled(title, style);
-        writer.line(Line::from(vec![
-            theme.status(status),
-            theme.muted(format!(" {time}  ")),
-            title,
-        ]));
+/// The chapters, scrolled to keep the current one centered.
+pub(crate) fn draw_sidebar(
+    cx: &Context,
+    replay: &State,
+    theme: &Theme,
+    area: Rect,
+    buf: &mut Buffer,
+) {
+    let (current, inner) = (replay.chapter().unwrap_or_default(), Panel::inner(area));
+    let (width, height) =
+        (usize::from(inner.width).saturating_sub(LEAD_WIDTH), usize::from(inner.height));
+    let (mut rows, mut focus) = (Vec::new(), 0);
+    let nearby = replay
+        .chapters
+        .iter()
+        .enumerate()
+        .take(current + height)
+        .skip(current.saturating_sub(height));
+    for (index, chapter) in nearby {
+        if index == current {
+            focus = rows.len();
+        }
+        let style = if index == current { theme.accent } else { theme.plain };
+        let time = theme.muted(format!(" {:>5}  ", units::elapsed(chapter.ms)));
+        let mut lead = Some(vec![theme.status(StepStatus::for_index(index, current)), time]);
+        for title in text::wrap(&chapter.title, width, "", "") {
+            let mut spans = lead.take().unwrap_or_else(|| vec![" ".repeat(LEAD_WIDTH).into()]);
+            spans.push(Span::styled(title, style));
+            rows.push((chapter.ms, spans));
+        }
     }
-    writer.blank();
-    if replay.following {
-        writer.paragraph("Read-only: the run is in another terminal.");
-        return;
+    let first = focus.saturating_sub(height / 2).min(rows.len().saturating_sub(height));
+    let mut column = RowWriter::new(area, buf);
+    let mut writer = Panel::new("Chapters").around(theme, &mut column, rows.len());
+    for (ms, spans) in rows.into_iter().skip(first).take(height) {
+        if !replay.following {
+            cx.add_target(writer.next_row(), Target::Chapter(ms));
+        }
+        writer.line(spans);
     }
-    let tip = "Look around: every node, log, command and lesson (w) of this run is here.";
-    writer.wrapped("", "", tip, theme.dim);
 }

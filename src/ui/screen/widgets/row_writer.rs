@@ -9,7 +9,11 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{header::cells, layout::split_top, text};
+use super::{
+    header::cells,
+    layout::{split_left, split_top},
+    text,
+};
 
 /// Replaces the last row of an area that is too small, unless its owner has a better hint.
 pub const OVERFLOW_NOTICE: &str = "… a larger window shows the rest";
@@ -56,6 +60,16 @@ impl<'a> RowWriter<'a> {
         let (area, _) = split_top(rest, cells(rows));
         self.row += area.height;
         (area, self.buf)
+    }
+
+    /// The area of the row that is written next; empty if that row is out of view.
+    pub(crate) fn next_row(&self) -> Rect {
+        split_top(split_top(self.area, self.row).1, (self.hidden == 0).into()).0
+    }
+
+    /// The part of [`Self::next_row`] that begins at `column`.
+    pub(crate) fn next_cells(&self, column: usize, width: usize) -> Rect {
+        split_left(split_left(self.next_row(), cells(column)).1, cells(width)).0
     }
 
     /// Leaves a row blank.

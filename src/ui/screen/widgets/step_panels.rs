@@ -24,7 +24,7 @@ use crate::{
         words::count,
     },
     logic::{record::guidance::ManualMode, script::task_name},
-    ui::screen::Context,
+    ui::screen::{Context, input::mouse::Target},
 };
 
 /// A narrow window has four panels. From this width on, in columns, it has all of them.
@@ -47,6 +47,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, focus: Option<Step>, area: Rect,
     for (index, node) in cx.run.nodes.iter().enumerate().take(visible.end).skip(visible.start) {
         let (pointer, style) = theme.pointer(index == cx.node);
         let name = Span::styled(text::fit_end(node.plan.name.as_str(), available), style);
+        cx.add_target(Rect { width: area.width, ..writer.next_row() }, Target::Node(index));
         writer.line(Line::from(vec![" ".into(), pointer, name]));
     }
     let steps = shown_steps(cx, focus, area.width);

@@ -19,6 +19,7 @@ use crate::{
             },
             nodes::{LoginResult, LoginStage},
         },
+        input::mouse::Target,
         widgets::{buttons::buttons, panel::Panel, row_writer::RowWriter, text, theme::Theme},
     },
 };
@@ -57,7 +58,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         1 => "Continue (1 key left)".to_owned(),
         n => format!("Continue ({n} keys left)"),
     };
-    buttons(&mut writer, theme, cx.access.focus == Focus::Continue, &label);
+    buttons(cx, &mut writer, theme, cx.access.focus == Focus::Continue, &label);
 }
 
 fn draw_keys(
@@ -91,7 +92,7 @@ fn draw_keys(
             truncate_lines(lines, extra + 1, cells.saturating_sub(status.symbol_width()));
         }
     }
-    for ((_, row), (selected, lines, status)) in shown.into_iter().zip(status) {
+    for ((index, row), (selected, lines, status)) in shown.into_iter().zip(status) {
         let (pointer, style) = theme.pointer(selected);
         let mut line = Line::from(pointer);
         let name = text::fit_end(&row.name, name_width - 1);
@@ -107,6 +108,7 @@ fn draw_keys(
                 line = " ".repeat(column + status.symbol_width()).into();
             }
             line.push_span(Span::styled(text, status.style));
+            cx.add_target(writer.next_row(), Target::Entry(index));
             writer.line(std::mem::take(&mut line));
         }
     }

@@ -9,8 +9,9 @@ use crate::{
     logic::steps::backup::status::BackupEntry,
     ui::screen::{
         Context, backups,
+        input::{keymap::Command, mouse::Target},
         widgets::{
-            buttons::choice,
+            buttons::{Values, append_values, choice},
             cluster_overview,
             panel::{FRAME_COLUMNS, Panel},
             row_writer::RowWriter,
@@ -47,12 +48,14 @@ fn draw_list(
     mut writer: RowWriter<'_>,
 ) {
     let entry = ("Back up now".to_owned(), "saves a verified snapshot on this computer".to_owned());
+    cx.add_target(writer.next_row(), Target::Entry(0));
     choice(&mut writer, theme, page.selected.is_none(), entry, 19);
     if cx.capabilities.edit {
         let schedule = backups::policy(cx).map_or_else(
             || "none; press a to add one".to_owned(),
             |policy| format!("{}, keeps {}; press a to change it", policy.schedule, policy.keep),
         );
+        cx.add_target(writer.next_row(), Target::Key(Command::Add));
         writer.line(theme.muted(format!("  {:<19}{schedule}", "Schedule")));
     } else {
         writer.take(1);
@@ -64,8 +67,13 @@ fn draw_list(
         writer.line(theme.muted(format!("  {:>8}  {:>7}  WHERE", "AGE", "SIZE")));
         let selected = page.selected_index(cx).unwrap_or(0);
         let visible = writer.visible(entries(cx).len(), selected, footer.len());
-        for entry in entries(cx).get(visible).into_iter().flatten() {
-            writer.line(row(page, entry, now, place_width, theme));
+        for (index, entry) in (1..).zip(entries(cx)).take(visible.end).skip(visible.start) {
+            cx.add_target(writer.next_row(), Target::Entry(index));
+            let mut line = row(page, entry, now, place_width, theme);
+            if page.selected.as_ref() == Some(entry) {
+                append_values(cx, &writer, &mut line, index, actions(page, theme));
+            }
+            writer.line(line);
         }
     }
     for line in footer {
@@ -105,16 +113,19 @@ fn row(
         entry.caveat().map_or((entry.occasion(), theme.dim), |caveat| (caveat, theme.warn));
     let (pointer, style) = theme.pointer(is_selected);
     let note = Span::styled(text::pad_to_width(note, NOTE_WIDTH), note_style);
-    let mut line = Line::from(vec![pointer, Span::styled(cells, style), note]);
+    Line::from(vec![pointer, Span::styled(cells, style), note])
+}
+
+fn actions(page: &Backups, theme: &Theme) -> Values {
     let actions = [(BackupAction::Rehearse, "Rehearse"), (BackupAction::Restore, "Restore")];
-    for (action, title) in actions.into_iter().filter(|_| is_selected) {
-        line.push_span(if action == page.action {
+    let values = actions.map(|(action, title)| {
+        vec![if action == page.action {
             Span::styled(format!("[{title}]"), theme.selected)
         } else {
             format!(" {title} ").into()
-        });
-    }
-    line
+        }]
+    });
+    (values.into(), usize::from(page.action == BackupAction::Restore))
 }
 
 fn job_line(job: &RunningJob, theme: &Theme) -> Line<'static> {

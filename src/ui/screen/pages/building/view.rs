@@ -6,6 +6,7 @@ use crate::{
     base::units::estimate,
     ui::screen::{
         Context,
+        input::{keymap::Command, mouse::Target},
         pages::building::{Building, verdict},
         widgets::{
             layout::{split_left, split_right},
@@ -43,11 +44,11 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
     let (area, buf) = writer.take(writer.rows_left());
     let picture_width = area.width.saturating_sub(GAME_WIDTH).min(area.width * 2 / 5);
     let (game, picture) = split_right(area, if picture_width < 30 { 0 } else { picture_width });
-    draw_game(page, theme, &mut Panel::new("While you wait").draw(theme, game, buf));
+    draw_game(page, cx, theme, &mut Panel::new("While you wait").draw(theme, game, buf));
     sketch::draw_example(cx, theme, &page.members_up, picture, buf);
 }
 
-fn draw_game(page: &Building, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_game(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let gap = writer.rows_left().saturating_sub(BOX_SIZE.1 + 3) / 4;
     writer.take(gap);
     writer.paragraph("Press 1 to 5 to switch members off and on. When do writes still succeed?");
@@ -63,6 +64,7 @@ fn draw_game(page: &Building, theme: &Theme, writer: &mut RowWriter<'_>) {
             (Emphasis::Failed, Span::styled("✗ off", theme.bad))
         };
         let (area, _) = split_left(column, BOX_SIZE.0);
+        cx.add_target(area, Target::Key(Command::Member(number)));
         Panel::new(format!("{number}")).emphasis(emphasis).draw(theme, area, buf).line(state);
     }
     writer.take(gap);

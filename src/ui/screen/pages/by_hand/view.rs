@@ -25,6 +25,7 @@ use crate::{
     },
     ui::screen::{
         Context,
+        input::{keymap::Command, mouse::Target},
         live::repair_shell,
         pages::by_hand::ByHand,
         widgets::{
@@ -79,6 +80,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     };
     let panel = Panel::new(format!("root@{node}")).summary(focus_hint).joined(true);
     let panel = if page.recording.is_some() { panel.subtitle("recording") } else { panel };
+    cx.add_target(below, Target::Key(Command::Focus));
     let mut writer = panel.active(page.in_shell).draw(theme, below, buf);
     if !page.has_output && page.ended.is_none() {
         return writer.paragraph(if page.is_replay { NOT_RECORDED } else { "…" });

@@ -11,6 +11,7 @@ use crate::{
             CHECKS, Choice, Focus, Folder, count_problems, current_focus, explained_cell,
             focus_order, folder_contents,
         },
+        input::mouse::Target,
         widgets::{
             buttons::buttons, field, header::cells, panel::Panel, row_writer::RowWriter, text,
             theme::Theme,
@@ -60,12 +61,17 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         let (pointer, style) = theme.pointer(current_focus(cx) == Focus::Choice(Choice::Request));
         let text = Span::styled("Write a request for the CA team", style);
         writer.put(2, Line::from(vec![pointer, text]));
+        cx.add_target(writer.next_row(), Target::Entry(entry(cx, Focus::Choice(Choice::Request))));
         writer.put(38, theme.muted("keys, CSRs and the text of the email"));
         writer.blank();
     }
     let mut line = Line::default();
     for (choice, text) in CHOICES.into_iter().filter(|(choice, _)| has(*choice)) {
         let (pointer, style) = theme.pointer(current_focus(cx) == Focus::Choice(choice));
+        if has(Choice::OtherFolder) {
+            let area = writer.next_cells(2 + line.width(), 2 + text.len());
+            cx.add_target(area, Target::Entry(entry(cx, Focus::Choice(choice))));
+        }
         line.extend([pointer, Span::styled(text, style), " ".into()]);
     }
     if has(Choice::OtherFolder) {
@@ -73,6 +79,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         writer.blank();
     }
     button(cx, theme, &mut writer);
+}
+
+/// The index that the page selects `focus` with.
+fn entry(cx: &Context, focus: Focus) -> usize {
+    focus_order(cx).iter().position(|own| *own == focus).unwrap_or_default()
 }
 
 fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -113,10 +124,11 @@ fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         Some((failures, _)) if failures > 0 => format!("Continue ({failures} ✗ to fix)"),
         _ => "Continue".to_owned(),
     };
-    buttons(writer, theme, current_focus(cx) == Focus::Button, &word);
+    buttons(cx, writer, theme, current_focus(cx) == Focus::Button, &word);
 }
 
 fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    cx.add_target(writer.next_row(), Target::Entry(entry(cx, Focus::Folder)));
     let form = &cx.certificates.form;
     let (pointer, _) = theme.pointer(current_focus(cx) == Focus::Folder);
     let mut line = Line::from(vec![pointer, theme.muted(text::pad_to_width("Folder", 8))]);
@@ -180,11 +192,17 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
     for (row, check) in CHECKS.into_iter().enumerate() {
         let selected = current_focus(cx) == Focus::Row(row);
         let (pointer, _) = theme.pointer(selected);
+        let (entry, current) = (entry(cx, Focus::Row(row)), cx.certificates.column);
+        cx.add_target(writer.next_row(), Target::Entry(entry));
         writer.put(0, pointer);
         writer.put(2, check.title());
         for (index, column) in contents.columns.iter().enumerate() {
             let focused = selected && index == cx.certificates.column;
             let x = cells(TABLE_COLUMN + index * column_width);
+            cx.add_target(
+                writer.next_cells(x.into(), column_width),
+                Target::Value { entry, index, current },
+            );
             writer.put(x, cell(column, row, column_width, focused, theme));
         }
         writer.blank();

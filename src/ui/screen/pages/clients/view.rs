@@ -7,9 +7,9 @@ use crate::{
     ui::screen::{
         Context,
         answers::clients::{self, ADDRESSES_FIELD, THIS_COMPUTER_FIELD},
-        input::addresses,
+        input::{addresses, mouse::Target},
         widgets::{
-            buttons::{buttons, inline_choice},
+            buttons::{append_values, buttons, inline_choice},
             field,
             panel::Panel,
             row_writer::RowWriter,
@@ -28,7 +28,7 @@ pub(super) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let panel = Panel::new(question).active(!form.on_button());
     draw_question(cx, theme, &mut panel.around(theme, &mut writer, rows));
     draw_rules(cx, theme, &mut Panel::new("Firewalls").fill(theme, &mut writer, 1));
-    buttons(&mut writer, theme, form.on_button(), "Continue");
+    buttons(cx, &mut writer, theme, form.on_button(), "Continue");
 }
 
 fn draw_question(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -41,7 +41,9 @@ fn draw_question(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let mut line = labeled(ADDRESSES_FIELD);
     let cells = writer.width().saturating_sub(line.width());
     line.extend(field::spans(form, ADDRESSES_FIELD, cells, theme));
+    cx.add_target(writer.next_row(), Target::Entry(ADDRESSES_FIELD));
     writer.line(line);
+    cx.add_target(writer.next_row(), Target::Entry(THIS_COMPUTER_FIELD));
 
     let (mut line, own) = (labeled(THIS_COMPUTER_FIELD), clients::own_addresses(cx));
     if own.is_empty() {
@@ -49,8 +51,10 @@ fn draw_question(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     } else {
         let (admits, is_selected) =
             (cx.clients.admits_this_computer, form.focus == THIS_COMPUTER_FIELD);
-        line.extend(inline_choice("No".to_owned(), !admits, is_selected, theme));
-        line.extend(inline_choice("Yes".to_owned(), admits, is_selected, theme));
+        let values = [("No", !admits), ("Yes", admits)].map(|(title, is_current)| {
+            inline_choice(title.to_owned(), is_current, is_selected, theme)
+        });
+        append_values(cx, writer, &mut line, THIS_COMPUTER_FIELD, (values.into(), admits.into()));
         line.push_span(theme.muted(format!("the nodes see it as {}", addresses::join(&own))));
     }
     writer.line(line);

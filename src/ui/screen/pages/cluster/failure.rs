@@ -148,6 +148,13 @@ impl FailurePanel {
         menu::selected(&self.actions(cx), self.choice)
     }
 
+    pub(super) fn enter_commits(&self, cx: &Context) -> bool {
+        matches!(
+            self.selected(cx),
+            Some(FailureAction::Renew | FailureAction::Retry | FailureAction::Remedy(_))
+        )
+    }
+
     /// Selects the failed node, so that `l` shows its log.
     pub(crate) fn select_node(&mut self, cx: &mut Context) {
         let name = self.problem(cx).and_then(|f| f.node);

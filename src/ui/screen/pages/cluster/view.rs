@@ -49,8 +49,7 @@ struct Dashboard<'a> {
 pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let is_tall = area.height + WINDOW_ROWS >= MIN_ROWS_FOR_PANEL;
     let mut dashboard = Dashboard { page, cx, theme, buf };
-    let (rest, menu) = split_bottom(area, theme.has_keys.into());
-    dashboard.menu(menu);
+    let rest = dashboard.menu(area);
     let rest = dashboard.messages(rest);
     let has_spare_row =
         theme.has_keys && rest.height > member_table::live::height(cx) + MIN_PANEL_ROWS + 3;
@@ -87,14 +86,13 @@ impl Dashboard<'_> {
         rest
     }
 
-    fn menu(&mut self, area: Rect) {
+    /// Draws the menu, and returns the area above it.
+    fn menu(&mut self, area: Rect) -> Rect {
         let choices = choices(self.cx);
         let titles: Vec<_> = choices.iter().map(|action| action.title(self.cx)).collect();
         let selected = self.page.selected(self.cx).filter(|_| !self.page.is_on_member(self.cx));
         let selected = choices.iter().position(|action| Some(*action) == selected);
-        let line =
-            menu::line(self.theme, &titles, selected, usize::from(area.width).saturating_sub(2));
-        RowWriter::new(area, self.buf).put(1, line);
+        menu::draw(self.cx, self.theme, &titles, selected, area, self.buf)
     }
 
     fn short(&mut self, area: Rect) {

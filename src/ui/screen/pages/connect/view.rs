@@ -13,6 +13,7 @@ use crate::{
     pki::inspect::SOON,
     ui::screen::{
         Context,
+        input::mouse::Target,
         widgets::{
             cluster_overview,
             panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
@@ -45,11 +46,12 @@ pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowW
         let gap = " ".repeat((width + 3).saturating_sub(text::width(&title)));
         let mut line = Line::from(vec![pointer, Span::styled(title, style), gap.into()]);
         line.extend(state(page, client, cx, theme));
+        cx.add_target(list.next_row(), Target::Entry(index));
         list.line(line);
     }
     if let Some(naming) = &page.naming {
         let panel = Panel::new(format!("Another {}", page.selected().kind)).active(true);
-        questions::draw(naming, theme, &mut panel.around(theme, &mut writer, 1));
+        questions::draw(cx, naming, theme, &mut panel.around(theme, &mut writer, 1));
     } else {
         let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
         let lines = offer_lines(page, cx, theme, width);

@@ -23,7 +23,7 @@ use crate::{
             cluster_panel,
             header::cells,
             history, journal,
-            layout::{split_bottom, split_right, split_top},
+            layout::{split_right, split_top},
             lesson, menu,
             panel::{FRAME_ROWS, Panel},
             progress, prose,
@@ -47,10 +47,8 @@ const INTRO_ROWS: u16 = 3;
 const MIN_WIDTH_FOR_BOTH: u16 = 112;
 
 pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let (rest, menu_row) = split_bottom(area, theme.has_keys.into());
     let titles: Vec<_> = choices(cx).iter().map(DrillAction::title).collect();
-    let menu = menu::line(theme, &titles, Some(page.choice), usize::from(area.width) - 2);
-    RowWriter::new(menu_row, buf).put(1, menu);
+    let rest = menu::draw(cx, theme, &titles, page.selected_index(cx), area, buf);
 
     let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
     let spare = rest.height.saturating_sub(member_rows + CLIENT_ROWS);

@@ -39,7 +39,7 @@ pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWrit
     }
     let rows = page.questions.form.fields.len() + 1 + notes.len();
     let mut form = Panel::new(page.kind.title()).active(true).around(theme, &mut writer, rows);
-    questions::draw(&page.questions, theme, &mut form);
+    questions::draw(cx, &page.questions, theme, &mut form);
     form.blank();
     for line in notes {
         form.line(line);

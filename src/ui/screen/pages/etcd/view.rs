@@ -16,8 +16,9 @@ use crate::{
             },
             nodes,
         },
+        input::mouse::Target,
         widgets::{
-            buttons::{buttons, inline_choice},
+            buttons::{Values, append_values, buttons, inline_choice},
             field,
             panel::Panel,
             row_writer::RowWriter,
@@ -60,7 +61,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     for (verdict, message) in notes {
         inner.message(theme.verdict(verdict), &message);
     }
-    buttons(&mut writer, theme, form.on_button(), "Continue");
+    buttons(cx, &mut writer, theme, form.on_button(), "Continue");
 }
 
 fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -69,12 +70,11 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
         let (pointer, _) = theme.pointer(form.focus == index);
         let mut line = Line::from(vec![pointer, text::pad_to_width(label, 16).into()]);
+        cx.add_target(writer.next_row(), Target::Entry(index));
         if matches!(index, PURPOSE_FIELD | VERSION_FIELD) {
-            line.extend(if index == PURPOSE_FIELD {
-                purpose_spans(cx, theme)
-            } else {
-                version_spans(cx, theme)
-            });
+            let values =
+                if index == PURPOSE_FIELD { purposes(cx, theme) } else { versions(cx, theme) };
+            append_values(cx, writer, &mut line, index, values);
             writer.line(line);
             continue;
         }
@@ -91,21 +91,21 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
 }
 
-fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
+fn purposes(cx: &Context, theme: &Theme) -> Values {
     let (chosen, is_selected) = (purpose::current(&cx.etcd), cx.etcd.form.focus == PURPOSE_FIELD);
-    let spans = purpose::choices().into_iter().flat_map(|choice| {
+    let spans = purpose::choices().into_iter().map(|choice| {
         let title =
             choice.map_or_else(|| "Other".to_owned(), |application| application.to_string());
         inline_choice(title, choice == chosen, is_selected, theme)
     });
-    spans.collect()
+    (spans.collect(), purpose::choices().iter().position(|own| *own == chosen).unwrap_or_default())
 }
 
-fn version_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
+fn versions(cx: &Context, theme: &Theme) -> Values {
     let form = &cx.etcd.form;
     let selected = form.focus == VERSION_FIELD;
     let chosen = version::current(&cx.etcd);
-    let mut spans = Vec::new();
+    let (mut values, mut current) = (Vec::new(), 0);
     for choice in VersionChoice::ALL {
         let is_version = matches!(choice, VersionChoice::Release(_));
         let is_current = match chosen {
@@ -113,15 +113,17 @@ fn version_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
             Ok(VersionChoice::Release(_)) | Err(_) => is_version,
             Ok(chosen) => chosen == choice,
         };
-        if is_current && is_version {
-            spans.push("[".into());
-            spans.extend(field::spans(form, VERSION_FIELD, VERSION_WIDTH, theme));
-            spans.push("]".into());
-        } else {
-            spans.extend(inline_choice(choice.title(), is_current, selected, theme));
+        if is_current {
+            current = values.len();
         }
+        values.push(if is_current && is_version {
+            let field = field::spans(form, VERSION_FIELD, VERSION_WIDTH, theme);
+            [vec!["[".into()], field, vec!["]".into()]].concat()
+        } else {
+            inline_choice(choice.title(), is_current, selected, theme)
+        });
     }
-    spans
+    (values, current)
 }
 
 /// Draws each machine's survey, and any error that prevents predicting the IDs.

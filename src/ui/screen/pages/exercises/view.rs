@@ -13,6 +13,7 @@ use crate::{
     runtime::history::exercises::ExerciseRecord,
     ui::screen::{
         Context,
+        input::mouse::Target,
         live::exercise::exam,
         widgets::{
             member_table,
@@ -40,7 +41,12 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     let panel = Panel::new("Exercises").subtitle(&cx.course.syllabus.title).active(true);
     let mut list = panel.around(theme, &mut writer, rows.len().min(room));
     let visible = list.visible(rows.len(), pointer + ROWS_AHEAD.min(room / 2), 0);
-    list.lines(rows.into_iter().take(visible.end).skip(visible.start));
+    for (entry, line) in rows.into_iter().take(visible.end).skip(visible.start) {
+        if let Some(index) = entry {
+            cx.add_target(list.next_row(), Target::Entry(index));
+        }
+        list.line(line);
+    }
 
     let table_rows = usize::from(member_table::live::height(cx));
     let has_cluster = !cx.live.is_set_aside();
@@ -79,12 +85,15 @@ fn title(entry: Entry) -> &'static str {
     }
 }
 
+/// A line, with the index of its entry unless it is a heading.
+type Row = (Option<usize>, Line<'static>);
+
 /// The rows with their headings, and the index of the selected one.
-fn rows(selected: Entry, cx: &Context, theme: &Theme) -> (Vec<Line<'static>>, usize) {
+fn rows(selected: Entry, cx: &Context, theme: &Theme) -> (Vec<Row>, usize) {
     let (entries, next) = (entries(cx), next(cx));
     let column = entries.iter().map(|entry| text::width(title(*entry))).max().unwrap_or_default();
     let (mut rows, mut pointer, mut section) = (Vec::new(), 0, None);
-    for entry in entries {
+    for (index, entry) in entries.into_iter().enumerate() {
         if section.replace(entry.section()) != Some(entry.section()) {
             let heading = match entry.section() {
                 Section::Setup => "SET IT UP",
@@ -92,7 +101,7 @@ fn rows(selected: Entry, cx: &Context, theme: &Theme) -> (Vec<Line<'static>>, us
                 Section::Faults => "FIND THE FAULT",
                 Section::Finish => "SHOW WHAT YOU KNOW",
             };
-            rows.push(theme.muted(heading).into());
+            rows.push((None, theme.muted(heading).into()));
         }
         if entry == selected {
             pointer = rows.len();
@@ -100,7 +109,7 @@ fn rows(selected: Entry, cx: &Context, theme: &Theme) -> (Vec<Line<'static>>, us
         let (arrow, style) = theme.pointer(entry == selected);
         let (symbol, note) = state(entry, entry == next, cx, theme);
         let title = format!(" {}  ", text::pad_to_width(title(entry), column));
-        rows.push(Line::from(vec![arrow, symbol, Span::styled(title, style), note]));
+        rows.push((Some(index), Line::from(vec![arrow, symbol, Span::styled(title, style), note])));
     }
     (rows, pointer)
 }

@@ -143,7 +143,7 @@ pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
         cluster_panel::draw(cx, theme, picture, buf);
         draw_explanation(cx, theme, why, buf);
         let menu = Rect { x: menu.x + 1, width: menu.width.saturating_sub(2), ..menu };
-        return buttons::choices(&mut RowWriter::new(menu, buf), theme, entries, page.choice);
+        return buttons::choices(cx, &mut RowWriter::new(menu, buf), theme, entries, page.choice);
     }
     let table_rows = member_table::live::height(cx);
     let has_table = body.height >= table_rows + MIN_ROWS_ABOVE_TABLE;
@@ -159,7 +159,7 @@ pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     change_list::draw(cx, theme, list, buf);
     draw_explanation(cx, theme, why, buf);
     let mut writer = Panel::new("What next?").active(true).draw(theme, menu, buf);
-    buttons::choices(&mut writer, theme, entries, page.choice);
+    buttons::choices(cx, &mut writer, theme, entries, page.choice);
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw_selected_or_all(cx, theme, node, buf);

@@ -53,14 +53,14 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
         let (why, menu) = split_bottom(rest, menu_rows);
         draw_lesson(cx, step, theme, why, buf);
         let menu = Rect { x: menu.x + 1, width: menu.width.saturating_sub(2), ..menu };
-        return buttons::choices(&mut RowWriter::new(menu, buf), theme, entries, page.choice);
+        return buttons::choices(cx, &mut RowWriter::new(menu, buf), theme, entries, page.choice);
     }
     let (main, side) = split_right(rest, progress::side_width(area.width));
     let (why, rest) = split_top(main, (main.height * 2 / 5).min(MAX_LESSON_ROWS));
     let (menu, more) = split_top(rest, menu_rows + FRAME_ROWS);
     draw_lesson(cx, step, theme, why, buf);
     let mut writer = Panel::new("What next?").active(true).draw(theme, menu, buf);
-    buttons::choices(&mut writer, theme, entries, page.choice);
+    buttons::choices(cx, &mut writer, theme, entries, page.choice);
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw_selected_or_all(cx, theme, node, buf);

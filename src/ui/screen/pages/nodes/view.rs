@@ -12,6 +12,7 @@ use crate::{
         answers::nodes::{
             COLUMNS, LoginResult, LoginStage, RowError, describe_tolerance, member, members, rows,
         },
+        input::{keymap::Command, mouse::Target},
         widgets::{
             buttons::buttons, field, panel::Panel, row_writer::RowWriter, text, theme::Theme,
         },
@@ -49,7 +50,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         (1, _) => "Continue (1 row left)".to_owned(),
         (n, _) => format!("Continue ({n} rows left)"),
     };
-    buttons(&mut writer, theme, form.on_button(), &text);
+    buttons(cx, &mut writer, theme, form.on_button(), &text);
 }
 
 fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -70,6 +71,11 @@ fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut Row
     for row in shown {
         let (pointer, _) = theme.pointer(!form.on_button() && row == form.row());
         let mut line = Line::from(vec![pointer, theme.muted(format!("{:<3}", row + 1))]);
+        cx.add_target(writer.next_row(), Target::Entry(row * COLUMNS + 1));
+        cx.add_target(
+            writer.next_cells(0, line.width() + name_width),
+            Target::Entry(row * COLUMNS),
+        );
         for (column, width) in [(0, name_width), (1, ADDRESS_WIDTH)] {
             line.extend(field::spans(form, row * COLUMNS + column, width, theme));
         }
@@ -77,6 +83,9 @@ fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut Row
         writer.line(line);
     }
     let more = if hidden > 0 { format!(" ({hidden} more: ↑↓)") } else { String::new() };
+    if !form.editing() {
+        cx.add_target(writer.next_row(), Target::Key(Command::Add));
+    }
     let hint = "type a name, or paste a list, SSH hosts or INITIAL_CLUSTER";
     writer.line(theme.muted(format!("  +  {hint}{more}")));
     if writer.rows_left() > result_rows + notes.len() {

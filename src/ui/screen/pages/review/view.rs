@@ -16,7 +16,11 @@ use crate::{
         pages::review::{Review, preflight_warnings},
         problems::{Problem, unchecked_nodes},
         widgets::{
-            diffs, menu, overview, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+            diffs, menu, overview,
+            panel::{FRAME_ROWS, Panel},
+            row_writer::RowWriter,
+            text,
+            theme::Theme,
             warnings,
         },
     },
@@ -41,17 +45,15 @@ fn renewal_note(cx: &Context) -> Option<String> {
 }
 
 pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+    let titles: Vec<_> = page.actions(cx).into_iter().map(|action| action.title(cx)).collect();
+    let (area, buf) = writer.take(writer.rows_left());
+    let area = menu::draw(cx, theme, &titles, Some(page.choice), area, buf);
+    let mut writer = RowWriter::new(area, buf);
     if page.is_short(cx) {
         draw_overview(cx, theme, &mut writer);
     } else {
         draw_full_plan(cx, theme, &mut writer);
     }
-    if !theme.has_keys {
-        return;
-    }
-    writer.skip_to_last(1);
-    let titles: Vec<_> = page.actions(cx).into_iter().map(|action| action.title(cx)).collect();
-    writer.put(1, menu::line(theme, &titles, Some(page.choice), writer.width() - 2));
 }
 
 /// Draws the short review for practice machines: an overview of the steps.
@@ -61,7 +63,7 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         total => format!("{} machines become", text::capitalize(&number(total))),
     };
     let title = format!("{machines} a cluster, in {} steps", number(Step::BOOTSTRAP.len()));
-    let mut writer = Panel::new(title).active(true).fill(theme, writer, theme.has_keys.into());
+    let mut writer = Panel::new(title).active(true).fill(theme, writer, 0);
     writer.take(usize::from(writer.rows_left() > 14));
     overview::steps(cx, theme, &mut writer, 3);
     writer.take(usize::from(writer.rows_left() > 2));
@@ -87,9 +89,9 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     };
     let number = cx.run.plan.as_ref().map(|plan| format!("plan {plan}")).unwrap_or_default();
     let panel = Panel::new(heading).subtitle(number).active(true);
-    // The frame and the menu take three rows.
+
     let (width, max_rows) =
-        (writer.width().saturating_sub(4), writer.rows_left().saturating_sub(3));
+        (writer.width().saturating_sub(4), writer.rows_left().saturating_sub(FRAME_ROWS.into()));
     let lines = plan_lines(cx, theme, width, max_rows);
     let members = member_lines(cx, theme, width);
     // If space is short, keep the plan and its warnings, and drop the member table.
@@ -97,7 +99,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         max_rows.checked_sub(lines.len() + members.len() + 1).filter(|_| !settles_tls_move(cx));
     let mut inner = match spare {
         Some(_) => panel.around(theme, writer, lines.len()),
-        None => panel.fill(theme, writer, theme.has_keys.into()),
+        None => panel.fill(theme, writer, 0),
     };
     inner.lines(lines);
     let (Some(spare), Some(started)) = (spare, &cx.run.started) else { return };
@@ -114,7 +116,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         format!(" {checked} of {total}").into(),
     ];
     let panel = Panel::new(title).summary(summary);
-    let mut inner = panel.joined(spare == 0).fill(theme, writer, theme.has_keys.into());
+    let mut inner = panel.joined(spare == 0).fill(theme, writer, 0);
     inner.lines(members);
 }
 

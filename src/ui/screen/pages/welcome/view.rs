@@ -13,6 +13,7 @@ use crate::{
     runtime::practice::{self, Check},
     ui::screen::{
         Context, MenuItem,
+        input::mouse::Target,
         navigation::wizard,
         pages::welcome::Welcome,
         widgets::{
@@ -43,11 +44,12 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     let panel = Panel::new("Start").active(page.choice < fixed_items);
     let mut menu = panel.around(theme, &mut writer, fixed_items);
     for (index, choice) in choices.iter().take(fixed_items).enumerate() {
+        cx.add_target(menu.next_row(), Target::Entry(index));
         menu.line(menu_line(page, choice, index == page.choice, menu.width(), theme));
     }
     // Failed checks and their remedies get all the rows that are left.
     if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
-        draw_clusters(page, theme, &mut writer, &choices, fixed_items);
+        draw_clusters(page, cx, theme, &mut writer, &choices, fixed_items);
     }
     // The height does not depend on the choice, so that the overview stays in place.
     let check_rows = Panel::measure(&mut writer, |writer| draw_checks(page, cx, theme, writer));
@@ -105,6 +107,7 @@ fn is_fixed_item(choice: &MenuItem) -> bool {
 /// Draws the known clusters, scrolled to keep the selected one visible.
 fn draw_clusters(
     page: &Welcome,
+    cx: &Context,
     theme: &Theme,
     writer: &mut RowWriter<'_>,
     choices: &[MenuItem],
@@ -128,6 +131,7 @@ fn draw_clusters(
     for (index, choice) in
         choices.iter().enumerate().skip(fixed_items + visible.start).take(visible.len())
     {
+        cx.add_target(writer.next_row(), Target::Entry(index));
         writer.line(menu_line(page, choice, index == selected, writer.width(), theme));
     }
 }

@@ -12,7 +12,9 @@ use crate::{
     event::{observation::KnownMember, table::predicted},
     logic::run_view::cluster::{Member, MemberState, Role},
     ui::screen::{
-        Context, live,
+        Context,
+        input::mouse::Target,
+        live,
         widgets::{
             header::cells,
             panel::{FRAME_ROWS, Panel},
@@ -144,6 +146,9 @@ pub(crate) fn draw(
         Panel::new("Members").summary(summary).active(selected.is_some()).draw(theme, area, buf);
     writer.line(row(&|column| theme.muted(column.title()).into()));
     for (index, member) in members.iter().enumerate().skip(first).take(rows) {
+        if index < cx.run.nodes.len() {
+            cx.add_target(writer.next_row(), Target::Node(index));
+        }
         writer.line(row(&|column| match column {
             Column::Id | Column::Name(_) if selected == Some(index) => {
                 Span::styled(column.cell(cx, member, theme).to_string(), theme.accent).into()

@@ -16,6 +16,7 @@ use crate::{
             access::{Focus, Row, is_refused, is_typing_secret, member_by_host},
             nodes::LoginResult,
         },
+        input::mouse::Target,
         widgets::{field, row_writer::RowWriter, text, theme::Theme},
     },
 };
@@ -28,6 +29,7 @@ const FIELD_WIDTH: usize = 20;
 pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut RowWriter<'_>) {
     let members = || rows.iter().filter(|row| row.is_member);
     let users = members().filter_map(|row| row.key?.presented.user.as_ref());
+    cx.add_target(writer.next_row(), Target::Entry(rows.len()));
     writer.line(user_line(cx, most_common(users), theme));
     let logged_in = || {
         members().filter_map(|row| match row.login {
@@ -62,6 +64,7 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
         }
     }
     if let Some(pending) = pending {
+        cx.add_target(writer.next_row(), Target::Entry(rows.len() + 1));
         draw_prompt(cx, pending, theme, writer);
     }
 }

@@ -8,7 +8,9 @@ use crate::{
     event::Step,
     logic::{findings::Fix, steps::Operation},
     ui::screen::{
-        Context, live,
+        Context,
+        input::mouse::Target,
+        live,
         operations::{self, COMPACT},
         pages::cluster::headline as cluster_headline,
         problems::{Problem, describe_changes, headline, problems, replaceable_node},
@@ -74,7 +76,9 @@ pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer:
         panel.line(vec![theme.muted(label), row.into()]);
     }
     let selected = page.selected(cx);
-    for action in actions {
+    for (index, action) in actions.into_iter().enumerate() {
+        cx.add_target(writer.next_row(), Target::Entry(index));
+
         let (area, buf) = writer.take(1);
         let mut row = RowWriter::new(split_left(area, 1).1, buf);
         choice(&mut row, theme, selected == Some(action), describe_action(page, action, cx), 34);

@@ -1,0 +1,77 @@
+//! What the mouse can point at. Drawing notes each target's area, and `update` looks it up.
+
+use std::{cell::RefCell, time::Duration};
+
+use ratatui::layout::{Position, Rect};
+
+use super::keymap::Command;
+use crate::ui::screen::{Context, Overlay, PageId};
+
+/// The index that stands for the button of a wizard page.
+pub(crate) const BUTTON: usize = usize::MAX;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Target {
+    /// A key hint.
+    Key(Command),
+    /// A menu entry, row or field, by the index that its page or dialog selects it with.
+    Entry(usize),
+    /// One of the values in an entry's row, which Left and Right choose from.
+    Value { entry: usize, index: usize, current: usize },
+    /// An index into the run's nodes.
+    Node(usize),
+    /// The start of a chapter, in milliseconds of playback time.
+    Chapter(u64),
+    /// A replay's progress bar.
+    Timeline,
+}
+
+#[derive(Debug, Default)]
+pub struct Mouse {
+    /// The terminal keeps the mouse, to select text with.
+    pub is_off: bool,
+    /// Where the left button went down, until it is released.
+    pub(crate) held_at: Option<Position>,
+    /// Where and when a click last stood for a key.
+    pub(crate) last_key: Option<(Position, Duration)>,
+    drawn: RefCell<DrawnTargets>,
+}
+
+#[derive(Debug, Default)]
+struct DrawnTargets {
+    layer: Layer,
+    areas: Vec<(Rect, Target)>,
+}
+
+/// The page, its overlay, and the number of dialogs.
+type Layer = (PageId, Option<Overlay>, usize);
+
+impl Context {
+    /// Forgets the targets drawn so far: for a new frame, or because a dialog covers them.
+    pub(crate) fn clear_targets(&self) {
+        let mut drawn = self.mouse.drawn.borrow_mut();
+        drawn.layer = self.layer();
+        drawn.areas.clear();
+    }
+
+    /// Where targets overlap, the later one counts.
+    pub(crate) fn add_target(&self, area: Rect, target: Target) {
+        self.mouse.drawn.borrow_mut().areas.push((area, target));
+    }
+
+    /// Finds nothing if another page or a dialog has opened since the last frame.
+    pub(crate) fn target_at(&self, position: Position) -> Option<(Rect, Target)> {
+        let drawn = self.mouse.drawn.borrow();
+        let found = drawn.areas.iter().rfind(|(area, _)| area.contains(position));
+        found.copied().filter(|_| drawn.layer == self.layer())
+    }
+
+    fn layer(&self) -> Layer {
+        (self.page, self.overlay, self.dialogs.len())
+    }
+}
+
+/// Moves a selection, and returns whether it was there already.
+pub(crate) fn select<T: PartialEq>(selection: &mut T, clicked: T) -> bool {
+    std::mem::replace(selection, clicked) == *selection
+}

@@ -1,0 +1,175 @@
+//! Turns the mouse into selections and keys, so that it can do nothing that a key cannot.
+
+use std::time::Duration;
+
+use crossterm::event::{KeyEvent, MouseButton, MouseEvent, MouseEventKind};
+use ratatui::layout::Position;
+
+use super::{on_key, scroll};
+use crate::ui::screen::{
+    Effect, Model,
+    input::{
+        keymap::{Command, key_of},
+        mouse::{BUTTON, Target},
+    },
+    replay,
+};
+
+/// How far one notch of the wheel scrolls, in lines.
+const WHEEL_LINES: usize = 3;
+/// The second half of a double click must not hit the page that the first half has opened.
+const DOUBLE_CLICK: Duration = Duration::from_millis(400);
+
+pub(super) fn toggle(model: &mut Model) {
+    model.mouse.is_off = !model.mouse.is_off;
+    let notice = if model.mouse.is_off {
+        "The mouse now selects text. F5 turns clicks on again."
+    } else {
+        "The mouse now clicks and scrolls. F5 turns that off."
+    };
+    model.notice = Some(notice.to_owned());
+}
+
+pub(super) fn on_event(model: &mut Model, event: MouseEvent) -> Vec<Effect> {
+    let position = Position::new(event.column, event.row);
+    match event.kind {
+        _ if !model.takes_mouse() => {}
+        MouseEventKind::ScrollUp => return on_wheel(model, Command::Up),
+        MouseEventKind::ScrollDown => return on_wheel(model, Command::Down),
+        MouseEventKind::Down(MouseButton::Left) => model.mouse.held_at = Some(position),
+        MouseEventKind::Drag(MouseButton::Left) => return on_drag(model, position),
+        // If the press could quit, the release would be typed into the user's shell.
+        MouseEventKind::Up(MouseButton::Left) => {
+            let effects = on_drag(model, position);
+            let clicked = model.mouse.held_at.take().map(|start| on_click(model, start));
+            return effects.into_iter().chain(clicked.into_iter().flatten()).collect();
+        }
+        _ => {}
+    }
+    Vec::new()
+}
+
+fn on_wheel(model: &mut Model, arrow: Command) -> Vec<Effect> {
+    if model.overlay.is_some() && model.dialogs.is_empty() {
+        (0..WHEEL_LINES).for_each(|_| scroll(model, arrow));
+    } else if model.accepts(arrow) && !model.typing() {
+        return press(model, arrow);
+    }
+    Vec::new()
+}
+
+/// Seeks on a replay's bar. Anywhere else, a drag is an attempt to select text, and no click.
+fn on_drag(model: &mut Model, to: Position) -> Vec<Effect> {
+    let Some(start) = model.mouse.held_at else { return Vec::new() };
+    if let (Some((bar, Target::Timeline)), Some(state)) = (model.target_at(start), &model.replay) {
+        let (cell, last) = (to.x.saturating_sub(bar.x), bar.width.saturating_sub(1).max(1));
+        let ms = state.length().saturating_mul(cell.into()).div_ceil(last.into());
+        return replay::seek(model, ms);
+    }
+    if to.y != start.y || to.x.abs_diff(start.x) > 1 {
+        model.mouse.held_at = None;
+        model.notice = Some("To select text, hold Shift, or press F5 first.".to_owned());
+    }
+    Vec::new()
+}
+
+fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
+    let is_double = model
+        .mouse
+        .last_key
+        .is_some_and(|(place, time)| place == position && model.now < time + DOUBLE_CLICK);
+    let Some((_, target)) = model.target_at(position).filter(|_| !is_double) else {
+        return Vec::new();
+    };
+    model.notice = None;
+    let mut effects = Vec::new();
+    match target {
+        Target::Key(command) => return click_key(model, command, position),
+        Target::Chapter(ms) => return replay::seek(model, ms),
+        Target::Node(index) if model.replay.is_some() => model.pick_node(index),
+        Target::Node(index) => {
+            let (page, cx) = model.current_page_mut();
+            page.select_node(cx, index);
+        }
+        Target::Entry(entry) => {
+            if select(model, entry, &mut effects).is_some_and(|again| again || entry == BUTTON) {
+                effects.extend(click_key(model, Command::Enter, position));
+            }
+        }
+        Target::Value { entry, index, current } => {
+            if select(model, entry, &mut effects).is_some() {
+                let arrow = if index < current { Command::Left } else { Command::Right };
+                effects.extend((0..index.abs_diff(current)).flat_map(|_| press(model, arrow)));
+            }
+        }
+        Target::Timeline => {}
+    }
+    effects
+}
+
+/// Returns whether the entry was selected already; `None` if it cannot be selected now.
+fn select(model: &mut Model, entry: usize, effects: &mut Vec<Effect>) -> Option<bool> {
+    if let Some(dialog) = model.dialogs.front_mut() {
+        return Some(dialog.select(entry));
+    }
+    if model.replay.is_some() || model.overlay.is_some() {
+        return None;
+    }
+    let (page, cx) = model.current_page_mut();
+    let was_editing = page.form(cx).is_some_and(|form| form.editing());
+    if was_editing {
+        effects.extend(press(model, Command::Enter));
+    }
+    let (page, cx) = model.current_page_mut();
+    cx.dialogs.is_empty().then(|| page.select(cx, entry) && !was_editing)
+}
+
+fn click_key(model: &mut Model, command: Command, position: Position) -> Vec<Effect> {
+    if !model.accepts(command) {
+        return Vec::new();
+    }
+    if !is_harmless(model, command) {
+        model.notice = key_of(command)
+            .map(|key| format!("Press {} to do that. A click is not enough.", key.name));
+        return Vec::new();
+    }
+    model.mouse.last_key = Some((position, model.now));
+    press(model, command)
+}
+
+/// Whether a stray click may stand for the key.
+fn is_harmless(model: &Model, command: Command) -> bool {
+    use Command as C;
+    match (command, model.dialogs.front()) {
+        (C::Enter, Some(dialog)) => dialog.is_selection_harmless(),
+        (C::Enter, None) => model.practice() || !model.current_page().enter_commits(model),
+        _ => matches!(
+            command,
+            C::Back
+                | C::Up
+                | C::Right
+                | C::Next
+                | C::Last
+                | C::Why
+                | C::Log
+                | C::Shell
+                | C::Retry
+                | C::Checks
+                | C::Diffs
+                | C::Script
+                | C::Table
+                | C::Bookmark
+                | C::Add
+                | C::Focus
+                | C::Enlarge
+                | C::Help
+                | C::Member(_)
+                | C::Quit
+                | C::Play
+        ),
+    }
+}
+
+fn press(model: &mut Model, command: Command) -> Vec<Effect> {
+    key_of(command).map_or_else(Vec::new, |key| on_key(model, &KeyEvent::new(key.code, key.mods)))
+}
