@@ -20,8 +20,14 @@ use std::{collections::BTreeMap, ops::Deref};
 
 pub use self::sightings::FRESH_MS;
 use self::{
-    activity::Activities, by_hand::WorkByHand, changes::Changes, cluster::ClusterState,
-    credits::Credits, guidance::Guidance, history::History, predictions::Predictions,
+    activity::Activities,
+    by_hand::WorkByHand,
+    changes::Changes,
+    cluster::{ClusterHealth, ClusterState},
+    credits::Credits,
+    guidance::Guidance,
+    history::History,
+    predictions::Predictions,
     sightings::Sightings,
 };
 use crate::{
@@ -81,6 +87,8 @@ pub struct RunView {
     pub shell_screen: Option<(MemberName, Vec<String>)>,
     /// The version that each member ran at its latest survey, by name.
     pub versions: BTreeMap<String, EtcdVersion>,
+    /// The cluster as the run before this one last saw it, if it existed.
+    pub earlier: Option<ClusterState>,
     sightings: Sightings,
     /// The source of each finding in `state`.
     diagnoses: Vec<(Finding, Diagnosis)>,
@@ -121,7 +129,9 @@ impl RunView {
         let (ms, event) = (record.ms, &record.event);
         if matches!(event, RunEvent::RunStarted(_)) {
             let legacy = record.detail.is_none().then(legacy::Decoder::default);
-            *self = Self { state: std::mem::take(&mut self.state), legacy, ..Self::default() };
+            let earlier = self.last_seen_cluster();
+            *self =
+                Self { state: std::mem::take(&mut self.state), legacy, earlier, ..Self::default() };
         }
         self.state.apply(ms, event);
         let legacy = self.legacy.as_mut().filter(|_| record.detail.is_none());
@@ -138,7 +148,7 @@ impl RunView {
     }
 
     fn apply_event(&mut self, ms: u64, event: &RunEvent) {
-        self.changes.apply(event);
+        self.changes.apply(&self.state, event);
         self.activities.apply(event);
         self.predictions.apply(event);
         self.guidance.apply(event);
@@ -274,6 +284,20 @@ impl RunView {
     #[must_use]
     pub fn cluster(&self, now_ms: Option<u64>) -> ClusterState {
         self.sightings.state_at(&self.state, now_ms)
+    }
+
+    /// What the next run can show until it has surveyed the nodes; `None` if there is no cluster.
+    #[must_use]
+    pub fn last_seen_cluster(&self) -> Option<ClusterState> {
+        if self.started.is_none() {
+            return self.earlier.clone();
+        }
+        let cluster = self.cluster(None);
+        let exists = !matches!(
+            cluster.health,
+            ClusterHealth::Unknown | ClusterHealth::NotStarted | ClusterHealth::Forming
+        );
+        (exists && !self.has_intent(Intent::Reset)).then_some(cluster)
     }
 
     #[must_use]

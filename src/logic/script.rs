@@ -6,6 +6,7 @@
 //! secret file: a placeholder line represents it until the script is sent.
 
 mod builder;
+pub mod excerpt;
 pub mod layout;
 pub mod move_aside;
 pub mod task;

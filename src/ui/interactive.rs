@@ -35,7 +35,7 @@ use crate::{
         launch::{claim_cluster, create_log, set_course, set_start_time},
     },
     event::{Ended, Intent, RunEvent},
-    logic::record::Record,
+    logic::{record::Record, run_view::cluster::ClusterState},
     pki::{Authority, describe::issuer},
     runtime::{
         engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
@@ -66,6 +66,7 @@ struct Session<'a> {
     back: Option<OpenedFrom>,
     edits: &'a PendingEdits,
     opens_drill: bool,
+    last_seen: Option<&'a ClusterState>,
 }
 
 /// Shows one run after another until the user leaves. All of them share one log, and each reads
@@ -81,6 +82,7 @@ pub(crate) fn run_loop(
     let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::new(&loaded.file));
     edits.add_certificates(&loaded, &mut config)?;
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
+    let mut last_seen = None;
     loop {
         if !confirm_disposable(terminal, &loaded)? {
             return Ok(NextAction::Exit(Exit::Stopped));
@@ -92,8 +94,10 @@ pub(crate) fn run_loop(
             back: next.opened_from(origin.map(|(page, _)| page)),
             edits: &edits,
             opens_drill: next.opens_drill,
+            last_seen: last_seen.as_ref(),
         };
         let outcome = run_once(terminal, &loaded, config.clone(), session, &mut log)?;
+        last_seen.clone_from(&outcome.cluster);
         if let ControlFlow::Break(action) = next.decide(outcome) {
             return Ok(action);
         }
@@ -133,7 +137,7 @@ fn run_once(
     terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
     mut config: RunConfig,
-    Session { accept_new, login, back, edits, opens_drill }: Session<'_>,
+    Session { accept_new, login, back, edits, opens_drill, last_seen }: Session<'_>,
     shared_log: &mut Option<RunLog>,
 ) -> Result<terminal::Outcome> {
     let now = jiff::Timestamp::now();
@@ -178,7 +182,7 @@ fn run_once(
     let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok()
         || new_ca::is_needed(loaded);
     let zone = jiff::tz::TimeZone::system();
-    let model = Model::from(Context {
+    let mut model = Model::from(Context {
         signer,
         spec: Some(loaded.spec.clone()),
         used_for: loaded.used_for,
@@ -197,6 +201,7 @@ fn run_once(
         capabilities: Capabilities { renew, back, ..Capabilities::for_intent(intent) },
         ..Context::default()
     });
+    model.run.earlier = last_seen.cloned();
     let backend = terminal::RunBackend {
         events,
         commands: commands.clone(),

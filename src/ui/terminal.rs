@@ -41,7 +41,7 @@ pub use self::{
 use self::{effects::EffectRunner, services::set_capabilities};
 use crate::{
     event::Ended,
-    logic::{record::Record, steps::Request},
+    logic::{record::Record, run_view::cluster::ClusterState, steps::Request},
     ui::screen::{Appearance, Exit, Model, Msg, RunCommand, view, widgets::exit_summary},
 };
 
@@ -63,6 +63,8 @@ pub struct Outcome {
     pub ended: Option<Ended>,
     /// The request for the next run, after [`Exit::Requested`].
     pub request: Arc<Request>,
+    /// The cluster as it was last seen.
+    pub cluster: Option<ClusterState>,
 }
 
 /// Shows a run until the user leaves. The session prints a summary at its end.
@@ -96,7 +98,12 @@ pub fn run_screen_with(
     if matches!(exit, Exit::Quit | Exit::Saved) {
         session.print_on_exit(exit_summary::lines(&model));
     }
-    Ok(Outcome { exit, ended: model.run.ended, request: model.cx.request })
+    Ok(Outcome {
+        exit,
+        ended: model.run.ended,
+        cluster: model.run.last_seen_cluster(),
+        request: model.cx.request,
+    })
 }
 
 /// Shows a page that needs no run and no service, until the user leaves it.

@@ -2,8 +2,11 @@
 
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, Step, StepOutcome, TaskId, changes::voting},
-    logic::record::change::{PlannedChange, Voter},
+    event::{RunEvent, RunState, Step, StepOutcome, TaskId, changes::voting},
+    logic::{
+        record::change::{PlannedChange, Voter},
+        script::task_name,
+    },
 };
 
 /// Empty for a new cluster.
@@ -14,6 +17,7 @@ pub struct Changes {
     pub(super) voters: Vec<Voter>,
     phase: Phase,
     busy_node: Option<MemberName>,
+    subject: Option<MemberName>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -91,6 +95,12 @@ impl Changes {
         self.busy_node.as_ref()
     }
 
+    /// The node that the latest task is about. Another member adds, promotes or removes it.
+    #[must_use]
+    pub fn subject(&self) -> Option<&MemberName> {
+        self.subject.as_ref()
+    }
+
     #[must_use]
     pub fn voters(&self) -> &[Voter] {
         &self.voters
@@ -114,11 +124,11 @@ impl Changes {
         voting::describe_count(&self.voters)
     }
 
-    pub(super) fn apply(&mut self, event: &RunEvent) {
+    pub(super) fn apply(&mut self, run: &RunState, event: &RunEvent) {
         match event {
             _ if self.is_empty() => {}
             RunEvent::Went => self.phase = Phase::Changing,
-            RunEvent::TaskStarted { node, task } => self.start_task(node, task),
+            RunEvent::TaskStarted { node, task } => self.start_task(run, node, task),
             RunEvent::StepEnded { node, step: Step::Start, outcome: StepOutcome::Done, .. } => {
                 voting::finish_start(&mut self.voters, node);
             }
@@ -171,8 +181,17 @@ impl Changes {
         }
     }
 
-    fn start_task(&mut self, node: &MemberName, task: &TaskId) {
-        self.busy_node = Some(node.clone());
+    fn start_task(&mut self, run: &RunState, node: &MemberName, task: &TaskId) {
+        // Every node notes the cluster file, whichever one the change is about.
+        if task.name != task_name::APPLIED {
+            let verb = task_name::verb(&task.name);
+            let target = run.nodes.iter().map(|own| &own.plan).find(|plan| {
+                [task_name::with_target(verb, &plan.name), task_name::with_target(verb, plan.id)]
+                    .contains(&task.name)
+            });
+            self.subject = Some(target.map_or(node, |plan| &plan.name).clone());
+            self.busy_node = Some(node.clone());
+        }
         voting::start_task(&mut self.voters, node, task);
     }
 }

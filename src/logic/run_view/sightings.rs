@@ -177,6 +177,7 @@ impl Sightings {
             }
             Drilled::Stopped { node } => self.set(ms, node.as_str(), MemberState::Down),
             Drilled::Starting { node } => self.set(ms, node.as_str(), MemberState::Starting),
+            Drilled::Stopping { .. } | Drilled::Back { .. } => self.has_news = true,
             // A drill watches all members until it ends, but reports only changes.
             Drilled::Ended => self.by_name.values_mut().for_each(|sighting| sighting.ms = ms),
             _ => {}
@@ -313,10 +314,17 @@ impl Sightings {
             is_watched || is_settled || now_ms.is_none_or(|now| now <= sighting.ms + limit_ms)
         };
         let fresh = |name: &str| self.by_name.get(name).filter(is_fresh);
+        // From the order to stop until the drill has seen it return, a member does not count as up.
+        let drill = run.drill.as_ref().filter(|drill| is_watched && drill.trouble.is_none());
+        let stopped = |name: &str| {
+            let seen = drill?.stopped().find(|seen| seen.node.as_str() == name)?;
+            Some(if seen.starting { MemberState::Starting } else { MemberState::Down })
+        };
         let mut members = self.members(run);
         for member in members.iter_mut().filter(|member| member.state != MemberState::Outside) {
             member.state = match fresh(&member.name).map(|sighting| sighting.state) {
                 Some(MemberState::Up) if !member.is_voter => MemberState::Learner,
+                Some(MemberState::Up) => stopped(&member.name).unwrap_or(MemberState::Up),
                 Some(MemberState::NotStarted) if member.is_voter && self.has_existed => {
                     MemberState::Down
                 }

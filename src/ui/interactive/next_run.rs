@@ -68,7 +68,7 @@ impl NextRun {
     /// Takes in how the user has left this run, and becomes the following one, if there is any.
     pub(super) fn decide(
         &mut self,
-        Outcome { exit, ended, request }: Outcome,
+        Outcome { exit, ended, request, .. }: Outcome,
     ) -> ControlFlow<NextAction> {
         let succeeded = matches!(ended, Some(Ended::Well | Ended::WithFindings));
         let was_reset = self.intent == Intent::Reset;

@@ -23,7 +23,11 @@ use crate::{
     cluster::EtcdVersion,
     event::{Ended, Intent, Step, state::NodeState},
     logic::{
-        run_view::{RunView, cluster::ClusterState, lab_work::LabWork},
+        run_view::{
+            RunView,
+            cluster::{ClusterState, MemberState},
+            lab_work::LabWork,
+        },
         spec::{Application, Spec},
         steps::Request,
         student::Student,
@@ -306,10 +310,20 @@ impl Context {
         self.run.nodes.get(self.node)
     }
 
-    /// Selects the node that a change works on, so that the output pane follows it.
+    /// Selects the node that a change is about, or else one that is down, unless the user has picked one.
     pub(crate) fn select_busy_node(&mut self) {
-        let busy = self.run.changes.busy_node();
-        let index = self.run.nodes.iter().position(|node| Some(&node.plan.name) == busy);
+        if self.is_node_picked || self.run.changes.is_empty() && self.earlier_cluster().is_none() {
+            return;
+        }
+        let index = match self.run.changes.subject() {
+            Some(name) => self.run.nodes.iter().position(|node| node.plan.name == *name),
+            None => self
+                .cluster()
+                .members
+                .iter()
+                .take(self.run.nodes.len())
+                .position(|member| member.state != MemberState::Up),
+        };
         self.node = index.unwrap_or(self.node);
     }
 
@@ -349,8 +363,20 @@ impl Context {
     /// The state of the cluster now, for the header, the picture and the member table.
     #[must_use]
     pub fn cluster(&self) -> ClusterState {
+        if let Some(earlier) = self.earlier_cluster() {
+            return earlier.clone();
+        }
         // Replays and exports cannot poll.
         self.run.cluster(self.capabilities.refresh.then(|| self.clock_ms()))
+    }
+
+    /// The cluster as the previous run left it, while this run is still finding out its state.
+    pub(crate) fn earlier_cluster(&self) -> Option<&ClusterState> {
+        let is_checking = self.run.has_intent(Intent::Check) || !self.run.ready && !self.run.went;
+        self.run
+            .earlier
+            .as_ref()
+            .filter(|_| self.page == PageId::Run && self.running() && is_checking)
     }
 
     #[must_use]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ratatui::buffer::Buffer;
+use ratatui::{buffer::Buffer, text::Line};
 use tui_input::InputRequest;
 
 use super::{
@@ -35,6 +35,16 @@ pub(crate) trait Page {
 
     /// Handles a command that [`Page::key_hints`] lists.
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect>;
+
+    /// The cluster's state in a sentence, above the page.
+    fn headline(&self, _: &Context, _: &Theme, _width: usize) -> Vec<Line<'static>> {
+        Vec::new()
+    }
+
+    /// One more line, below the headline.
+    fn note(&self, _: &Context) -> Option<String> {
+        None
+    }
 
     /// Draws the page into `parts.body`.
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer);

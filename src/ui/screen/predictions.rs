@@ -108,12 +108,19 @@ fn due_question(model: &Model) -> Option<AskedQuestion> {
 /// The result of the last prediction that the cluster has answered, and the one after it.
 pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>) {
     let step = model.current_page().prediction_topic(model).map(Topic::step);
+    let drill = model.run.drill.as_ref().filter(|_| step == Some(Step::Drill));
+    if drill.is_some_and(|drill| drill.ended) {
+        return (None, None);
+    }
     let newest_first = model.run.predictions.all().iter().rev();
     let mut own = newest_first.take_while(|own| Some(own.question.step) == step).peekable();
     let next = own.next_if(|own| !own.has_begun || own.is_pending());
     let result = own
         .next()
         .filter(|own| own.observed.is_some() && !next.is_some_and(Prediction::is_pending));
+    // A result in a drill is about the members that were down then.
+    let down = drill.map_or(0, |drill| drill.stopped().count());
+    let result = result.filter(|own| own.question.down == down);
     // In a drill, a stop can cease to be on offer.
     let is_current = |next: &&Prediction| {
         next.predicted.is_some() || due_question(model).as_ref() == Some(&next.question)

@@ -8,9 +8,9 @@ use ratatui::{Frame, layout::Rect};
 use super::{
     Model, Overlay, live, pages,
     widgets::{
-        ascii, dialog, diffs, header, help, hints, journal,
+        ascii, dialog, diffs, header, headline, help, hints, journal,
         layout::{self, Extras, Parts},
-        log, member_table, prediction, replay,
+        log, member_table, replay,
         row_writer::RowWriter,
         script, sidebar,
         theme::Theme,
@@ -36,7 +36,9 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     let page = model.current_page();
     let has_extras = !page.fills_window(model);
     let (_, below_header) = layout::split_top(area, 1);
-    let (behind_dialogs, _) = layout::split_bottom(below_header, 2);
+    let status = hints::status_rows(model, area.width);
+    let status_rows = header::cells(status.len().saturating_sub(1));
+    let (behind_dialogs, _) = layout::split_bottom(below_header, 2 + status_rows);
     let is_help = model.overlay == Some(Overlay::Help);
     let help_area = is_help.then(|| help::dialog_area(model, theme, behind_dialogs)).flatten();
     let overlay = model.overlay.filter(|_| help_area.is_none());
@@ -47,6 +49,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
         sidebar: model.replay.is_some() || has_extras || is_why,
         bottom_pane: bottom_pane.is_some(),
         timeline: timeline.is_some(),
+        status_rows,
     };
     let parts = Parts::new(area, extras);
     let buf = frame.buffer_mut();
@@ -54,7 +57,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     if let Some(overlay) = overlay.filter(|_| !is_why || parts.sidebar.is_none()) {
         draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf));
     } else {
-        let body = prediction::draw(model, theme, parts.body, buf);
+        let body = headline::draw(model, theme, parts.body, buf);
         page.draw(model, theme, &Parts { body, ..parts }, buf);
     }
     if let Some(area) = parts.sidebar {
@@ -72,7 +75,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     if help_area.is_some() || !model.dialogs.is_empty() {
         model.clear_targets();
     }
-    hints::draw(model, theme, &parts, buf);
+    hints::draw(model, theme, status, &parts, buf);
     if let Some(area) = help_area {
         theme.fade(behind_dialogs, buf);
         help::draw_dialog(model, theme, area, buf);

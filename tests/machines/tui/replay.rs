@@ -25,7 +25,7 @@ const RUN_TIMEOUT_FACTOR: u32 = 12;
 const SETTLE_TIME: Duration = Duration::from_secs(1);
 /// The size of a live window, and of a replay's that leaves the same area for the page. A replay
 /// needs a row for its bar, and in a wide window a column for its chapters.
-const WINDOWS: [((u16, u16), (u16, u16)); 2] = [((80, 24), (80, 25)), ((120, 40), (176, 41))];
+const WINDOWS: [((u16, u16), (u16, u16)); 2] = [((80, 24), (80, 25)), ((120, 40), (158, 41))];
 
 /// Facts inside the panels with readings that a log has too.
 const LOGGED_FACTS: [&str; 3] = ["disk writes", "etcd", "certificates"];
@@ -140,7 +140,7 @@ pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
             LOGGED_FACTS.map(|label| fact(&seen, label))
         );
         let has_history = |row: &String| row.contains(" leads ");
-        assert!(exported.iter().any(has_history), "{}", exported.join("\n"));
+        assert_eq!(exported.iter().any(has_history), rows > 24, "{}", exported.join("\n"));
         let live_page = outside(unlogged, live_page);
 
         let mut replay = open(&["replay", "last"], state.path(), replay_size);

@@ -18,7 +18,8 @@ fn play(approved: bool, turns: &[Turn]) -> (NextRun, ControlFlow<NextAction>) {
     let mut flow = ControlFlow::Continue(());
     for &(exit, ended) in turns {
         assert!(flow.is_continue(), "{turns:?} ended early");
-        flow = next.decide(Outcome { exit, ended, request: Arc::new(RESTART.into()) });
+        flow =
+            next.decide(Outcome { exit, ended, cluster: None, request: Arc::new(RESTART.into()) });
     }
     (next, flow)
 }

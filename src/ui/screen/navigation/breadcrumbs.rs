@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use crate::{
-    event::{Ended, Step, StepOutcome, state::NodeState},
+    event::{Ended, Intent, Step, StepOutcome, state::NodeState},
     logic::run_view::changes::ChangeRow,
     ui::screen::Context,
 };
@@ -29,7 +29,8 @@ impl StepStatus {
 
 pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let has_failed_step = cx.run.nodes.iter().any(NodeState::failed) && cx.run.ended.is_some();
-    if cx.run.changes.is_empty() || has_failed_step {
+    let awaits_plan = cx.earlier_cluster().is_some() && cx.run.has_intent(Intent::Up);
+    if cx.run.changes.is_empty() && !awaits_plan || has_failed_step {
         let is_in_review = cx.run.ready && !cx.run.went && cx.run.ended.is_none();
         for_steps(cx, cx.resumed_step().filter(|_| is_in_review).or_else(|| cx.step()))
     } else {
@@ -41,7 +42,13 @@ pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
 fn for_change(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let titles = [Step::Preflight.title(), "Changes", Step::Verify.title()];
     let is_changed = cx.run.changes.rows().iter().all(ChangeRow::is_finished);
-    let current = if cx.succeeded() { titles.len() } else { 1 + usize::from(is_changed) };
+    let current = if cx.succeeded() {
+        titles.len()
+    } else if cx.earlier_cluster().is_some() {
+        0
+    } else {
+        1 + usize::from(is_changed)
+    };
     let status = |index| match StepStatus::for_index(index, current) {
         StepStatus::Current if cx.run.ended.is_some() && !cx.was_stopped() => StepStatus::Failed,
         status => status,

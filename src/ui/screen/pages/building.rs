@@ -7,9 +7,9 @@ use std::time::Duration;
 use ratatui::buffer::Buffer;
 
 use crate::ui::screen::{
-    BottomPane, Context, Effect, Exit, Page, StepStatus,
+    Context, Effect, Exit, Page, StepStatus,
     input::{key_hints::KeyHint, keymap::Command},
-    widgets::{layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
+    widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
 
 /// Progress of the build, and the example members to switch on and off meanwhile.
@@ -148,10 +148,6 @@ impl Page for Building {
 
     fn wants_picture(&self) -> bool {
         false
-    }
-
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(overview::draw)
     }
 }
 

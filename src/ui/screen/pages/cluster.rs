@@ -8,7 +8,7 @@ mod problem;
 mod selection;
 pub(crate) mod view;
 
-use ratatui::buffer::Buffer;
+use ratatui::{buffer::Buffer, text::Line};
 
 pub use self::choices::{ClusterAction, choices};
 use self::{
@@ -301,10 +301,27 @@ impl Page for Cluster {
         view::draw(self, cx, theme, parts.body, buf);
     }
 
+    fn headline(&self, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+        if shows_failure(cx) && live::if_unhealthy(cx).is_none() {
+            return failure::view::headline_lines(&self.failure, cx, theme, width);
+        }
+        headline::lines(cx, theme, width)
+    }
+
+    fn note(&self, cx: &Context) -> Option<String> {
+        if shows_failure(cx) || live::if_unhealthy(cx).is_some() {
+            return None;
+        }
+        let by_hand = || cx.lab_work().summary().map(|work| format!("Done by you: {work}."));
+        cx.live.last_result.clone().or_else(by_hand)
+    }
+
     /// The setup's last step ends on this page.
     fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
         let topic = Topic::Setup { step: Step::Verify, is_running: false };
-        (cx.succeeded() && !cx.run.was_unhealthy).then_some(topic)
+        let has_moved_on =
+            cx.run.was_unhealthy || cx.run.drill.is_some() || cx.live.last_result.is_some();
+        (cx.succeeded() && !has_moved_on).then_some(topic)
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {

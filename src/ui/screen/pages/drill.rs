@@ -4,7 +4,7 @@ pub(crate) mod view;
 
 use std::mem::{Discriminant, discriminant};
 
-use ratatui::buffer::Buffer;
+use ratatui::{buffer::Buffer, text::Line};
 
 use super::PageId;
 use crate::{
@@ -217,13 +217,12 @@ impl Page for Drill {
             return match &cx.run.drill {
                 Some(_) => "The drill is over. All members are up again.".to_owned(),
                 None => {
-                    "Nothing has been stopped yet. A stopped member restarts by itself.".to_owned()
+                    "A stopped member restarts by itself after 60 s, even if you close this window."
+                        .to_owned()
                 }
             };
         };
-        if let Some(problem) = &drill.trouble {
-            return problem.clone();
-        }
+
         if self.leaving {
             return "Restarting all members and checking every write. Then the drill ends."
                 .to_owned();
@@ -247,6 +246,14 @@ impl Page for Drill {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(self, cx, theme, parts.body, buf);
+    }
+
+    fn headline(&self, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+        view::headline(self, cx, theme, width)
+    }
+
+    fn note(&self, cx: &Context) -> Option<String> {
+        view::describe_risk(cx)
     }
 
     fn fills_window(&self, _: &Context) -> bool {

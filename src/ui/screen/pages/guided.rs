@@ -194,11 +194,14 @@ impl Guided {
         let awaits_part = std::mem::take(self).awaits_part;
         let part = Pause::change(pause)?.part.as_ref()?;
         let node = part.nodes.first()?.clone();
-        cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
+        if !cx.is_node_picked {
+            cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
+        }
         awaits_part.then_some(Effect::Open(Destination::ByHand { node, step: part.step }))
     }
 
     fn run_choice(&mut self, cx: &mut Context, choice: GuidedChoice) -> Vec<Effect> {
+        cx.is_node_picked = false;
         let step = self.step(cx);
         match choice {
             GuidedChoice::Run(nodes) => {

@@ -5,9 +5,8 @@ use tui_input::InputRequest;
 
 use crate::{
     app::importing::{FoundCluster, SavedCluster},
-    logic::training::lesson::Block,
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
+        Context, Destination, Effect, Exit, Job, Overlay, Page, PageId, StepStatus,
         importing::{self, ImportJob, ImportReport},
         input::{
             form::LetterKeys,
@@ -17,16 +16,8 @@ use crate::{
             questions::Questions,
         },
         widgets::{
-            buttons::choice,
-            cluster_file,
-            header::cells,
-            layout::{Parts, split_bottom},
-            numbered_steps::{self, NumberedStep},
-            panel::{FRAME_ROWS, Panel},
-            questions,
-            row_writer::RowWriter,
-            sidebar,
-            theme::Theme,
+            buttons::choice, cluster_file, layout::Parts, panel::Panel, questions,
+            row_writer::RowWriter, sidebar, theme::Theme,
         },
     },
 };
@@ -38,15 +29,14 @@ const KEY_CHOICES: [(&str, &str); 2] = [
     ("Save without keys", "only `quorate backup` works"),
     ("Copy the keys and save", "readable only by you"),
 ];
-/// The least that is worth a second panel, with the frames of both, in rows.
-const MIN_SPARE_ROWS: usize = 10;
+/// The least that is worth a second panel, in rows.
+const MIN_SPARE_ROWS: usize = 8;
 /// Each step's title, summary and reason.
 const STEPS: [(&str, &str, &str); 5] = [
     (
         "Find",
         "reads the running etcd on one machine",
-        "Its settings name its data, its URLs and its certificates. That works for kubespray, \
-         kubeadm, autobase, Pigsty, a package, or a unit of your own.",
+        "Its settings name its data, its URLs and its certificates. That works whatever has installed it.",
     ),
     (
         "Members",
@@ -79,8 +69,6 @@ const SUPPORT: [(&str, &str); 4] = [
     ("containers or static pods", "status and backups"),
     ("a separate CA for peers", "status and backups"),
 ];
-/// The room below the form from which [`SUPPORT`] gets a panel, in columns and rows.
-const SUPPORT_ROOM: (u16, u16) = (90, 32);
 
 #[derive(Debug, Default)]
 pub struct Import {
@@ -196,32 +184,23 @@ impl Import {
     }
 }
 
-fn draw_overview(theme: &Theme, mut writer: RowWriter<'_>) {
-    let steps = STEPS.map(|(title, summary, reason)| NumberedStep {
-        title,
-        summary: summary.to_owned(),
-        reason: vec![Block::Text(reason)],
-    });
-    let mut writer = Panel::new("How an import works").fill(theme, &mut writer, 0);
-    numbered_steps::draw(&steps, theme, &mut writer, 0);
-}
-
 impl Page for Import {
     fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
         let quit = KeyHint::new(&[Command::Quit], "quit");
         let enter = |label| KeyHint::new(&[Command::Enter], label);
+        let why = KeyHint::new(&[Command::Why], "why");
         let back = KeyHint::new(&[Command::Back], "back");
         match &self.stage {
             _ if self.is_busy => vec![quit],
             Stage::Asking => self.questions.key_hints("find the cluster"),
             Stage::Found { cluster, .. } if cluster.key_question.is_some() => {
-                vec![enter("save"), KeyHint::arrows_up_down("choose"), back, quit]
+                vec![enter("save"), KeyHint::arrows_up_down("choose"), why, back, quit]
             }
-            Stage::Found { .. } => vec![enter("save"), back, quit],
+            Stage::Found { .. } => vec![enter("save"), why, back, quit],
             Stage::Saved { cluster: saved, .. } if saved.can_open => {
-                vec![enter("open"), back, quit]
+                vec![enter("open"), why, back, quit]
             }
-            Stage::Saved { .. } => vec![back, quit],
+            Stage::Saved { .. } => vec![why, back, quit],
         }
     }
 
@@ -292,33 +271,25 @@ impl Page for Import {
         let panel = Panel::new("Open an existing cluster").active(true);
         let write = |writer: &mut RowWriter<'_>| self.draw_form(cx, theme, writer);
         let rows = Panel::measure(&mut writer, write);
-        if writer.rows_left() < rows + MIN_SPARE_ROWS {
-            return write(&mut panel.fill(theme, &mut writer, 0));
-        }
+
         write(&mut panel.around(theme, &mut writer, rows));
-        let (area, buf) = writer.take(writer.rows_left());
-        let has_room = area.width >= SUPPORT_ROOM.0 && area.height >= SUPPORT_ROOM.1;
-        let (area, support) =
-            split_bottom(area, if has_room { cells(SUPPORT.len()) + FRAME_ROWS } else { 0 });
-        let rows = SUPPORT.map(|(kind, works)| theme.labeled(kind, 28, works));
-        Panel::new("What works afterwards").draw(theme, support, buf).lines(rows);
-        let writer = RowWriter::new(area, buf);
-        let Some(file) = self.stage.file() else { return draw_overview(theme, writer) };
+        let Some(file) = self.stage.file().filter(|_| writer.rows_left() >= MIN_SPARE_ROWS) else {
+            return;
+        };
         let state =
             if matches!(self.stage, Stage::Saved { .. }) { "saved" } else { "not saved yet" };
         cluster_file::draw(file, "from the members", state, theme, writer);
     }
 
     fn wants_picture(&self) -> bool {
-        // Beside a cluster that was found, the example would be taken for it.
-        matches!(self.stage, Stage::Asking)
+        false
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
         "What quorate reads".to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let lines = [
             "The running etcd's flags, variables or configuration file, its member list, and its \
              certificates. The cluster keeps its CA.",
@@ -327,6 +298,19 @@ impl Page for Import {
             "  quorate import HOST --into DIR",
         ];
         sidebar::paragraphs(writer, &lines.map(str::to_owned));
+        if cx.overlay != Some(Overlay::Why) {
+            return;
+        }
+        for (title, summary, reason) in STEPS {
+            writer.blank();
+            writer.wrapped("", "", &format!("{title}: {summary}"), theme.strong);
+            writer.paragraph(reason);
+        }
+        writer.blank();
+        writer.wrapped("", "", "What works afterwards", theme.strong);
+        for (kind, works) in SUPPORT {
+            writer.wrapped("", "  ", &format!("{kind}: {works}"), theme.plain);
+        }
     }
 
     fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {

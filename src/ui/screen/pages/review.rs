@@ -17,7 +17,7 @@ use crate::{
         Page, RunCommand, RunMode,
         input::{key_hints::KeyHint, keymap::Command, mouse},
         problems::replaceable_node,
-        widgets::{diffs, layout::Parts, overview, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{diffs, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -274,11 +274,7 @@ impl Page for Review {
 
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
         let mut settings = cx.run.files.iter().filter(|file| file.path == layout::ENV_FILE);
-        if settings.any(|file| file.counts() != (0, 0)) {
-            return Some(diffs::draw_settings);
-        }
-        let is_setup = cx.run.has_intent(Intent::Up) && !cx.run.has_existing_cluster();
-        (is_setup && !self.is_short(cx)).then_some(overview::draw)
+        settings.any(|file| file.counts() != (0, 0)).then_some(diffs::draw_settings)
     }
 }
 

@@ -99,6 +99,9 @@ impl Page for Run {
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.push(KeyHint::new(&[Command::Script], "commands"));
         key_hints.extend(bookmark(cx));
+        if cx.is_node_picked && !cx.run.changes.is_empty() {
+            key_hints.push(KeyHint::new(&[Command::Back], "follow"));
+        }
         key_hints.push(KeyHint::new(&[Command::Quit], if cx.running() { "stop" } else { "quit" }));
         key_hints
     }
@@ -107,6 +110,10 @@ impl Page for Run {
         match command {
             Command::Up => cx.select_previous_node(),
             Command::Down => cx.select_next_node(),
+            Command::Back => {
+                cx.is_node_picked = false;
+                cx.select_busy_node();
+            }
             Command::Pause => return toggle_pause(cx),
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
             Command::Guided => return vec![Effect::Open(Destination::Page(PageId::Guided))],
@@ -146,7 +153,7 @@ impl Page for Run {
 fn shown_step(cx: &Context) -> Option<Step> {
     match cx.step() {
         Some(_) if cx.run.changes.is_verifying() => Some(Step::Verify),
-        Some(_) if !cx.run.changes.is_empty() => cx.selected().and_then(|node| node.step),
+        Some(_) if !cx.run.changes.is_empty() => Some(progress::step_of_change(cx)),
         step => step,
     }
 }

@@ -36,7 +36,9 @@ pub fn follow_replay(model: &mut Model) {
     }
     let index = view.and_then(|view| model.run.nodes.iter().position(|n| n.plan.name == view.node));
     model.node = index.unwrap_or_default();
-    if model.page == PageId::Run {
+    if matches!(model.page, PageId::Run | PageId::Review)
+        || model.page == PageId::Guided && model.run.guidance.pause().is_none()
+    {
         model.select_busy_node();
     }
     if model.page == PageId::Cluster && !model.succeeded() {

@@ -49,6 +49,6 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             PageId::Drill
         }
     };
-    (cx.page, cx.overlay) = (id, None);
+    (cx.page, cx.overlay, cx.is_node_picked) = (id, None, false);
     model.pages.get_mut(id).on_open(cx)
 }

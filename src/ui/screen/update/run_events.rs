@@ -27,6 +27,7 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
         }
         RunEvent::Ready => {
             exercise::on_surveyed(model);
+            model.select_busy_node();
             if plan_would_reveal_fault(model) {
                 return vec![Effect::Exit(Exit::Check)];
             }
@@ -34,7 +35,9 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
                 return vec![Effect::Open(Destination::Page(PageId::Review))];
             }
         }
-        RunEvent::TaskStarted { .. } if model.page == PageId::Run && model.overlay.is_none() => {
+        RunEvent::RunStarted(_) | RunEvent::TaskStarted { .. }
+            if model.page == PageId::Run && model.overlay.is_none() =>
+        {
             model.select_busy_node();
         }
         RunEvent::Went if model.page == PageId::Review => model.page = PageId::Run,

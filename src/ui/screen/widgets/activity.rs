@@ -6,13 +6,14 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{panel::Panel, text, theme::Theme};
+use super::{names, panel::Panel, text, theme::Theme};
 use crate::{
     base::units,
     event::{
         Step, TaskOutcome,
         state::{Link, NodeState, TaskState},
     },
+    logic::script::task_name,
     ui::screen::Context,
 };
 
@@ -20,7 +21,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let Some(node) = cx.selected() else { return };
     let inner = Panel::inner(area);
     let (width, rows) = (usize::from(inner.width), usize::from(inner.height));
-    let name = text::fit_end(node.plan.name.as_str(), width);
+    let name = names::of_node(cx, node.plan.name.as_str(), width);
     let step = node.step.map(Step::title).unwrap_or_default();
     let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
 
@@ -36,6 +37,10 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
         title.extend(progress_lines(cx, node, theme, width));
         let output = output_lines(cx, node, theme, width, rows.saturating_sub(title.len()));
         lines.extend(title.into_iter().chain(output));
+    }
+    if let Some((other, task)) = delegated_task(cx, node) {
+        lines.extend(task_lines(task, theme, width));
+        lines.extend(entry(" ".into(), theme.muted(format!("through {}", other.plan.name)), width));
     }
     lines.extend(member_lines(node, theme, width));
     // The first row never has the rest of a title that has scrolled out of view.
@@ -64,7 +69,10 @@ pub(crate) fn draw_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer
     let (width, rows) = (writer.width(), writer.rows_left());
     let entry = |(index, node): (usize, &NodeState)| {
         let (_, style) = theme.pointer(index == cx.node);
-        let name = Line::styled(node.plan.name.to_string(), style.patch(theme.strong));
+        let name = Line::styled(
+            names::of_node(cx, node.plan.name.as_str(), width),
+            style.patch(theme.strong),
+        );
         let task = current_task(cx, node).map(|task| task_lines(task, theme, width));
         [vec![name], task.unwrap_or_else(|| survey_lines(cx, node, theme, width))].concat()
     };
@@ -75,9 +83,27 @@ pub(crate) fn draw_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer
 }
 
 /// The task that is running on the node, or else the one that ran last.
-pub(crate) fn current_task<'a>(cx: &Context, node: &'a NodeState) -> Option<&'a TaskState> {
+fn current_task<'a>(cx: &Context, node: &'a NodeState) -> Option<&'a TaskState> {
     let id = &cx.run.activities.of(&node.plan.name)?.task;
     node.tasks.iter().rfind(|task| task.plan.id == *id)
+}
+
+/// The latest task, if another member runs it for `node`.
+fn delegated_task<'a>(cx: &'a Context, node: &NodeState) -> Option<(&'a NodeState, &'a TaskState)> {
+    let subject = cx.run.changes.subject().filter(|name| **name == node.plan.name)?;
+    let other = cx.run.node(cx.run.changes.busy_node().filter(|name| *name != subject)?)?;
+    let is_request = |task: &&TaskState| {
+        task.plan.id.step == Step::Members && task.plan.id.name != task_name::APPLIED
+    };
+    Some((other, other.tasks.iter().rfind(is_request)?))
+}
+
+/// The task that works on the selected node, or did so last. Verify has no tasks.
+pub(crate) fn selected_task(cx: &Context) -> Option<&TaskState> {
+    let node = cx
+        .selected()
+        .filter(|node| node.step != Some(Step::Verify) && !cx.run.changes.is_verifying())?;
+    delegated_task(cx, node).map(|(_, task)| task).or_else(|| current_task(cx, node))
 }
 
 fn is_changed(task: &TaskState) -> bool {
@@ -113,7 +139,10 @@ fn survey_lines(cx: &Context, node: &NodeState, theme: &Theme, width: usize) -> 
             None if seen.runs() => "etcd is running".to_owned(),
             None => "no etcd".to_owned(),
         };
-        let facts = format!("{}, {} free, {etcd}", seen.system, units::bytes(seen.free_bytes));
+        // The survey's word on etcd is outdated by the first change.
+        let etcd =
+            if node.tasks.iter().any(is_changed) { String::new() } else { format!(", {etcd}") };
+        let facts = format!("{}, {} free{etcd}", seen.system, units::bytes(seen.free_bytes));
         lines.extend(entry(theme.ok(), theme.muted(facts), width));
     }
     lines

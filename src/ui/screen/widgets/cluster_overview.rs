@@ -37,6 +37,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         Some(_) => split_top(area, area.height),
     };
     member_table::live::draw(cx, theme, None, table, buf);
+    let (picture, _) = split_top(picture, cluster_panel::rows(picture.width / 2));
     let has_room = picture.width >= COLUMNS.0 && picture.height >= MIN_HISTORY_ROWS;
     let (picture, beside) = split_right(picture, if has_room { picture.width / 2 } else { 0 });
     cluster_panel::draw(cx, theme, picture, buf);

@@ -14,6 +14,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let cluster = cx.cluster();
     let mut summary = picture::summary(&cluster, theme);
     summary.extend(cluster.term.map(|term| theme.muted(format!(" · term {term}"))));
-    Panel::new("Cluster").summary(summary).draw(theme, area, buf);
+    let age = if cx.earlier_cluster().is_some() { "last seen" } else { "" };
+    Panel::new("Cluster").subtitle(age).summary(summary).draw(theme, area, buf);
     picture::draw(cx, &cluster, theme, Panel::inner(area), buf);
 }

@@ -1,6 +1,6 @@
 //! The cluster file that the wizard's answers add up to.
 
-use super::{cluster_file, overview, row_writer::RowWriter, theme::Theme};
+use super::{cluster_file, row_writer::RowWriter, theme::Theme};
 use crate::{
     logic::spec::Spec,
     ui::screen::{
@@ -9,11 +9,11 @@ use crate::{
     },
 };
 
-/// Until the answers are complete, shows the steps that follow instead.
+/// Until the answers are complete, there is no file to show.
 pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
     let answers = etcd::cluster(cx).and_then(|cluster| Ok((etcd::section(cx, &cluster)?, cluster)));
     let Ok((settings, cluster)) = answers else {
-        return overview::draw(cx, theme, writer);
+        return;
     };
     let (used_for, firewall) =
         (etcd::purpose::current(&cx.etcd), clients::policy(cx).ok().flatten());

@@ -29,6 +29,8 @@ pub(crate) const LABEL_WIDTH: usize = 14;
 /// A panel with all facts. Its height is fixed, so that a new fact does not move other panels.
 pub(crate) const PANEL_ROWS: u16 = 8 + FRAME_ROWS;
 
+/// The finding that the hashes of the data are missing.
+pub(crate) const NOT_COMPARED: &str = "data-not-compared";
 const SECONDS_PER_DAY: i64 = 86_400;
 
 pub(crate) struct Fact {
@@ -66,6 +68,7 @@ pub(crate) fn all(cx: &Context, theme: &Theme, width: usize) -> Vec<Fact> {
         database(cx, theme, width),
         connected(cx, theme, width),
         disk(cx, theme),
+        comparison(cx, theme),
         version(cx),
         certificates(cx, theme),
         last_backup(cx, theme),
@@ -151,12 +154,18 @@ fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
     let value = format!("99% within {}", units::millis(us));
     Some(match (cx.run.nodes.iter().any(verify::has_slow_disk), cx.practice()) {
         (false, _) => Fact::new("disk writes", value),
-        (true, true) => Fact::judged("disk writes", theme.warning(), value, theme)
-            .with_note(", fine for practice"),
+        (true, true) => {
+            Fact::new("disk writes", "slow, fine for practice").with_note(format!("; {value}"))
+        }
         (true, false) => {
             Fact::judged("disk writes", theme.warning(), value, theme).with_note(", goal 10 ms")
         }
     })
+}
+
+fn comparison(cx: &Context, theme: &Theme) -> Option<Fact> {
+    let is_missing = cx.run.findings.iter().any(|finding| finding.id == NOT_COMPARED);
+    is_missing.then(|| Fact::judged("data", theme.warning(), "not compared".to_owned(), theme))
 }
 
 fn version(cx: &Context) -> Option<Fact> {

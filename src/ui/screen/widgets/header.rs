@@ -9,7 +9,7 @@ use ratatui::{
 use super::{layout::Parts, replay, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     base::units,
-    event::words::count,
+    event::{Intent, Step, words::count},
     logic::run_view::cluster::ClusterHealth,
     ui::screen::{
         Model, PageId, RunMode, StepStatus,
@@ -104,10 +104,20 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     Line::from(vec![theme.badge(label, role), theme.muted(format!(" {note}"))])
 }
 
-/// The cluster's state. Until its members start, there is only the state of the run.
+/// The cluster's state, as far as it is proved. Until then, there is only the state of the run.
 fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
+    let run = &model.run;
+    let is_checking = model.running() && (run.has_intent(Intent::Check) || !run.ready && !run.went);
+    let is_unverified = run.has_intent(Intent::Up)
+        && !model.succeeded()
+        && run.status.is_none()
+        && run.changes.voters().is_empty();
     match model.cluster().health {
+        _ if is_checking => ("CHECKING", theme.busy),
         ClusterHealth::NotStarted => run_badge(model, theme),
+        ClusterHealth::Healthy if is_unverified => {
+            (if model.step() == Some(Step::Start) { "STARTING" } else { "STARTED" }, theme.busy)
+        }
         health => (health.label(), theme.health(health)),
     }
 }
@@ -117,8 +127,7 @@ fn run_badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
         (_, false) if model.succeeded() => return (ClusterHealth::NotStarted.label(), theme.plain),
         (_, false) => return ("STOPPED", theme.warn),
         _ if model.page == PageId::ByHand => "BY HAND",
-        (false, true) if model.run.ready => "READY",
-        (false, true) => "CHECKING",
+        (false, true) => "READY",
         (true, true) if model.run_until.is_some() || model.run.guidance.pause().is_some() => {
             "PAUSED"
         }

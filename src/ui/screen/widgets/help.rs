@@ -73,9 +73,9 @@ fn panel() -> Panel {
 fn lines(model: &Model, theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     let mut lines = key_lines(model, theme);
     lines.extend([Line::default(), Span::styled("Glossary", theme.strong).into()]);
-    lines.extend(glossary(theme, cells).into_iter().flatten());
+    lines.extend(entries(lesson::glossary(), theme, cells));
     if model.practice() && model.replay.is_none() {
-        lines.extend(entries(lesson::lab_glossary(), theme, cells).into_iter().flatten());
+        lines.extend(entries(lesson::lab_glossary(), theme, cells));
     }
     lines
 }
@@ -98,27 +98,6 @@ fn legend(theme: &Theme, cells: usize) -> Line<'static> {
         }
     }
     line
-}
-
-/// Fills the rest of an area with as many whole entries of the glossary as fit.
-pub(crate) fn draw_glossary(theme: &Theme, writer: &mut RowWriter<'_>) {
-    let panel = Panel::new("Glossary").summary(theme.key_hint("? shows all"));
-    let mut writer = panel.fill(theme, writer, 0);
-    let entries = glossary(theme, writer.width());
-    let has_gaps =
-        entries.iter().map(|entry| entry.len() + 1).sum::<usize>() <= writer.rows_left() + 1;
-    for entry in entries {
-        if entry.len() <= writer.rows_left() {
-            writer.lines(entry);
-            writer.take(has_gaps.into());
-        }
-    }
-}
-
-/// The height of a panel of this width with the whole glossary.
-pub(crate) fn glossary_rows(theme: &Theme, width: u16) -> u16 {
-    let entries = glossary(theme, width.saturating_sub(FRAME_COLUMNS).into());
-    cells(entries.iter().map(Vec::len).sum()) + FRAME_ROWS
 }
 
 /// Neighbors with the same label, such as `↑` and `↓`, share a line.
@@ -147,20 +126,14 @@ fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
     rows.into_iter().map(line).collect()
 }
 
-fn glossary(theme: &Theme, cells: usize) -> Vec<Vec<Line<'static>>> {
-    entries(lesson::glossary(), theme, cells)
-}
-
-/// The lines of each entry. In a narrow area, a definition is below its term.
-fn entries(terms: &[(&str, &str)], theme: &Theme, cells: usize) -> Vec<Vec<Line<'static>>> {
+fn entries(terms: &[(&str, &str)], theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     let entry = |(word, definition): &(&str, &str)| {
-        let term = Span::styled(text::pad_to_width(word, DESCRIPTION_COLUMN), theme.strong);
-        let indent = if cells < 50 { 2 } else { DESCRIPTION_COLUMN };
-        let mut lines = text::wrap(definition, cells.saturating_sub(indent), "", "").into_iter();
-        let beside = if cells < 50 { None } else { lines.next() };
-        let first = Line::from(vec![term, theme.muted(beside.unwrap_or_default())]);
-        let rest = lines.map(|line| theme.muted(" ".repeat(indent) + &line).into());
-        std::iter::once(first).chain(rest).collect()
+        let mut term = Some(text::pad_to_width(word, DESCRIPTION_COLUMN));
+        let rows = text::wrap(definition, cells.saturating_sub(DESCRIPTION_COLUMN), "", "");
+        rows.into_iter().map(move |row| {
+            let lead = term.take().unwrap_or_else(|| " ".repeat(DESCRIPTION_COLUMN));
+            Line::from(vec![Span::styled(lead, theme.strong), theme.muted(row)])
+        })
     };
-    terms.iter().map(entry).collect()
+    terms.iter().flat_map(entry).collect()
 }

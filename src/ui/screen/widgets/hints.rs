@@ -2,6 +2,7 @@
 
 use ratatui::{
     buffer::Buffer,
+    layout::Margin,
     text::{Line, Span},
 };
 
@@ -14,12 +15,28 @@ use crate::ui::screen::{
 
 /// The space between two hints, in cells.
 const GAP: usize = 3;
+const MAX_STATUS_ROWS: usize = 4;
 
-pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+/// The status line, wrapped for a window of this width. It can be an error, which must not be cut.
+pub(crate) fn status_rows(model: &Model, width: u16) -> Vec<String> {
+    let width = usize::from(width).saturating_sub(2);
+    let mut rows = text::wrap(&status_line(model), width, "", "");
+    // An export draws its caption over the last two rows.
+    text::truncate_lines(&mut rows, if model.is_export { 1 } else { MAX_STATUS_ROWS }, width);
+    rows
+}
+
+pub(crate) fn draw(
+    model: &Model,
+    theme: &Theme,
+    status: Vec<String>,
+    parts: &Parts,
+    buf: &mut Buffer,
+) {
     let width = usize::from(parts.status_line.width);
     let style = if model.notice.is_some() { theme.warn } else { theme.plain };
-    let status = text::fit(&status_line(model), width.saturating_sub(2));
-    RowWriter::new(parts.status_line, buf).put(1, Span::styled(status, style));
+    let rows = status.into_iter().map(|row| Span::styled(row, style));
+    RowWriter::new(parts.status_line.inner(Margin::new(1, 0)), buf).lines(rows);
     let key_hints: Vec<_> =
         key_hints(model).into_iter().filter(|entry| !entry.label.is_empty()).collect();
     let trailing = [Command::Back, Command::Help, Command::Quit];

@@ -8,6 +8,7 @@ use ratatui::{
 
 use super::{
     header::cells,
+    names,
     panel::{FRAME_ROWS, Panel},
     picture,
     row_writer::RowWriter,
@@ -25,6 +26,9 @@ use crate::{
 
 /// The time of day and its gap.
 const TIME_WIDTH: usize = 10;
+/// The symbol before a name, and the longest words after it.
+const WORDS_WIDTH: usize = 2 + " is a learner".len();
+const MIN_NAME_WIDTH: usize = 10;
 
 /// What a lane shows. Where one cell covers several, the last in this order wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,32 +40,36 @@ enum Mark {
     Down,
 }
 
-/// Draws the latest changes, the newest last.
+/// Draws the latest changes, the newest last. A narrow panel leaves out their times.
 pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let mut writer = Panel::new("History").draw(theme, area, buf);
-    let lines = lines(cx, theme, TIME_WIDTH, (writer.width(), writer.rows_left()));
-    if lines.is_empty() && writer.rows_left() > 0 {
-        writer.line(theme.muted("No member was seen running yet."));
+    if writer.rows_left() == 0 {
+        return;
     }
-    writer.lines(lines);
-}
-
-/// The last `rows` changes, each after its time in a column of `time_width`.
-pub(crate) fn lines(
-    cx: &Context,
-    theme: &Theme,
-    time_width: usize,
-    (width, rows): (usize, usize),
-) -> Vec<Line<'static>> {
     let transitions = cx.run.history.transitions();
-    let line = |(ms, transition): &(u64, Transition<'_>)| {
-        let text = describe(*transition, theme, width.saturating_sub(time_width));
-        theme.labeled(&cx.clock(*ms).unwrap_or_default(), time_width, text)
-    };
-    transitions.iter().skip(transitions.len().saturating_sub(rows)).map(line).collect()
+    if transitions.is_empty() {
+        writer.wrapped("", "", "No member was seen running yet.", theme.dim);
+    }
+    let room = writer.width().saturating_sub(WORDS_WIDTH);
+    let time_width = if room >= TIME_WIDTH + MIN_NAME_WIDTH { TIME_WIDTH } else { 0 };
+    for (ms, transition) in
+        transitions.iter().skip(transitions.len().saturating_sub(writer.rows_left()))
+    {
+        let time = cx.clock(*ms).filter(|_| time_width > 0).unwrap_or_default();
+        writer.line(theme.labeled(
+            &time,
+            time_width,
+            describe(cx, *transition, theme, room - time_width),
+        ));
+    }
 }
 
-fn describe(transition: Transition<'_>, theme: &Theme, width: usize) -> Line<'static> {
+fn describe(
+    cx: &Context,
+    transition: Transition<'_>,
+    theme: &Theme,
+    name_width: usize,
+) -> Line<'static> {
     let (name, (symbol, style), verb) = match transition {
         Transition::Leader(name) => (name, ("★", theme.leader), "leads"),
         Transition::Member(name, state) => {
@@ -80,7 +88,7 @@ fn describe(transition: Transition<'_>, theme: &Theme, width: usize) -> Line<'st
             return Span::styled(health.label(), theme.health(health).patch(theme.strong)).into();
         }
     };
-    let name = text::fit_end(name, width.saturating_sub(verb.len() + 3));
+    let name = names::of_node(cx, name, name_width);
     Line::from(vec![Span::styled(symbol, style), format!(" {name} {verb}").into()])
 }
 
@@ -112,7 +120,8 @@ pub(crate) fn draw_lanes(cx: &Context, theme: &Theme, from_ms: u64, area: Rect, 
     };
     let has_gaps = writer.rows_left() > 2 * members.len();
     for member in members.iter().take(writer.rows_left()) {
-        let mut line = theme.labeled(&text::fit_end(&member.name, name_width), name_width + 2, "");
+        let mut line =
+            theme.labeled(&names::of_node(cx, &member.name, name_width), name_width + 2, "");
         let mark = |cell| covered(cell).map(|moment| Mark::of(moment, &member.name)).max();
         line.extend((0..columns).map(|cell| mark(cell).unwrap_or(Mark::Unseen).cell(theme)));
         writer.line(line);

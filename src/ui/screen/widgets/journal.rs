@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use ratatui::text::{Line, Span};
 
-use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use super::{names, panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     base::units::TimeStyle,
     logic::survey::journal::{JournalEntry, Level},
@@ -23,7 +23,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         Some(Ok(_)) => "following · l shows all",
         _ => "",
     };
-    let name = text::fit_end(node.plan.name.as_str(), writer.width().saturating_sub(24));
+    let name = names::of_node(cx, node.plan.name.as_str(), writer.width().saturating_sub(24));
     let panel = Panel::new(name).subtitle("etcd's journal").summary(summary).active(is_overlay);
     let mut writer = panel.fill(theme, &mut writer, 0);
     let entries = match journal::tail(cx) {

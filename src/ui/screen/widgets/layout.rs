@@ -12,7 +12,7 @@ const MIN_WIDTH_FOR_SIDEBAR: u16 = 112;
 /// The maximum width of the sidebar, in columns.
 const MAX_SIDEBAR_WIDTH: u16 = 76;
 /// The same in a replay, whose sidebar has only the chapters.
-const MAX_CHAPTERS_WIDTH: u16 = 56;
+const MAX_CHAPTERS_WIDTH: u16 = 38;
 /// The minimum height of a window with a bottom pane, in rows.
 const MIN_HEIGHT_FOR_BOTTOM_PANE: u16 = 32;
 /// The height of a page at 80×24, in rows.
@@ -24,6 +24,8 @@ pub(crate) struct Extras {
     pub(crate) sidebar: bool,
     pub(crate) bottom_pane: bool,
     pub(crate) timeline: bool,
+    /// The rows that a long message adds to the status line.
+    pub(crate) status_rows: u16,
 }
 
 /// The areas that the window is divided into.
@@ -48,7 +50,7 @@ pub(crate) struct Parts {
 impl Parts {
     pub(crate) fn new(area: Rect, extras: Extras) -> Self {
         let (top, rest) = split_top(area, 2);
-        let (rest, bottom) = split_bottom(rest, 2);
+        let (rest, bottom) = split_bottom(rest, 2 + extras.status_rows);
         let (rest, timeline) = split_bottom(rest, extras.timeline.into());
         let max_width = if extras.timeline { MAX_CHAPTERS_WIDTH } else { MAX_SIDEBAR_WIDTH };
         let side_width = match area.width {
@@ -62,7 +64,7 @@ impl Parts {
         let spare = if has_pane { page.height - BODY_ROWS } else { 0 };
         let (body, bottom_pane) = split_bottom(page, spare - spare / 6);
         let (header, breadcrumbs) = split_top(top, 1);
-        let (status_line, hints) = split_top(bottom, 1);
+        let (status_line, hints) = split_bottom(bottom, 1);
         let [sidebar, bottom_pane, timeline] =
             [sidebar, bottom_pane, timeline].map(|area| (!area.is_empty()).then_some(area));
         Self { header, breadcrumbs, body, sidebar, bottom_pane, timeline, status_line, hints }
@@ -104,7 +106,8 @@ pub(crate) fn too_small_message(area: Rect) -> String {
 mod tests {
     use super::*;
 
-    const BOTH: Extras = Extras { sidebar: true, bottom_pane: true, timeline: false };
+    const BOTH: Extras =
+        Extras { sidebar: true, bottom_pane: true, timeline: false, status_rows: 0 };
 
     #[test]
     fn a_larger_window_adds_parts_around_the_page() {

@@ -7,7 +7,7 @@ use crate::logic::training::lesson::Block;
 
 /// The column of the summaries and the reasons.
 const INDENT: usize = 17;
-const MAX_GAP_ROWS: usize = 3;
+const MAX_GAP_ROWS: usize = 1;
 
 pub(crate) struct NumberedStep<'a> {
     pub title: &'a str,

@@ -3,15 +3,10 @@
 use super::{
     lesson,
     numbered_steps::{self, NumberedStep},
-    panel::Panel,
     row_writer::RowWriter,
     theme::Theme,
 };
 use crate::{event::Step, logic::script::layout, ui::screen::Context};
-
-pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    steps(cx, theme, &mut Panel::new("How a setup works").fill(theme, &mut writer, 0), 0);
-}
 
 /// Writes the steps. The last `below` rows stay free.
 pub(crate) fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, below: usize) {

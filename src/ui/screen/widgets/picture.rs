@@ -10,7 +10,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{row_writer::RowWriter, text, theme::Theme};
+use super::{names, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     logic::run_view::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role},
     ui::screen::Context,
@@ -126,19 +126,9 @@ fn draw_list(cluster: &ClusterState, theme: &Theme, mut writer: RowWriter<'_>) {
     }
 }
 
-/// The names without the words that all begin with, in at most `cells` each: `1` for `icc-etcd-1`.
 fn short_names(cluster: &ClusterState, cells: usize) -> Vec<String> {
-    let names = || cluster.members.iter().map(|member| member.name.as_str());
-    let first = names().next().unwrap_or_default();
-    let prefixes = first.match_indices(['-', '.', '_']).filter_map(|(at, _)| first.get(..=at));
-    let is_shared = |prefix: &&str| names().filter(|name| name.starts_with(prefix)).count() > 1;
-    let is_common = |prefix: &&str| names().all(|name| name.starts_with(prefix));
-    let prefix = prefixes.clone().rfind(is_common).or_else(|| prefixes.clone().rfind(is_shared));
-    let shorten = |name: &str| {
-        let rest = prefix.and_then(|prefix| name.strip_prefix(prefix)).unwrap_or(name);
-        text::fit_end(rest, cells)
-    };
-    names().map(shorten).collect()
+    let all = || cluster.members.iter().map(|member| member.name.as_str());
+    all().map(|name| names::fit(name, all(), cells)).collect()
 }
 
 /// Spreads the labels over a ring, clockwise from the top. `None` if they do not fit.

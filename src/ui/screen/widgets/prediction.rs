@@ -1,48 +1,61 @@
 //! The rows above a page with the open question, and with the result of the last one.
 
 use ratatui::{
-    buffer::Buffer,
     layout::Rect,
     text::{Line, Span},
 };
 
-use super::{header::cells, layout::split_top, row_writer::RowWriter, text, theme::Theme};
+use super::{row_writer::RowWriter, text, theme::Theme};
 use crate::{
     logic::run_view::predictions::Prediction,
-    ui::screen::{Model, predictions},
+    ui::screen::{
+        Context, Model,
+        input::{keymap::Command, mouse::Target},
+        predictions,
+    },
 };
 
 /// In a smaller body, the page needs all its rows.
 const MIN_BODY: (u16, u16) = (80, 19);
+const MAX_RESULT_ROWS: usize = 5;
 
-/// Draws into the first rows of `body`, and returns the rest.
-pub(crate) fn draw(model: &Model, theme: &Theme, body: Rect, buf: &mut Buffer) -> Rect {
+/// A line, and the widths of the answers that it ends with.
+pub(super) type Row = (Line<'static>, Vec<usize>);
+
+pub(super) fn rows(model: &Model, theme: &Theme, body: Rect, width: usize) -> Vec<Row> {
     if body.width < MIN_BODY.0 || body.height < MIN_BODY.1 {
-        return body;
+        return Vec::new();
     }
-    let (width, (result, next)) = (usize::from(body.width - 2), predictions::shown(model));
-    let mut lines = result.map(|result| result_lines(result, theme, width)).unwrap_or_default();
-    let reason = result.and_then(|result| predictions::reason(model, result));
-    let reason = reason.into_iter().flat_map(|reason| text::wrap(reason, width, "  ", "  "));
-    lines.extend(reason.take(2).map(Line::from));
-    lines.extend(next.into_iter().flat_map(|next| question_lines(next, theme, width)));
-    let (top, rest) = split_top(body, cells(lines.len()));
-    RowWriter::new(Rect { x: top.x + 1, width: top.width - 2, ..top }, buf).lines(lines);
-    rest
+    let (result, next) = predictions::shown(model);
+    let result = result.into_iter().flat_map(|result| result_lines(model, result, theme, width));
+    let question = next.into_iter().flat_map(|next| question_rows(next, theme, width));
+    result.map(|line| (line, Vec::new())).chain(question).collect()
 }
 
-fn question_lines(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+pub(super) fn write(cx: &Context, rows: Vec<Row>, mut writer: RowWriter<'_>) {
+    for (line, answers) in rows {
+        let mut column = line.width() - answers.iter().sum::<usize>();
+        for (number, width) in (1..).zip(answers) {
+            cx.add_target(writer.next_cells(column, width), Target::Key(Command::Member(number)));
+            column += width;
+        }
+        writer.line(line);
+    }
+}
+
+fn question_rows(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Row> {
     let badge = theme.badge("PREDICT", theme.busy);
     let indent = badge.width();
     let mut question = Line::from(vec![
         badge,
         Span::styled(format!(" {}", prediction.question.text), theme.strong),
     ]);
-    let mut answers = Line::default();
+    let (mut answers, mut widths) = (Line::default(), Vec::new());
     for (number, answer) in (1..).zip(&prediction.question.answers) {
         if prediction.predicted.as_ref() == Some(answer) {
             answers.extend([" ".into(), Span::styled(format!("▸ {answer} "), theme.selected)]);
         } else if theme.has_keys && prediction.is_open() {
+            widths.push(text::width(answer) + " 1  ".len());
             answers.extend([
                 Span::styled(format!(" {number}"), theme.accent),
                 format!(" {answer} ").into(),
@@ -51,13 +64,19 @@ fn question_lines(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<L
     }
     if question.width() + 1 + answers.width() <= width {
         question.extend([" ".into()].into_iter().chain(answers));
-        return vec![question];
+        return vec![(question, widths)];
     }
     answers.spans.insert(0, " ".repeat(indent).into());
-    vec![question, answers]
+    vec![(question, Vec::new()), (answers, widths)]
 }
 
-fn result_lines(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Line<'static>> {
+/// The verdict, its evidence and the reason, as one paragraph.
+fn result_lines(
+    cx: &Context,
+    prediction: &Prediction,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
     let (Some(predicted), Some(observed)) = (&prediction.predicted, &prediction.observed) else {
         return Vec::new();
     };
@@ -66,12 +85,13 @@ fn result_lines(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Lin
         Some(answer) => (theme.warning(), format!("You predicted {predicted}; it is {answer}.")),
         None => ("?".into(), "Your prediction stays open.".to_owned()),
     };
-    let (mut line, evidence) =
-        (theme.headline(symbol, &verdict, ""), format!(" {}.", observed.evidence));
-    if line.width() + text::width(&evidence) <= width {
-        line.push_span(evidence);
-        return vec![line];
-    }
-    let evidence = text::wrap(evidence.trim(), width, "  ", "  ").into_iter().take(2);
-    std::iter::once(line).chain(evidence.map(Line::from)).collect()
+    let mut line = theme.headline(symbol, &verdict, "");
+    let reason = predictions::reason(cx, prediction).unwrap_or_default();
+    let (paragraph, indent) =
+        (format!("{}. {reason}", observed.evidence), " ".repeat(line.width() + 1));
+    let mut rows = text::wrap(&paragraph, width, &indent, "  ");
+    text::truncate_lines(&mut rows, MAX_RESULT_ROWS, width);
+    let mut rows = rows.into_iter();
+    line.extend(rows.next().map(|first| format!(" {}", first.trim_start()).into()));
+    std::iter::once(line).chain(rows.map(Line::from)).collect()
 }

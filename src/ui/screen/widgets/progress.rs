@@ -7,7 +7,7 @@ use super::{
     layout::{split_bottom, split_right, split_top},
     lesson, member_table,
     panel::{FRAME_ROWS, Panel},
-    prose, quorum,
+    quorum,
     row_writer::RowWriter,
     script, step_panels,
     theme::Theme,
@@ -22,23 +22,20 @@ use crate::{
     ui::screen::Context,
 };
 
-/// From this height on, in rows, the whole lesson and the commands get panels too.
+/// From this height on, in rows, the commands get a panel too.
 const MIN_TALL_HEIGHT: u16 = 28;
 /// The height of a lesson's first sentences in their panel, in rows.
 const SHORT_LESSON_ROWS: u16 = 5;
 /// The least that the selected node's panel gets, in rows.
 const MIN_ACTIVITY_ROWS: u16 = 5;
-/// From this width on, in columns, the lesson is beside the selected node.
-const MIN_WIDTH_FOR_TWO_PANELS: u16 = 112;
+/// The height of the commands' panel, which stays the same from task to task.
+const COMMAND_ROWS: u16 = 8;
 /// The steps of a change have no lessons of their own, except for the member list.
-const ROLLING_CHANGE: [Block<'static>; 3] = [
-    Block::Text("Members change one at a time. Each stops only while the others can spare it."),
-    Block::Text(
-        "Before each step, quorate surveys the nodes again. A restarted member has to serve before \
-         the next one stops, and the leader is last.",
-    ),
-    Block::Text("If the run is interrupted, `quorate up` continues it."),
-];
+const ROLLING_CHANGE: [Block<'static>; 1] = [Block::Text(
+    "Members change one at a time. Each stops only while the others can spare it. A restarted member \
+     has to serve before the next one stops, and the leader is last. If the run is interrupted, \
+     `quorate up` continues it.",
+)];
 
 /// The width of the right column, with the picture.
 pub(crate) fn side_width(width: u16) -> u16 {
@@ -61,6 +58,9 @@ pub(crate) fn draw_setup(
     let rows = step_panels::rows(cx).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
     let (panels, rest) = split_top(area, rows);
     step_panels::draw(cx, theme, focus, panels, buf);
+    let has_table = is_tall(area) && cx.earlier_cluster().is_some();
+    let (table, rest) = split_top(rest, if has_table { member_table::live::height(cx) } else { 0 });
+    member_table::live::draw(cx, theme, None, table, buf);
     let (main, side) = split_right(rest, side_width(area.width));
     if is_tall(area) {
         return draw_details(cx, theme, step, (main, side), buf);
@@ -68,7 +68,7 @@ pub(crate) fn draw_setup(
     let has_room = main.height >= MIN_ACTIVITY_ROWS + SHORT_LESSON_ROWS;
     let (node, why) = split_bottom(main, if has_room { SHORT_LESSON_ROWS } else { 0 });
     activity::draw(cx, theme, node, buf);
-    draw_short_lesson(cx, theme, step, why, buf);
+    draw_lesson(cx, theme, step, why, buf);
     cluster_panel::draw(cx, theme, side, buf);
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn draw_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, 
     change_list::draw(cx, theme, list, buf);
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw(cx, theme, node, buf);
-    draw_short_lesson(cx, theme, step, why, buf);
+    draw_lesson(cx, theme, step, why, buf);
 }
 
 /// The changes and their reason beside the picture, the member table, and the selected node.
@@ -100,23 +100,13 @@ fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &
     let has_lesson = main.height >= list_rows + SHORT_LESSON_ROWS;
     let (list, why) = split_top(main, if has_lesson { list_rows } else { main.height });
     change_list::draw(cx, theme, list, buf);
-    if why.height > SHORT_LESSON_ROWS + 2 {
-        draw_lesson(cx, theme, step, why, buf);
-    } else {
-        draw_short_lesson(cx, theme, step, why, buf);
-    }
+    draw_lesson(cx, theme, step, why, buf);
     cluster_panel::draw(cx, theme, picture, buf);
     let (table, rest) = split_top(rest, table_rows);
     member_table::live::draw(cx, theme, None, table, buf);
     let (node, changes) = split_right(rest, side);
     history::draw(cx, theme, changes, buf);
-    let task = cx.selected().and_then(|node| activity::current_task(cx, node));
-    let task = task.filter(|_| node.width >= MIN_WIDTH_FOR_TWO_PANELS);
-    let (tasks, commands) = split_right(node, if task.is_some() { node.width / 2 } else { 0 });
-    activity::draw(cx, theme, tasks, buf);
-    if let Some(task) = task {
-        script::draw_task(task, theme, commands, buf);
-    }
+    draw_node(cx, theme, node, buf);
 }
 
 /// How many members are up during a change, and what that means for clients.
@@ -136,7 +126,7 @@ pub(crate) fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'s
     }
 }
 
-/// The panels of a tall window. A wide one also shows what the other nodes are doing.
+/// The panels of a tall window.
 fn draw_details(
     cx: &Context,
     theme: &Theme,
@@ -144,37 +134,30 @@ fn draw_details(
     (main, side): (Rect, Rect),
     buf: &mut Buffer,
 ) {
-    let (picture, below) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
+    let (picture, why) = split_top(side, cluster_panel::rows(side.width).min(side.height * 3 / 5));
     cluster_panel::draw(cx, theme, picture, buf);
-    let (node, why) = if main.width >= MIN_WIDTH_FOR_TWO_PANELS {
-        activity::draw_all(cx, theme, below, buf);
-        split_right(main, main.width / 2)
-    } else {
-        (main, below)
-    };
-    let task = cx.selected().and_then(|node| activity::current_task(cx, node));
-    let rows = task.map_or(0, |task| script::rows(task, node.width).min(node.height * 2 / 5));
-    let (tasks, commands) = split_bottom(node, rows);
+    draw_lesson(cx, theme, step, why, buf);
+    draw_node(cx, theme, main, buf);
+}
+
+/// The selected node's tasks, above the commands of the current one.
+fn draw_node(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
+    let rows = COMMAND_ROWS.min(area.height * 2 / 5);
+    let task = activity::selected_task(cx).filter(|_| rows > FRAME_ROWS);
+    let (tasks, commands) = split_bottom(area, if task.is_some() { rows } else { 0 });
     activity::draw(cx, theme, tasks, buf);
     if let Some(task) = task {
         script::draw_task(task, theme, commands, buf);
     }
-    draw_lesson(cx, theme, step, why, buf);
+}
+
+/// The step to explain while an existing cluster changes.
+pub(crate) fn step_of_change(cx: &Context) -> Step {
+    let task = activity::selected_task(cx).map(|task| task.plan.id.step);
+    task.or_else(|| cx.selected()?.step).unwrap_or(Step::Members)
 }
 
 fn draw_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
-    let mut writer = Panel::new("Why").draw(theme, area, buf);
-    if is_rolling(cx, step) {
-        prose::write(&mut writer, theme, &ROLLING_CHANGE);
-        writer.blank();
-        prose::write(&mut writer, theme, &lesson::of(cx, Step::Members).background);
-    } else {
-        lesson::sections(&lesson::current(cx, step), theme, &mut writer, true);
-    }
-    writer.overflow_hint(theme.more("w"));
-}
-
-fn draw_short_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
     let purpose = if is_rolling(cx, step) {
         ROLLING_CHANGE.into()
     } else {

@@ -6,14 +6,8 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{
-    header::cells,
-    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
-    row_writer::RowWriter,
-    text,
-    theme::Theme,
-};
-use crate::{event::state::TaskState, ui::screen::Model};
+use super::{panel::Panel, row_writer::RowWriter, text, theme::Theme};
+use crate::{event::state::TaskState, logic::script::excerpt::main_commands, ui::screen::Model};
 
 /// The tasks of the selected node, in order: the check, and the commands that run if it fails.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -51,20 +45,16 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.overflow_hint(theme.more("PgDn"));
 }
 
-/// The height at which a panel of this width shows the whole script of `task`.
-pub(crate) fn rows(task: &TaskState, width: u16) -> u16 {
-    let width = usize::from(width.saturating_sub(FRAME_COLUMNS));
-    let lines = task.plan.change.lines().map(|line| text::wrap_code(line, width).len());
-    cells(lines.sum()).saturating_add(FRAME_ROWS)
-}
-
-/// The script that changes the node in `task`.
+/// The lines of the task's script that do its work.
 pub(crate) fn draw_task(task: &TaskState, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut writer =
-        Panel::new("Commands").subtitle(task.plan.id.to_string()).draw(theme, area, buf);
+    let mut writer = Panel::new("Commands")
+        .subtitle(task.plan.id.to_string())
+        .summary(theme.key_hint("x: whole scripts"))
+        .draw(theme, area, buf);
     let style = if task.running { theme.plain } else { theme.dim };
     let (width, rows) = (writer.width(), writer.rows_left());
-    let lines = task.plan.change.lines().flat_map(|line| text::wrap_code(line, width));
+    let lines =
+        main_commands(&task.plan.change).into_iter().flat_map(|line| text::wrap_code(line, width));
     lines.take(rows + 1).for_each(|line| writer.line(Span::styled(line, style)));
     writer.overflow_hint(theme.more("x"));
 }

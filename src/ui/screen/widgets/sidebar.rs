@@ -4,9 +4,8 @@
 use ratatui::{buffer::Buffer, layout::Rect};
 
 use super::{
-    cluster_panel, facts,
+    cluster_panel,
     header::cells,
-    help,
     layout::split_top,
     panel::{FRAME_ROWS, Panel},
     row_writer::RowWriter,
@@ -20,7 +19,6 @@ use crate::{
 
 /// The least that is worth a second panel below the sidebar, in rows.
 const MIN_SPARE_ROWS: u16 = 9;
-const MAX_PICTURE_ROWS: u16 = 23;
 
 fn title(model: &Model) -> String {
     match model.lesson().filter(|_| model.overlay == Some(Overlay::Why)) {
@@ -29,32 +27,25 @@ fn title(model: &Model) -> String {
     }
 }
 
-/// Draws the sidebar. The rows that it does not need show the cluster and the glossary.
+/// Draws the sidebar. A picture of the cluster follows, if the page wants one and it fits.
 pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let rows = Panel::measure(&mut RowWriter::new(area, buf), |writer| {
         model.current_page().draw_sidebar(model, theme, writer);
     });
     let (text, spare) = split_top(area, cells(rows).saturating_add(FRAME_ROWS));
-    if spare.height < MIN_SPARE_ROWS || model.overlay == Some(Overlay::Why) {
+    if model.overlay == Some(Overlay::Why) {
         return draw(model, theme, RowWriter::new(area, buf));
     }
     draw(model, theme, RowWriter::new(text, buf));
-    let (has_picture, has_run) =
-        (model.current_page().wants_picture(), !model.run.nodes.is_empty());
-    let wanted = spare.height.saturating_sub(help::glossary_rows(theme, area.width));
-    let rows = match (has_picture, has_run) {
-        (false, true) if model.succeeded() => facts::PANEL_ROWS,
-        (false, _) => 0,
-        (true, _) => wanted.clamp(cluster_panel::rows(area.width).min(13), MAX_PICTURE_ROWS),
-    };
-    let is_alone = rows > 0 && spare.height < rows + MIN_SPARE_ROWS;
-    let (top, glossary) = split_top(spare, if is_alone { spare.height } else { rows });
-    match (has_picture, has_run) {
-        (false, _) => facts::draw_panel(model, theme, top, buf),
-        (true, true) => cluster_panel::draw(model, theme, top, buf),
-        (true, false) => sketch::draw(model, theme, top, buf),
+    if spare.height < MIN_SPARE_ROWS || !model.current_page().wants_picture() {
+        return;
     }
-    help::draw_glossary(theme, &mut RowWriter::new(glossary, buf));
+    let (picture, _) = split_top(spare, cluster_panel::rows(area.width));
+    if model.run.nodes.is_empty() {
+        sketch::draw(model, theme, picture, buf);
+    } else {
+        cluster_panel::draw(model, theme, picture, buf);
+    }
 }
 
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -92,7 +83,7 @@ fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
 /// Sidebar text on why a cluster has an odd number of members.
 pub(crate) fn quorum_help() -> Vec<String> {
     let mut lines: Vec<String> = vec![
-        "etcd stores everything a Kubernetes cluster knows. A write succeeds once more than half of \
+        "Every member has a copy of all data. A write succeeds once more than half of \
          the members have it on disk. That majority is the quorum: 3 of 5."
             .to_owned(),
         String::new(),

@@ -11,6 +11,7 @@ use ratatui::{
 use super::{
     header::cells,
     layout::{split_left, split_top},
+    names,
     panel::{Emphasis, FRAME_ROWS, Panel},
     row_writer::RowWriter,
     text,
@@ -46,7 +47,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, focus: Option<Step>, area: Rect,
     let available = writer.width().saturating_sub(4);
     for (index, node) in cx.run.nodes.iter().enumerate().take(visible.end).skip(visible.start) {
         let (pointer, style) = theme.pointer(index == cx.node);
-        let name = Span::styled(text::fit_end(node.plan.name.as_str(), available), style);
+        let name = Span::styled(names::of_node(cx, node.plan.name.as_str(), available), style);
         cx.add_target(Rect { width: area.width, ..writer.next_row() }, Target::Node(index));
         writer.line(Line::from(vec![" ".into(), pointer, name]));
     }
@@ -244,6 +245,8 @@ fn unfinished_cell(
     let tasks = || node.tasks.iter().filter(|task| task.plan.id.step == step);
     let (done, total) = (tasks().filter(|task| task.holds).count(), tasks().count());
     match &node.progress {
+        // A full bar would say that the step is done.
+        Some((100.., _)) => cell(theme.running(), &["finishing", "working"], width),
         Some((percent @ 1.., _)) => {
             let upload = cx.run.activities.of(&node.plan.name).and_then(|task| task.upload);
             let bytes = upload.map(|(sent, _)| format!("{:>6}", units::bytes(sent)));
@@ -252,7 +255,7 @@ fn unfinished_cell(
             bar(((*percent).into(), 100), &format!("{label}{percent:>3}%"), theme, width)
         }
         Some((_, activity)) => cell(theme.running(), &[activity, "waiting"], width),
-        None if total == 0 => cell(theme.running(), &["checking"], width),
+        None if done == total => cell(theme.running(), &["checking"], width),
         None if step == Step::Start => cell(theme.running(), &["starting"], width),
         None => bar((done as u64, total as u64), &format!("{done:>2}/{total}"), theme, width),
     }

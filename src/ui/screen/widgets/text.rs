@@ -75,6 +75,14 @@ pub(crate) fn wrap(text: &str, cells: usize, first: &str, rest: &str) -> Vec<Str
     textwrap::wrap(text, options).into_iter().map(std::borrow::Cow::into_owned).collect()
 }
 
+/// Keeps at most `max_lines` lines. The last one takes the rest, truncated to fit.
+pub(crate) fn truncate_lines(lines: &mut Vec<String>, max_lines: usize, cells: usize) {
+    if lines.len() > max_lines {
+        let rest = lines.split_off(max_lines.saturating_sub(1));
+        lines.push(fit(&rest.join(" "), cells));
+    }
+}
+
 /// Wraps a line of code or log output to a width of `cells`. A hanging indent marks the
 /// continuation lines.
 pub(crate) fn wrap_code(line: &str, cells: usize) -> Vec<String> {

@@ -20,7 +20,9 @@ use crate::{
             nodes::{LoginResult, LoginStage},
         },
         input::mouse::Target,
-        widgets::{buttons::buttons, panel::Panel, row_writer::RowWriter, text, theme::Theme},
+        widgets::{
+            buttons::buttons, names, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+        },
     },
 };
 
@@ -89,13 +91,14 @@ fn draw_keys(
         {
             let extra = lines.len().saturating_sub(1).min(spare);
             spare -= extra;
-            truncate_lines(lines, extra + 1, cells.saturating_sub(status.symbol_width()));
+            text::truncate_lines(lines, extra + 1, cells.saturating_sub(status.symbol_width()));
         }
     }
     for ((index, row), (selected, lines, status)) in shown.into_iter().zip(status) {
         let (pointer, style) = theme.pointer(selected);
         let mut line = Line::from(pointer);
-        let name = text::fit_end(&row.name, name_width - 1);
+        let name =
+            names::fit(&row.name, machines.iter().map(|row| row.name.as_str()), name_width - 1);
         let pad = " ".repeat(name_width.saturating_sub(text::width(&name)));
         line.extend([Span::styled(name, style), pad.into()]);
         let kind =
@@ -173,12 +176,6 @@ impl RowStatus {
     fn lines(&self, cells: usize) -> Vec<String> {
         text::wrap(&self.text, cells.saturating_sub(self.symbol_width()), "", "")
     }
-}
-
-/// Keeps at most `max_lines` lines. The last one takes the rest, truncated to fit.
-fn truncate_lines(lines: &mut Vec<String>, max_lines: usize, cells: usize) {
-    let rest = lines.split_off(lines.len().min(max_lines.saturating_sub(1)));
-    lines.push(text::fit(&rest.join(" "), cells));
 }
 
 fn row_status(

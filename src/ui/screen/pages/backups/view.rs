@@ -12,7 +12,7 @@ use crate::{
         input::{keymap::Command, mouse::Target},
         widgets::{
             buttons::{Values, append_values, choice},
-            cluster_overview,
+            cluster_overview, names,
             panel::{FRAME_COLUMNS, Panel},
             row_writer::RowWriter,
             text,
@@ -69,7 +69,7 @@ fn draw_list(
         let visible = writer.visible(entries(cx).len(), selected, footer.len());
         for (index, entry) in (1..).zip(entries(cx)).take(visible.end).skip(visible.start) {
             cx.add_target(writer.next_row(), Target::Entry(index));
-            let mut line = row(page, entry, now, place_width, theme);
+            let mut line = row(page, cx, entry, now, place_width, theme);
             if page.selected.as_ref() == Some(entry) {
                 append_values(cx, &writer, &mut line, index, actions(page, theme));
             }
@@ -84,7 +84,10 @@ fn draw_list(
 /// The selected file's path, and the job or its result.
 fn footer(page: &Backups, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let path = page.selected.as_ref().map_or("", |entry| &entry.path);
-    let mut lines = vec![Line::from(theme.muted(text::fit_end(path, width)))];
+    let mut lines = text::wrap_code(path, width)
+        .into_iter()
+        .map(|row| Line::from(theme.muted(row)))
+        .collect::<Vec<_>>();
     lines.extend(page.job.as_ref().map(|job| job_line(job, theme)));
     if let Some(result @ (Ok(message) | Err(message))) = &page.result {
         let symbol = if result.is_ok() { theme.ok() } else { theme.error() };
@@ -97,6 +100,7 @@ fn footer(page: &Backups, theme: &Theme, width: usize) -> Vec<Line<'static>> {
 
 fn row(
     page: &Backups,
+    cx: &Context,
     entry: &BackupEntry,
     now_unix: i64,
     place_width: usize,
@@ -107,7 +111,7 @@ fn row(
         "{:>8}  {:>7}  {}  ",
         age(now_unix.saturating_sub(entry.taken_unix)),
         units::bytes(entry.bytes),
-        text::pad_to_width(&text::fit_end(entry.place(), place_width), place_width),
+        text::pad_to_width(&names::of_node(cx, entry.place(), place_width), place_width),
     );
     let (note, note_style) =
         entry.caveat().map_or((entry.occasion(), theme.dim), |caveat| (caveat, theme.warn));

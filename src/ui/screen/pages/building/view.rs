@@ -22,6 +22,7 @@ use crate::{
 const BOX_SIZE: (u16, usize) = (12, 3);
 /// The least width of the game beside its picture, in columns.
 const GAME_WIDTH: u16 = 78;
+const GAME_ROWS: usize = 16;
 
 pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if let Some(Err(error)) = &page.ended {
@@ -41,7 +42,7 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
         Some(_) => Line::from(vec![theme.ok(), " the machines are up".into()]),
         None => theme.muted(text::fit(&page.task, progress.width())).into(),
     });
-    let (area, buf) = writer.take(writer.rows_left());
+    let (area, buf) = writer.take(GAME_ROWS);
     let picture_width = area.width.saturating_sub(GAME_WIDTH).min(area.width * 2 / 5);
     let (game, picture) = split_right(area, if picture_width < 30 { 0 } else { picture_width });
     draw_game(page, cx, theme, &mut Panel::new("While you wait").draw(theme, game, buf));

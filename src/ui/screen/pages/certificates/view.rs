@@ -13,8 +13,8 @@ use crate::{
         },
         input::mouse::Target,
         widgets::{
-            buttons::buttons, field, header::cells, panel::Panel, row_writer::RowWriter, text,
-            theme::Theme,
+            buttons::buttons, field, header::cells, names, panel::Panel, row_writer::RowWriter,
+            text, theme::Theme,
         },
     },
 };
@@ -181,11 +181,8 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
         (writer.width().saturating_sub(TABLE_COLUMN) / contents.columns.len().max(1)).clamp(4, 14);
     let mut head = Line::from(" ".repeat(TABLE_COLUMN));
     for column in &contents.columns {
-        // Names differ at the end, so keep that part.
-        let name: Vec<char> = column.member.as_str().chars().collect();
-        let from = name.len().saturating_sub(column_width.saturating_sub(2));
-        let name: String = name.into_iter().skip(from).collect();
-        let name = name.trim_start_matches('-');
+        let all = contents.columns.iter().map(|column| column.member.as_str());
+        let name = &names::fit(column.member.as_str(), all, column_width.saturating_sub(2));
         head.push_span(Span::styled(text::pad_to_width(name, column_width), theme.dim));
     }
     writer.line(head);

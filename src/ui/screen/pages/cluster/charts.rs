@@ -18,6 +18,8 @@ const VALUE_WIDTH: usize = 9;
 const BARS: [&str; 9] = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
 /// A poll stands for the time since the one before it, unless polls had paused.
 const MAX_POLL_GAP_MS: u64 = 10_000;
+/// Half the time between two polls.
+const MIN_COLUMN_MS: u64 = 1_500;
 /// etcd warns about a read that takes longer (`--warning-apply-duration`).
 const SLOW_READ_US: u64 = 100_000;
 
@@ -28,13 +30,16 @@ pub(super) enum Chart {
     Members,
 }
 
-/// The minutes that the charts span: the fewest that show the whole history.
-pub(super) fn minutes(cx: &Context) -> u64 {
+/// The minutes that the charts span: the fewest that show the whole history. A wide panel spans
+/// more, so that a poll stays a thin bar.
+pub(super) fn minutes(cx: &Context, panel_width: usize) -> u64 {
     let samples = cx.live.vitals.samples();
     let span_ms = samples
         .back()
         .zip(samples.front())
         .map_or(0, |(last, first)| last.ms.saturating_sub(first.ms));
+    let span_ms =
+        span_ms.max(panel_width.saturating_sub(LABEL_WIDTH + VALUE_WIDTH) as u64 * MIN_COLUMN_MS);
     [1, 2].into_iter().find(|minutes| span_ms <= minutes * 60_000).unwrap_or(5)
 }
 
@@ -128,7 +133,10 @@ impl Chart {
     /// For each column, the most striking poll of its time.
     fn columns(self, cx: &Context, width: usize) -> Vec<Option<&Sample>> {
         let samples = cx.live.vitals.samples();
-        let (span_ms, now_ms) = (minutes(cx) * 60_000, samples.back().map_or(0, |last| last.ms));
+        let (span_ms, now_ms) = (
+            minutes(cx, width + LABEL_WIDTH + VALUE_WIDTH) * 60_000,
+            samples.back().map_or(0, |last| last.ms),
+        );
         let time = |age: usize| now_ms.checked_sub(span_ms * age as u64 / width as u64);
         let column = |age: usize| {
             let (from, to) = (time(age + 1).unwrap_or(0), time(age)?);

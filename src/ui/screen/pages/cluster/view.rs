@@ -1,16 +1,12 @@
 //! Lays out the dashboard. 80×24 has the headline, the members, one more row of panels and the menu.
 //! A larger window adds taller charts, the details and etcd's journal.
 
-use ratatui::{
-    buffer::Buffer,
-    layout::Rect,
-    text::{Line, Span},
-};
+use ratatui::{buffer::Buffer, layout::Rect, text::Line};
 
 use super::{
     Cluster,
     charts::{self, Chart},
-    choices, headline, problem,
+    choices, problem,
 };
 use crate::{
     logic::{connect::Client, run_view::cluster::ClusterHealth, spec::Application},
@@ -25,19 +21,30 @@ use crate::{
             member_table, menu,
             panel::{Emphasis, FRAME_COLUMNS, FRAME_ROWS, Panel},
             row_writer::RowWriter,
-            sidebar, text,
+            sidebar,
             theme::Theme,
             warnings,
         },
     },
 };
 
-/// The rows of a window that are not the page's: the header, the steps, the status and the keys.
-const WINDOW_ROWS: u16 = 4;
+/// The rows of a window that are not the dashboard's: two each for the header, the headline and the
+/// footer.
+const WINDOW_ROWS: u16 = 6;
 /// The smallest panel below the members, in rows.
 const MIN_PANEL_ROWS: u16 = 6;
 /// The width from which the picture and the details have a column of their own.
 const WIDE: u16 = 170;
+const MAX_WARNING_ROWS: usize = 12;
+/// Practice machines share one computer, so these findings say only that it is busy.
+const SPEED_FINDINGS: [&str; 6] = [
+    "slow-disk",
+    "disk-stalls",
+    "starved-cpu",
+    "slow-machine",
+    "slow-network",
+    facts::NOT_COMPARED,
+];
 
 struct Dashboard<'a> {
     page: &'a Cluster,
@@ -49,43 +56,11 @@ struct Dashboard<'a> {
 pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let is_tall = area.height + WINDOW_ROWS >= MIN_ROWS_FOR_PANEL;
     let mut dashboard = Dashboard { page, cx, theme, buf };
-    let rest = dashboard.menu(area);
-    let rest = dashboard.messages(rest);
-    let has_spare_row =
-        theme.has_keys && rest.height > member_table::live::height(cx) + MIN_PANEL_ROWS + 3;
-    let (panels, _) = split_bottom(rest, has_spare_row.into());
+    let panels = dashboard.menu(area);
     if is_tall { dashboard.tall(panels) } else { dashboard.short(panels) }
 }
 
 impl Dashboard<'_> {
-    /// Draws the headline and the warnings, and returns the area below them.
-    fn messages(&mut self, area: Rect) -> Rect {
-        let (cx, theme) = (self.cx, self.theme);
-        let width = usize::from(area.width).saturating_sub(2);
-        let mut lines = headline::lines(cx, theme, width);
-        let by_hand = cx.lab_work().summary().map(|work| format!("Done by you: {work}."));
-        let note =
-            cx.live.last_result.clone().or(by_hand).filter(|_| live::if_unhealthy(cx).is_none());
-        lines.extend(
-            note.iter().flat_map(|note| text::wrap(note, width, "  ", "  ")).map(Line::from),
-        );
-        let needed = member_table::live::height(cx) + MIN_PANEL_ROWS + cells(lines.len());
-        let max_rows = area.height.saturating_sub(needed).clamp(1, area.height / 5 + 1);
-        lines.extend(warnings::lines(
-            &current_warnings(cx),
-            "",
-            theme,
-            (width + 1, max_rows.into()),
-        ));
-        let (top, rest) = split_top(area, cells(lines.len()));
-        let mut writer =
-            RowWriter::new(Rect { x: top.x + 1, width: cells(width), ..top }, self.buf);
-        for line in lines {
-            writer.line(line);
-        }
-        rest
-    }
-
     /// Draws the menu, and returns the area above it.
     fn menu(&mut self, area: Rect) -> Rect {
         let choices = choices(self.cx);
@@ -141,32 +116,23 @@ impl Dashboard<'_> {
         let has_side_details = right.width >= 44 && right.height >= details_rows + MIN_PANEL_ROWS;
         let (picture, details) =
             split_bottom(right, if has_side_details { details_rows } else { 0 });
-        // During a problem, the menu has the next step, and the history helps more.
-        let is_well = live::if_unhealthy(self.cx).is_none();
+
         let has_journal = live::has_vitals(self.cx) && live::journal::has_panel(self.cx);
-        let has_spare = picture.height >= 28 && (is_well || has_journal);
+        let has_spare = picture.height >= 28 && has_journal;
         let (picture, spare) = split_bottom(picture, if has_spare { 10 } else { 0 });
         cluster_panel::draw(self.cx, self.theme, picture, self.buf);
-        if is_well {
-            self.next_steps(spare);
-        } else {
-            history::draw(self.cx, self.theme, spare, self.buf);
-        }
+        history::draw(self.cx, self.theme, spare, self.buf);
         self.details(details);
         let chart_rows =
             if left.height < 2 * MIN_PANEL_ROWS { left.height } else { (left.height / 2).min(15) };
         let (charts, rest) = split_top(left, chart_rows);
         if has_side_details {
             self.charts(charts);
-        } else if live::has_vitals(self.cx) {
-            self.vital_signs(charts);
         } else {
-            self.details(charts);
+            self.vital_signs(charts);
         }
         if has_journal {
             journal::draw(self.cx, self.theme, RowWriter::new(rest, self.buf));
-        } else if is_well && live::has_vitals(self.cx) {
-            self.next_steps(rest);
         } else {
             history::draw(self.cx, self.theme, rest, self.buf);
         }
@@ -182,49 +148,51 @@ impl Dashboard<'_> {
 
     /// The height of the Problem panel at this width; zero without a problem.
     fn problem_rows(&self, width: u16) -> u16 {
-        match problem::lines(self.cx, self.theme, width.saturating_sub(FRAME_COLUMNS).into()).len()
+        match self.problem_lines(width.saturating_sub(FRAME_COLUMNS).into(), MAX_WARNING_ROWS).len()
         {
             0 => 0,
             rows => cells(rows) + FRAME_ROWS,
         }
     }
 
+    /// Why members are down, or else as many warnings as fit into `rows`.
+    fn problem_lines(&self, width: usize, rows: usize) -> Vec<Line<'static>> {
+        let mut lines = problem::lines(self.cx, self.theme, width);
+        lines.extend(warnings::lines(&current_warnings(self.cx), "", self.theme, (width, rows)));
+        lines
+    }
+
     fn problem(&mut self, area: Rect) {
-        let is_degraded = self.cx.cluster().health == ClusterHealth::Degraded;
-        let panel = Panel::new("Problem").emphasis(if is_degraded {
-            Emphasis::Warning
-        } else {
-            Emphasis::Failed
-        });
-        let mut writer = panel.draw(self.theme, area, self.buf);
-        for line in problem::lines(self.cx, self.theme, writer.width()) {
-            writer.line(line);
-        }
+        let (title, emphasis) = match self.cx.cluster().health {
+            _ if live::if_unhealthy(self.cx).is_none() => ("Warnings", Emphasis::Warning),
+            ClusterHealth::Degraded => ("Problem", Emphasis::Warning),
+            _ => ("Problem", Emphasis::Failed),
+        };
+        let inner = Panel::inner(area);
+        let lines = self.problem_lines(inner.width.into(), inner.height.into());
+        let mut writer = Panel::new(title).emphasis(emphasis).draw(self.theme, area, self.buf);
+        writer.lines(lines);
         writer.overflow_hint(self.theme.more("w"));
     }
 
     /// One row for each chart, and the facts below them. A log has no readings, so a replay shows
-    /// the latest changes instead of the charts.
+    /// only the facts.
     fn vital_signs(&mut self, area: Rect) {
         let has_problem = live::if_unhealthy(self.cx).is_some();
         let has_charts = has_problem || area.height >= MIN_PANEL_ROWS;
-        let has_readings = live::has_vitals(self.cx);
-        let summary = if has_charts && has_readings { self.chart_span() } else { String::new() };
+        if !has_charts || !live::has_vitals(self.cx) {
+            return self.details(area);
+        }
+        let summary = self.chart_span(area);
         let mut writer =
             Panel::new("Vital signs").summary(summary).draw(self.theme, area, self.buf);
         let facts = facts::all(self.cx, self.theme, writer.width());
         let mut charts = [Chart::Reads, Chart::Writes, Chart::Members];
         charts.rotate_right(has_problem.into());
-        let count =
-            if has_charts { writer.rows_left().saturating_sub(facts.len()).max(2) } else { 0 };
+        let count = writer.rows_left().saturating_sub(facts.len()).max(2);
         let count = count.min(charts.len()).min(writer.rows_left());
-        if has_readings {
-            for chart in charts.into_iter().take(count) {
-                chart.draw(self.cx, self.theme, 1, &mut writer);
-            }
-        } else {
-            let size = (writer.width(), count);
-            writer.lines(history::lines(self.cx, self.theme, facts::LABEL_WIDTH, size));
+        for chart in charts.into_iter().take(count) {
+            chart.draw(self.cx, self.theme, 1, &mut writer);
         }
         facts::draw(facts, self.theme, &mut writer);
     }
@@ -233,46 +201,29 @@ impl Dashboard<'_> {
         if !live::has_vitals(self.cx) {
             return history::draw_lanes(self.cx, self.theme, 0, area, self.buf);
         }
-        let mut writer =
-            Panel::new("Vital signs").summary(self.chart_span()).draw(self.theme, area, self.buf);
+        let mut writer = Panel::new("Vital signs")
+            .summary(self.chart_span(area))
+            .draw(self.theme, area, self.buf);
         let gap = usize::from(writer.rows_left() >= 7);
         let rows = writer.rows_left().saturating_sub(1 + 2 * gap);
+        // A cluster without clients has only a flat line to show.
+        let is_idle =
+            self.cx.live.vitals.samples().iter().all(|own| own.writes_per_minute <= Some(0));
+        let write_rows = if is_idle { rows.min(1) } else { rows / 2 };
         for (chart, rows) in
-            [(Chart::Reads, rows.div_ceil(2)), (Chart::Writes, rows / 2), (Chart::Members, 1)]
+            [(Chart::Reads, rows - write_rows), (Chart::Writes, write_rows), (Chart::Members, 1)]
         {
             chart.draw(self.cx, self.theme, rows.min(writer.rows_left()), &mut writer);
             writer.take(gap);
         }
     }
 
-    fn chart_span(&self) -> String {
-        format!("last {} min", charts::minutes(self.cx))
+    fn chart_span(&self, area: Rect) -> String {
+        format!("last {} min", charts::minutes(self.cx, Panel::inner(area).width.into()))
     }
 
     fn details(&mut self, area: Rect) {
         facts::draw_panel(self.cx, self.theme, area, self.buf);
-    }
-
-    fn next_steps(&mut self, area: Rect) {
-        if area.height > FRAME_ROWS {
-            let mut writer = Panel::new("What to do next").draw(self.theme, area, self.buf);
-            for (index, (purpose, command)) in commands(self.cx).into_iter().enumerate() {
-                let command = text::wrap_code(&command, writer.width().saturating_sub(2));
-                let purpose = text::wrap(purpose, writer.width(), "", "");
-                let gap = usize::from(index > 0);
-                if gap + purpose.len() + command.len() > writer.rows_left() {
-                    break;
-                }
-                writer.take(gap);
-                for row in purpose {
-                    writer.line(self.theme.muted(row));
-                }
-                for (prompt, row) in ["$ "].into_iter().chain(std::iter::repeat("  ")).zip(command)
-                {
-                    writer.line(vec![Span::styled(prompt, self.theme.busy), row.into()]);
-                }
-            }
-        }
     }
 }
 
@@ -283,7 +234,10 @@ fn current_warnings(cx: &Context) -> Vec<String> {
     }
     let problems = applications::findings(cx).into_iter();
     let problems = problems.map(|problem| format!("{} {}", problem.says, problem.remedy));
-    let others = applications::other_findings(cx).into_iter().map(|finding| finding.says);
+    let others = applications::other_findings(cx)
+        .into_iter()
+        .filter(|finding| !cx.practice() || !SPEED_FINDINGS.contains(&finding.id.as_str()))
+        .map(|finding| finding.says);
     let mut warnings: Vec<_> = problems.chain(others).collect();
     // A check reports failed backups, too.
     let backup = backups::listing(cx).filter(|(status, _)| {

@@ -12,8 +12,9 @@ use crate::{
         Step,
         drill::{DrillState, Pulse},
         state::NodeState,
-        words::number,
+        words::{count, number},
     },
+    logic::run_view::cluster::Role,
     ui::screen::{
         Context,
         live::{self, leader},
@@ -24,9 +25,9 @@ use crate::{
             header::cells,
             history, journal,
             layout::{split_right, split_top},
-            lesson, menu,
+            menu, names,
             panel::{FRAME_ROWS, Panel},
-            progress, prose,
+            progress,
             row_writer::RowWriter,
             text,
             theme::Theme,
@@ -41,25 +42,15 @@ const LABEL_WIDTH: usize = 8;
 const COUNTS_WIDTH: usize = 20;
 /// The panel with three bars, their marks and their axis, in rows.
 const CLIENT_ROWS: u16 = 7;
-/// The headline, and two lines about the risk.
-const INTRO_ROWS: u16 = 3;
-/// From this width on, in columns, the lesson is beside the journal.
-const MIN_WIDTH_FOR_BOTH: u16 = 112;
+/// The same with only the bars.
+const MIN_CLIENT_ROWS: u16 = 5;
 
 pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let titles: Vec<_> = choices(cx).iter().map(DrillAction::title).collect();
     let rest = menu::draw(cx, theme, &titles, page.selected_index(cx), area, buf);
 
     let member_rows = cells(cx.run.nodes.len()) + FRAME_ROWS;
-    let spare = rest.height.saturating_sub(member_rows + CLIENT_ROWS);
-    // Until there are bars to show, the note about the risk matters more than their rows.
-    let rows = if cx.run.drill.is_none() && area.width >= 80 {
-        INTRO_ROWS
-    } else {
-        spare.clamp(1, INTRO_ROWS)
-    };
-    let (intro, rest) = split_top(rest, rows);
-    draw_intro(page, cx, theme, RowWriter::new(intro, buf));
+
     let side_width = progress::side_width(area.width);
     let is_tall = progress::is_tall(area);
     let top_rows = if is_tall {
@@ -67,7 +58,9 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
             .max(cluster_panel::rows(side_width))
             .min(rest.height / 2)
     } else {
-        rest.height.saturating_sub(CLIENT_ROWS).max(member_rows.min(rest.height * 3 / 5))
+        rest.height
+            .saturating_sub(CLIENT_ROWS)
+            .max(member_rows.min(rest.height.saturating_sub(MIN_CLIENT_ROWS)))
     };
     let (top, rest) = split_top(rest, top_rows);
     let (members, picture) = split_right(top, if area.width < 80 { 0 } else { side_width });
@@ -84,58 +77,47 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &
     }
 }
 
-/// The history, etcd's journal and the lesson, as far as the width allows.
+/// The history, beside etcd's journal if there is one.
 fn draw_background(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let (left, changes) = split_right(area, progress::side_width(area.width));
+    if !live::journal::has_panel(cx) {
+        return history::draw(cx, theme, area, buf);
+    }
+    let (log, changes) = split_right(area, progress::side_width(area.width));
+    journal::draw(cx, theme, RowWriter::new(log, buf));
     history::draw(cx, theme, changes, buf);
-    let journal_width = match (live::journal::has_panel(cx), left.width) {
-        (false, _) => 0,
-        (true, MIN_WIDTH_FOR_BOTH..) => left.width / 2,
-        (true, _) => left.width,
-    };
-    let (why, log) = split_right(left, journal_width);
-    if !log.is_empty() {
-        journal::draw(cx, theme, RowWriter::new(log, buf));
-    }
-    if predictions::awaits_answer(cx, Step::Drill) {
-        return;
-    }
-    let mut writer = Panel::new("Why").draw(theme, why, buf);
-    prose::write(&mut writer, theme, &lesson::of(cx, Step::Drill).background);
-    writer.overflow_hint(theme.more("w"));
 }
 
-/// The result or else the task, the risk to the quorum, and the timer that restarts the member.
-fn draw_intro(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let (total, quorum) = (cx.run.nodes.len(), cx.run.quorum());
-    let drill = cx.run.drill.as_ref().filter(|d| !d.ended);
-    let stopped = drill.map_or(0, |d| d.stopped().count()).max(1);
-    let tolerance = total - quorum;
-    let target = drill.and_then(|d| d.stopped().last().map(|m| m.node.clone()));
-    let target = target.or_else(|| leader(cx)).map(|n| n.to_string()).unwrap_or_default();
-    let risk = if stopped <= tolerance { "safe" } else { "no quorum" };
-    let task = if page.breaks_quorum {
-        "Stop members one by one while clients read and write. What happens?"
-    } else {
-        "Stop the leader while one client writes and one reads, ten times a second."
+/// The result, or else what is happening, or else the task.
+pub(super) fn headline(
+    page: &Drill,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let drill = cx.run.drill.as_ref();
+    let task = match drill.and_then(|drill| drill.stop_ms) {
+        Some(_) => "You stopped the leader. Writes wait until there is a new one.",
+        None if page.breaks_quorum => {
+            "Stop members one by one while clients read and write. What happens?"
+        }
+        None => "Stop the leader while one client writes and one reads, ten times a second.",
     };
-    let result = cx.run.drill.as_ref().and_then(|drill| verdict(drill, no_quorum(cx)));
+    let result = drill.and_then(|drill| verdict(drill, no_quorum(cx)));
     let style = if no_quorum(cx) { theme.bad } else { theme.strong };
-    writer.put(1, Span::styled(result.unwrap_or_else(|| task.to_owned()), style));
-    writer.blank();
-    let risk = if predictions::awaits_answer(cx, Step::Drill) {
-        String::new()
-    } else {
-        let tolerance = text::capitalize(&number(tolerance));
-        format!("{tolerance} can fail and you stop {}: {risk}. ", number(stopped))
-    };
-    let note = |timer: &str| {
-        let note = format!("{risk}{timer} restarts it after 60 s, even if you close this window.");
-        text::wrap(&note, writer.width().saturating_sub(1), " ", " ")
-    };
-    let notes = [note(&format!("A timer on {target}")), note("A timer")];
-    let lines = notes.into_iter().find(|lines| lines.len() <= writer.rows_left());
-    writer.lines(lines.into_iter().flatten().map(|line| theme.muted(line)));
+    let rows = text::wrap(result.as_deref().unwrap_or(task), width, "", "");
+    rows.into_iter().map(|row| Line::styled(row, style)).collect()
+}
+
+/// What the first stop will mean for the quorum, or what the stops so far mean.
+pub(super) fn describe_risk(cx: &Context) -> Option<String> {
+    let drill = cx.run.drill.as_ref().filter(|drill| drill.stop_ms.is_some() || drill.ended);
+    let (verb, stopped) =
+        drill.map_or(("stop", 1), |drill| ("have stopped", drill.stopped().count()));
+    let tolerance = cx.run.nodes.len().saturating_sub(cx.run.quorum());
+    let risk = if stopped <= tolerance { "safe" } else { "no quorum" };
+    let tolerance = text::capitalize(&number(tolerance));
+    (stopped > 0 && !predictions::awaits_answer(cx, Step::Drill))
+        .then(|| format!("{tolerance} can fail and you {verb} {}: {risk}.", number(stopped)))
 }
 
 fn draw_members(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
@@ -144,7 +126,7 @@ fn draw_members(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let name_width = longest.unwrap_or_default().min(writer.width().saturating_sub(37).max(10));
     let has_gaps = writer.rows_left() + 1 >= 2 * cx.run.nodes.len();
     for node in &cx.run.nodes {
-        let name = text::fit_end(node.plan.name.as_str(), name_width);
+        let name = names::of_node(cx, node.plan.name.as_str(), name_width);
         let mut line = Line::from(text::pad_to_width(&name, name_width + 1));
         let (state, notes) = member_state(cx, node, theme);
         line.extend(state);
@@ -182,10 +164,10 @@ fn member_state(
             [Span::styled("◐ ", theme.warn), "running; no majority, so no leader".into()],
             Vec::new(),
         ),
-        Some((name, ms, term, followers)) if *name == node.plan.name && is_leader => {
-            let ends: Vec<_> =
-                followers.iter().filter_map(|f| f.as_str().rsplit('-').next()).collect();
-            let followers = format!(", followed by {}", ends.join(", "));
+        Some((name, ms, term, _)) if *name == node.plan.name && is_leader => {
+            let cluster = cx.cluster();
+            let followers = cluster.members.iter().filter(|own| own.role == Some(Role::Follower));
+            let followers = format!(", {}", count(followers.count(), "follower"));
             (leading, vec![format!("  term {term}"), followers, clock(*ms)])
         }
         _ if is_leader => (leading, Vec::new()),
@@ -293,7 +275,9 @@ fn draw_bars(
     if let Some(gap) = gap {
         put(&mut marks, column(gap), "│ writes work again");
     }
-    writer.line(theme.muted(marks));
+    if writer.rows_left() > 2 + usize::from(quorum_lost) {
+        writer.line(theme.muted(marks));
+    }
     let total = drill.total;
     let lost = drill.checked.map_or(0, |(_, lost)| lost);
     let mut rows: Vec<(&str, PulseCounter, String)> = vec![

@@ -19,7 +19,7 @@ use crate::{
         input::mouse::Target,
         widgets::{
             buttons::{Values, append_values, buttons, inline_choice},
-            field,
+            field, names,
             panel::Panel,
             row_writer::RowWriter,
             text,
@@ -140,7 +140,9 @@ fn draw_machines(cx: &Context, theme: &Theme, below: usize, writer: &mut RowWrit
     let available = writer.rows_left().saturating_sub(below);
     let shown = if machines.len() > available { available.saturating_sub(1) } else { available };
     for machine in machines.iter().take(shown) {
-        writer.line(machine_line(machine, columns, theme));
+        let all = machines.iter().map(|machine| machine.name.as_str());
+        let name = names::fit(machine.name.as_str(), all, name_width - 2);
+        writer.line(machine_line(machine, &name, columns, theme));
     }
     if machines.len() > shown {
         writer.line(
@@ -183,10 +185,15 @@ impl Columns {
     }
 }
 
-fn machine_line(machine: &Machine<'_>, columns: Columns, theme: &Theme) -> Line<'static> {
+fn machine_line(
+    machine: &Machine<'_>,
+    name: &str,
+    columns: Columns,
+    theme: &Theme,
+) -> Line<'static> {
     let Columns([name_width, system, etcd, free, clock, firewall]) = columns;
-    let name = text::fit_end(machine.name.as_str(), name_width - 2);
-    let mut line = Line::from(text::pad_to_width(&name, name_width));
+
+    let mut line = Line::from(text::pad_to_width(name, name_width));
     let summary = match &machine.survey {
         SurveyState::Done(summary) => summary,
         SurveyState::Pending => {

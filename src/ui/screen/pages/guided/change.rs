@@ -32,8 +32,8 @@ use crate::{
 const CHOICE_ROWS: u16 = 4;
 /// The height of the explanation in its panel, in rows.
 const WHY_ROWS: u16 = 8;
-/// The plan, the explanation, the menu and the start of the lesson come before the member table.
-const MIN_ROWS_ABOVE_TABLE: u16 = 27;
+/// The plan, the explanation and the menu come before the member table.
+const MIN_ROWS_ABOVE_TABLE: u16 = 22;
 const LABEL_WIDTH: usize = 6;
 /// A longer title of a change leaves no room in the menu, in cells.
 const MAX_TITLE_WIDTH: usize = 48;
@@ -129,7 +129,7 @@ pub(super) fn describe_choice(cx: &Context, choice: &GuidedChoice) -> (String, S
 pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let entries: Vec<_> = choices(cx).iter().map(|choice| describe_choice(cx, choice)).collect();
     if entries.is_empty() {
-        let step = cx.selected().and_then(|node| node.step).unwrap_or(Step::Members);
+        let step = progress::step_of_change(cx);
         return progress::draw_changes(cx, theme, step, area, buf);
     }
     let (headline, body) = split_top(area, 1);
@@ -155,7 +155,7 @@ pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     let (list, rest) =
         split_top(main, change_list::rows(cx, theme, main.width).min(main.height / 3));
     let (why, rest) = split_top(rest, WHY_ROWS);
-    let (menu, more) = split_top(rest, CHOICE_ROWS + FRAME_ROWS);
+    let (menu, _) = split_top(rest, CHOICE_ROWS + FRAME_ROWS);
     change_list::draw(cx, theme, list, buf);
     draw_explanation(cx, theme, why, buf);
     let mut writer = Panel::new("What next?").active(true).draw(theme, menu, buf);
@@ -163,9 +163,6 @@ pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw_selected_or_all(cx, theme, node, buf);
-    let mut writer = Panel::new("More about this step").draw(theme, more, buf);
-    lesson::sections(&lesson::current(cx, step(cx)), theme, &mut writer, false);
-    writer.overflow_hint(theme.more("w"));
 }
 
 /// What Enter would change, and why.

@@ -56,20 +56,15 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
         return buttons::choices(cx, &mut RowWriter::new(menu, buf), theme, entries, page.choice);
     }
     let (main, side) = split_right(rest, progress::side_width(area.width));
-    let (why, rest) = split_top(main, (main.height * 2 / 5).min(MAX_LESSON_ROWS));
-    let (menu, more) = split_top(rest, menu_rows + FRAME_ROWS);
+    let (why, rest) =
+        split_top(main, main.height.saturating_sub(menu_rows + FRAME_ROWS).min(MAX_LESSON_ROWS));
+    let (menu, _) = split_top(rest, menu_rows + FRAME_ROWS);
     draw_lesson(cx, step, theme, why, buf);
     let mut writer = Panel::new("What next?").active(true).draw(theme, menu, buf);
     buttons::choices(cx, &mut writer, theme, entries, page.choice);
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw_selected_or_all(cx, theme, node, buf);
-    if predictions::awaits_answer(cx, step) {
-        return;
-    }
-    let mut writer = Panel::new("More about this step").draw(theme, more, buf);
-    lesson::sections(&lesson::of(cx, step), theme, &mut writer, false);
-    writer.overflow_hint(theme.more("w"));
 }
 
 fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Buffer) {

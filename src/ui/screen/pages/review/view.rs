@@ -16,7 +16,7 @@ use crate::{
         pages::review::{Review, preflight_warnings},
         problems::{Problem, unchecked_nodes},
         widgets::{
-            diffs, menu, overview,
+            diffs, menu, names, overview,
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
             text,
@@ -116,7 +116,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         format!(" {checked} of {total}").into(),
     ];
     let panel = Panel::new(title).summary(summary);
-    let mut inner = panel.joined(spare == 0).fill(theme, writer, 0);
+    let mut inner = panel.joined(spare == 0).around(theme, writer, members.len());
     inner.lines(members);
 }
 
@@ -336,7 +336,7 @@ fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>>
     let name_width = longest.max(10).min(width.saturating_sub(url_width + 20));
     let has_clients = name_width + 2 * url_width + 22 <= width;
     let row = |id: &str, name: &str, peers: &str, clients: &str| {
-        let name = text::pad_to_width(&text::fit_end(name, name_width), name_width);
+        let name = text::pad_to_width(&names::of_node(cx, name, name_width), name_width);
         let clients = if has_clients { clients } else { "" };
         theme.labeled(id, 18, format!("{name}  {peers:<url_width$}  {clients}"))
     };

@@ -19,7 +19,7 @@ use crate::{
         widgets::{
             header::cells,
             layout::split_left,
-            logo, overview,
+            logo,
             panel::{FRAME_ROWS, Panel},
             row_writer::RowWriter,
             text,
@@ -32,7 +32,6 @@ use crate::{
 const ALWAYS_SHOWN: [&str; 4] = ["root", "disk", "packages", "network"];
 /// The panel with the details of the selected choice, in rows.
 const DETAIL_ROWS: usize = 7;
-const MIN_OVERVIEW_ROWS: usize = 13;
 const TAGLINE: &str = "Five machines become one etcd cluster that survives the loss of any two.";
 
 pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -51,16 +50,13 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
         draw_clusters(page, cx, theme, &mut writer, &choices, fixed_items);
     }
-    // The height does not depend on the choice, so that the overview stays in place.
+    // The height does not depend on the choice, so that the frame stays in place.
     let check_rows = Panel::measure(&mut writer, |writer| draw_checks(page, cx, theme, writer));
     // Measuring skips the checks that passed, and the row about undoing.
     let detail_rows = check_rows + ALWAYS_SHOWN.len() + 1 + usize::from(FRAME_ROWS);
-    let has_overview = writer.rows_left() >= detail_rows + MIN_OVERVIEW_ROWS;
-    let (area, buf) = writer.take(if has_overview { detail_rows } else { writer.rows_left() });
+
+    let (area, buf) = writer.take(detail_rows.max(DETAIL_ROWS + 1));
     draw_details(page, cx, theme, RowWriter::new(area, buf));
-    if has_overview {
-        overview::draw(cx, theme, writer);
-    }
 }
 
 /// What the selected choice needs or does.
@@ -168,7 +164,9 @@ fn menu_line(
         MenuItem::KnownCluster(name, _) => {
             let known = page.known.iter().find(|known| known.name == *name);
             line.extend(
-                known.map(|known| cluster_spans(known, style, width, theme)).unwrap_or_default(),
+                known
+                    .map(|known| cluster_spans(page, known, style, width, theme))
+                    .unwrap_or_default(),
             );
             return line;
         }
@@ -188,12 +186,13 @@ fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>
     // Only nodes with a firewall lead to the last page.
     let pages = wizard::PAGES.len() - usize::from(draft.done < wizard::PAGES.len() - 1);
     let message = format!("{} of {pages} pages answered", draft.done.min(pages));
-    let title = text::fit(&format!("Continue {}", draft.name()), 21);
+    let title = format!("Continue {} ", draft.name());
     let pad = " ".repeat(22_usize.saturating_sub(text::width(&title)));
     vec![Span::styled(title, style), pad.into(), theme.running(), format!(" {message}").into()]
 }
 
 fn cluster_spans(
+    page: &Welcome,
     known: &ClusterSummary,
     style: Style,
     width: usize,
@@ -204,7 +203,8 @@ fn cluster_spans(
         verdict => theme.verdict(verdict),
     };
     let mode = if known.practice { "PRACTICE" } else { "LIVE" };
-    let name_width = 13 + width.saturating_sub(76) / 3;
+    let longest = page.known.iter().map(|known| text::width(known.name.as_str())).max();
+    let name_width = (longest.unwrap_or_default() + 1).min(width / 2).max(13);
     let name = text::fit_end(known.name.as_str(), name_width - 1);
     let pad = " ".repeat(name_width.saturating_sub(text::width(&name)));
     let available = width.saturating_sub(name_width + 13);
@@ -276,6 +276,7 @@ fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mu
         Path::new(&known.file).parent().filter(|dir| known.practice && *dir != default_dir);
     let cluster_arg = custom_dir.map_or_else(|| name.to_string(), |dir| dir.display().to_string());
     for (label, message) in [
+        ("State", known.summary.clone()),
         ("Checks", action[0].to_owned()),
         ("Same as", format!("{} {cluster_arg}", action[1])),
         ("File", known.file.clone()),

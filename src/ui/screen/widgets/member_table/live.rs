@@ -17,10 +17,10 @@ use crate::{
         live,
         widgets::{
             header::cells,
+            names,
             panel::{FRAME_ROWS, Panel},
             picture,
             row_writer::RowWriter,
-            text,
             theme::Theme,
         },
     },
@@ -200,7 +200,7 @@ impl Column {
                 let (symbol, style) = picture::state_look(member.state, theme);
                 Some(Span::styled(format!("{symbol} {}", member.state.label()), style).into())
             }
-            Self::Name(limit) => Some(text::fit_end(&member.name, limit).into()),
+            Self::Name(limit) => Some(names::of_node(cx, &member.name, limit).into()),
             Self::PeerUrls => entry.and_then(|entry| urls(&entry.peer_urls, true, theme)),
             Self::PeerAddresses => entry.and_then(|entry| urls(&entry.peer_urls, false, theme)),
             Self::ClientUrls => entry.and_then(|entry| urls(&entry.client_urls, true, theme)),

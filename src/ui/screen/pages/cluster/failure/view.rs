@@ -33,26 +33,39 @@ const MAX_DIFFERENCE_LINES: usize = 2;
 
 const LABEL_WIDTH: usize = 10;
 
+pub(crate) fn headline_lines(
+    page: &FailurePanel,
+    cx: &Context,
+    theme: &Theme,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let (symbol, message) = match page.problem(cx) {
+        Some(problem) => (theme.error(), problem.message),
+        None => (theme.warning(), headline(cx)),
+    };
+    cluster_headline::wrap(theme, symbol, [&message, ""], width)
+}
+
 pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let problem = page.problem(cx);
     let actions = if theme.has_keys { page.actions(cx) } else { Vec::new() };
-    let message = &problem.as_ref().map_or_else(|| headline(cx), |f| f.message.clone());
-    let symbol = if problem.is_some() { theme.error() } else { theme.warning() };
-    let width = writer.width().saturating_sub(2);
-    let lines = if live::if_unhealthy(cx).is_some() {
-        // The impact on the cluster comes first.
-        let message = text::wrap(message, width, "  ", "  ").into_iter().map(Line::from);
-        cluster_headline::lines(cx, theme, width).into_iter().chain(message).collect()
-    } else {
-        cluster_headline::wrap(theme, symbol, [message, ""], width)
-    };
-    for line in lines {
-        writer.put(1, line);
-        writer.blank();
-    }
+
     let available = writer.rows_left().saturating_sub(actions.len() + usize::from(FRAME_ROWS));
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
-    let rows = describe_problem(problem.as_ref(), cx, width, available);
+    let mut rows = Vec::new();
+    // The headline then has the impact on the cluster.
+    if live::if_unhealthy(cx).is_some() {
+        let message = problem.as_ref().map_or_else(|| headline(cx), |own| own.message.clone());
+        rows.extend(
+            text::wrap(&message, width, "", "").into_iter().map(|row| (String::new(), row)),
+        );
+    }
+    rows.extend(describe_problem(
+        problem.as_ref(),
+        cx,
+        width,
+        available.saturating_sub(rows.len()),
+    ));
     let id = problem.as_ref().map(|f| f.id.as_str()).unwrap_or_default();
     let mut summary = Line::from(theme.muted(match problems(cx).len() {
         0 | 1 if id.is_empty() => theme.key_hint("l: log").to_owned(),

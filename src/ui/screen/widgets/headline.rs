@@ -1,0 +1,52 @@
+//! The rows above a page's panels: its headline, and at most one more line. Anything longer gets a
+//! panel of its own.
+
+use ratatui::{
+    buffer::Buffer,
+    layout::{Margin, Rect},
+    text::Line,
+};
+
+use super::{
+    header::cells,
+    layout::split_top,
+    panel::{FRAME_COLUMNS, FRAME_ROWS, Panel},
+    prediction,
+    row_writer::RowWriter,
+    text,
+    theme::Theme,
+};
+use crate::ui::screen::Model;
+
+const MAX_ROWS: usize = 2;
+
+/// Draws into the first rows of `body`, and returns the rest. A prediction replaces the page's note.
+pub(crate) fn draw(model: &Model, theme: &Theme, body: Rect, buf: &mut Buffer) -> Rect {
+    let (page, margin) = (model.current_page(), Margin::new(1, 0));
+    let width = usize::from(body.inner(margin).width);
+    let headline = page.headline(model, theme, width);
+    let spare = MAX_ROWS.saturating_sub(headline.len());
+    let (top, rest) = split_top(body, cells(headline.len()));
+    RowWriter::new(top.inner(margin), buf).lines(headline);
+
+    let content = |width, indent| {
+        let rows = prediction::rows(model, theme, body, width);
+        match page.note(model).filter(|_| rows.is_empty()) {
+            Some(note) => text::wrap(&note, width, indent, indent)
+                .into_iter()
+                .map(|row| (Line::from(row), Vec::new()))
+                .collect(),
+            None => rows,
+        }
+    };
+    let rows = content(width, "  ");
+    if rows.len() <= spare {
+        let (area, rest) = split_top(rest, cells(rows.len()));
+        prediction::write(model, rows, RowWriter::new(area.inner(margin), buf));
+        return rest;
+    }
+    let rows = content(body.width.saturating_sub(FRAME_COLUMNS).into(), "");
+    let (area, rest) = split_top(rest, cells(rows.len()) + FRAME_ROWS);
+    prediction::write(model, rows, Panel::default().draw(theme, area, buf));
+    rest
+}

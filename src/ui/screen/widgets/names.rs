@@ -1,0 +1,40 @@
+//! Fits members' names into a narrow column, without cutting them where that can be avoided.
+
+use super::text;
+use crate::ui::screen::Context;
+
+/// Leaves out as few of the words that the names begin with as it takes: `icc-etcd-1` becomes
+/// `etcd-1`, and then `1`. Only a name that is still too long is cut.
+pub(crate) fn fit<'a>(
+    name: &str,
+    all: impl Iterator<Item = &'a str> + Clone,
+    cells: usize,
+) -> String {
+    let prefixes = name.match_indices(['-', '.', '_']).filter_map(|(at, _)| name.get(..=at));
+    let works = |prefix: &&str| {
+        let mut rests = all.clone().filter_map(|own| own.strip_prefix(prefix));
+        let is_common = 2 * rests.clone().count() > all.clone().count();
+        let is_taken = |rest| !prefix.is_empty() && all.clone().any(|other| other == rest);
+        is_common && rests.all(|rest| text::width(rest) <= cells && !is_taken(rest))
+    };
+    let prefix = std::iter::once("").chain(prefixes).find(works).unwrap_or_default();
+    text::fit_end(name.strip_prefix(prefix).unwrap_or(name), cells)
+}
+
+/// The same for one of the run's nodes.
+pub(crate) fn of_node(cx: &Context, name: &str, cells: usize) -> String {
+    fit(name, cx.run.nodes.iter().map(|node| node.plan.name.as_str()), cells)
+}
+
+#[test]
+fn names_lose_shared_words_and_stay_distinct() {
+    for (all, cells, fitted) in [
+        (["a-etcd-1", "a-etcd-2", "a-etcd-3"], 8, ["a-etcd-1", "a-etcd-2", "a-etcd-3"]),
+        (["a-etcd-8", "a-etcd-9", "a-etcd-10"], 8, ["etcd-8", "etcd-9", "etcd-10"]),
+        (["a-etcd-1", "a-etcd-2", "jump"], 4, ["1", "2", "jump"]),
+        (["east-1", "west-1", "north-1"], 6, ["east-1", "west-1", "…rth-1"]),
+        (["old-db1", "old-db2", "db1"], 6, ["…d-db1", "…d-db2", "db1"]),
+    ] {
+        assert_eq!(all.map(|name| fit(name, all.into_iter(), cells)), fitted);
+    }
+}
