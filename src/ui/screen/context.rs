@@ -299,12 +299,6 @@ impl Context {
         self.practice() && chosen.unwrap_or(self.course.hides_commands)
     }
 
-    /// Whether the user follows the course's lab: on practice machines, or with the lab's names.
-    pub(crate) fn follows_lab(&self) -> bool {
-        let has_lab_name = |node: &NodeState| node.plan.name.as_str().starts_with("icc-etcd-");
-        self.practice() || self.run.nodes.first().is_some_and(has_lab_name)
-    }
-
     #[must_use]
     pub fn selected(&self) -> Option<&NodeState> {
         self.run.nodes.get(self.node)

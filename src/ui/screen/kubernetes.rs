@@ -6,22 +6,8 @@ use crate::{
     logic::spec::Application,
 };
 
-/// Whether the cluster may be for kubeadm: its file names no other application.
-#[must_use]
-pub(crate) fn may_be_for_kubeadm(cx: &Context) -> bool {
-    cx.used_for.is_none_or(|application| application == Application::Kubernetes)
-}
-
-/// A short compatibility note; the sidebar shows kubeadm's full error.
-#[must_use]
-pub(crate) fn verdict(cx: &Context, version: EtcdVersion) -> String {
-    if kubeadm::accepts(version) {
-        format!("kubeadm accepts etcd {version}")
-    } else if cx.practice() {
-        "fine for practice; kubeadm would refuse it, and w shows why".to_owned()
-    } else {
-        format!("kubeadm would refuse etcd {version}; w shows why")
-    }
+pub(crate) fn is_for_kubeadm(cx: &Context) -> bool {
+    cx.used_for == Some(Application::Kubernetes)
 }
 
 /// The cluster's etcd version, if kubeadm refuses it.

@@ -304,7 +304,7 @@ pub(crate) fn status_line(model: &Model, replay: &State) -> String {
             let steps = model.breadcrumbs();
             let current = steps.iter().find(|(status, _)| *status == StepStatus::Current);
             let step = current.map_or("the result", |(_, title)| title);
-            format!("Paused in {step}. Look at any node, log or lesson; Space continues.")
+            format!("Paused in {step}. Look at any node, log or command; Space continues.")
         }
     }
 }

@@ -122,7 +122,7 @@ fn with_global_hints(model: &Model, mut key_hints: Vec<KeyHint>) -> Vec<KeyHint>
 fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
     let mut key_hints = vec![KeyHint::new(&[Command::PageUp, Command::PageDown], "scroll")];
     if overlay == Overlay::Why && model.lesson().is_some() {
-        key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "other lessons"));
+        key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "other steps"));
     }
     if matches!(overlay, Overlay::Log | Overlay::Script | Overlay::Diffs) {
         key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "node"));

@@ -136,7 +136,7 @@ pub const KEYS: &[KeyBinding] = &[
     plain(KeyCode::BackTab, Command::Previous, "Shift-Tab", "previous field"),
     plain(KeyCode::PageUp, Command::PageUp, "PgUp", "page up"),
     plain(KeyCode::PageDown, Command::PageDown, "PgDn", "page down"),
-    letter('w', Command::Why, "w", "why, and all lessons"),
+    letter('w', Command::Why, "w", "why, for this step and all others"),
     letter('l', Command::Log, "l", "the log of the selected node"),
     letter('s', Command::Shell, "s", "a shell on the selected node"),
     letter('r', Command::Retry, "r", "again"),

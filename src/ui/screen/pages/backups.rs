@@ -15,7 +15,7 @@ use crate::{
         training::lesson,
     },
     ui::screen::{
-        Context, Destination, Effect, Exit, Job, Page, PageId,
+        Context, Destination, Effect, Exit, Job, Overlay, Page, PageId,
         backups::{self, BackupJob, BackupReport},
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command, mouse},
@@ -194,8 +194,13 @@ impl Page for Backups {
         lesson::backups().title.to_owned()
     }
 
-    fn draw_sidebar(&self, _: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-        widgets::lesson::sections(&lesson::backups(), theme, writer, true);
+    fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        let lesson = widgets::lesson::for_reader(cx, lesson::backups());
+        if cx.overlay == Some(Overlay::Why) {
+            return widgets::lesson::sections(&lesson, theme, writer, true);
+        }
+        widgets::prose::write(writer, theme, &lesson.purpose);
+        writer.line(theme.more("w"));
     }
 
     fn wants_picture(&self) -> bool {

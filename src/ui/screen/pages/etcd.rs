@@ -137,7 +137,7 @@ impl Page for Etcd {
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let lines =
-            if view::is_release_field(cx) { view::release_help() } else { view::token_help(cx) };
+            if view::is_release_field(cx) { view::release_help(cx) } else { view::token_help(cx) };
         sidebar::paragraphs(writer, &lines);
     }
 

@@ -19,7 +19,12 @@ use crate::{
 /// The lesson for `step`. Its sections about the course's lab are left out for an operator, who does
 /// not follow that lab.
 pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
-    for_reader(cx, lesson_for(step, cx.run.installs_release))
+    let mut lesson = for_reader(cx, lesson_for(step, cx.run.installs_release));
+    // These notes are about the files that a course puts into /root.
+    if !cx.practice() && matches!(step, Step::Certificates | Step::Configure) {
+        lesson.by_hand.clear();
+    }
+    lesson
 }
 
 /// The lesson for the run's current work. A member that rejoins, and a restore, go through the same
@@ -48,8 +53,11 @@ pub(crate) fn is_rebuild(cx: &Context) -> bool {
 }
 
 /// Leaves out what this user has no use for, or has chosen not to see.
-fn for_reader(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
-    if !cx.follows_lab() {
+pub(crate) fn for_reader(
+    cx: &Context,
+    mut lesson: Lesson<'static>,
+) -> Lesson<'static> {
+    if !cx.practice() {
         (lesson.lab, lesson.rationale, lesson.question) = Default::default();
     }
     if cx.hides_commands() && cx.run.ended.is_none() {

@@ -316,11 +316,10 @@ pub(super) fn draw_sidebar(page: &ByHand, cx: &Context, theme: &Theme, writer: &
         paragraph(" ", Style::new());
     }
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
-    paragraph(
-        "Stuck? h gives you a hint, then does the step for you. The report notes the \
-         hints you used. That is fine.",
-        Style::new(),
-    );
+    paragraph("Stuck? h gives you a hint, then does the step for you.", Style::new());
+    if cx.practice() {
+        paragraph("The report notes the hints you used. That is fine.", Style::new());
+    }
     paragraph(" ", Style::new());
     paragraph("To work in a terminal of your own:", Style::new());
     paragraph(&format!("quorate shell {node}"), theme.strong);

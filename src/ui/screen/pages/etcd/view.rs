@@ -7,6 +7,7 @@ use ratatui::{
 
 use crate::{
     cluster::kubeadm,
+    logic::spec::Application,
     ui::screen::{
         Context,
         answers::{
@@ -225,9 +226,10 @@ pub(super) fn is_release_field(cx: &Context) -> bool {
     matches!(cx.etcd.form.focus, PURPOSE_FIELD | VERSION_FIELD | SOURCE_FIELD)
 }
 
-/// Sidebar text on why Kubernetes needs a newer etcd than Debian's, and where to get it.
-pub(super) fn release_help() -> Vec<String> {
-    vec![
+/// Sidebar text on which etcd suits the application, and where to get it.
+pub(super) fn release_help(cx: &Context) -> Vec<String> {
+    let purpose = purpose::current(&cx.etcd);
+    let for_kubeadm = [
         format!(
             "Kubernetes needs etcd {} or newer, and no Debian release has it. With an older one, \
              kubeadm stops:",
@@ -235,14 +237,19 @@ pub(super) fn release_help() -> Vec<String> {
         ),
         format!("  {}", kubeadm::refusal()),
         String::new(),
+    ];
+    let compaction = match purpose.filter(|application| application.is_kubernetes()) {
+        Some(application) => format!("{application} discards them."),
+        None => "quorate has it discard them after one hour.".to_owned(),
+    };
+    let for_all = [
         format!(
-            "So quorate installs etcd {}, lets it store 8 GiB instead of 2, and has it check its data \
+            "quorate proposes etcd {}, lets it store 8 GiB instead of 2, and has it check its data \
              at each start.",
             kubeadm::RECOMMENDED
         ),
         String::new(),
-        "etcd keeps every old revision until its database is full. Kubernetes and k3s discard them. For other \
-         applications, etcd does that after one hour.".to_owned(),
+        format!("etcd keeps every old revision until its database is full. {compaction}"),
         String::new(),
         "The machines download a release from etcd's release page. If they cannot, name a mirror:"
             .to_owned(),
@@ -250,7 +257,12 @@ pub(super) fn release_help() -> Vec<String> {
         "or a folder on this computer with the archives and their SHA256SUMS. quorate then sends \
          them over SSH."
             .to_owned(),
-    ]
+    ];
+    for_kubeadm
+        .into_iter()
+        .filter(|_| purpose == Some(Application::Kubernetes))
+        .chain(for_all)
+        .collect()
 }
 
 /// Sidebar text on the token, with the IDs derived from it.
@@ -267,10 +279,6 @@ pub(super) fn token_help(cx: &Context) -> Vec<String> {
         lines.push(format!("  {}  cluster", identity.cluster));
         lines.push(String::new());
     }
-    lines.push(
-        "Change a letter and watch them change. In a course, give each student a token of their own: \
-         the IDs in the report then show whose cluster it is."
-            .to_owned(),
-    );
+    lines.push("Change a letter and watch them change.".to_owned());
     lines
 }

@@ -250,8 +250,9 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
         ("Backups", format!("a timer ({schedule}); keeps the last {keep} in {dir}"))
     }));
     let accepted =
-        version.filter(|version| kubeadm::accepts(*version) && kubernetes::may_be_for_kubeadm(cx));
-    changes.extend(accepted.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));
+        version.filter(|version| kubeadm::accepts(*version) && kubernetes::is_for_kubeadm(cx));
+    changes
+        .extend(accepted.map(|version| ("Kubernetes", format!("kubeadm accepts etcd {version}"))));
     changes.extend(
         cx.run.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))),
     );
@@ -386,7 +387,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
         lines.push(String::new());
     }
     lines.extend(kubernetes::refusal(
-        cx.version().filter(|_| !cx.practice() && kubernetes::may_be_for_kubeadm(cx)),
+        cx.version().filter(|_| !cx.practice() && kubernetes::is_for_kubeadm(cx)),
     ));
     if cx.can_save_plan() && !cx.run.has_nothing_to_do() {
         lines.extend([
