@@ -13,6 +13,8 @@ pub struct Questions {
     pub form: Form,
     /// The user has edited the focused field since it got the focus.
     is_touched: bool,
+    /// One answer is enough, so Enter submits from any field that has one.
+    are_alternatives: bool,
 }
 
 impl Questions {
@@ -21,14 +23,22 @@ impl Questions {
         let fields = fields.into_iter().map(|(label, text)| Field::new(label, text));
         let mut form = Form::new(1, fields.collect());
         form.begin();
-        Self { form, is_touched: false }
+        Self { form, is_touched: false, are_alternatives: false }
     }
 
     pub(crate) fn answer(&self, index: usize) -> &str {
         self.form.text(index)
     }
 
-    pub(crate) fn is_at_last(&self) -> bool {
+    pub(crate) fn alternatives(self) -> Self {
+        Self { are_alternatives: true, ..self }
+    }
+
+    pub(crate) fn enter_submits(&self) -> bool {
+        self.is_at_last() || self.are_alternatives && !self.answer(self.form.focus).is_empty()
+    }
+
+    fn is_at_last(&self) -> bool {
         self.form.focus + 1 >= self.form.fields.len()
     }
 
@@ -56,11 +66,11 @@ impl Questions {
         self.form.focus = index;
     }
 
-    /// `submit` labels Enter in the last field.
+    /// `submit` labels Enter where it submits the answers.
     pub(crate) fn key_hints(&self, submit: &'static str) -> Vec<KeyHint> {
         let fields = if self.form.fields.len() > 1 { "field" } else { "" };
         vec![
-            KeyHint::new(&[Command::Enter], if self.is_at_last() { submit } else { "next" }),
+            KeyHint::new(&[Command::Enter], if self.enter_submits() { submit } else { "next" }),
             KeyHint::arrows_up_down(fields),
             KeyHint::new(&[Command::Next, Command::Previous], ""),
             KeyHint::new(&[Command::Back], "back"),

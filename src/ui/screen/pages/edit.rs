@@ -145,7 +145,7 @@ impl Page for Edit {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
             Command::Enter if refusal(cx).is_some() => {}
-            Command::Enter if self.questions.is_at_last() => return self.submit(cx),
+            Command::Enter if self.questions.enter_submits() => return self.submit(cx),
             Command::Back => {
                 return vec![Effect::Open(Destination::Page(
                     self.origin.unwrap_or(PageId::Changes),

@@ -222,7 +222,7 @@ impl Page for Import {
                 return vec![Effect::Open(Destination::Page(PageId::Welcome))];
             }
             (_, Command::Back) => (self.stage, self.error) = (Stage::Asking, None),
-            (Stage::Asking, Command::Enter) if self.questions.is_at_last() => {
+            (Stage::Asking, Command::Enter) if self.questions.enter_submits() => {
                 return self.discover();
             }
             (Stage::Asking, _) => self.questions.move_focus(command),

@@ -77,7 +77,7 @@ pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Que
         }
         // In one list of all addresses, the first key would replace those that are admitted now.
         EditKind::Clients(_) | EditKind::Monitoring => {
-            Questions::new([("Add", ""), ("Remove", "")])
+            Questions::new([("Add", ""), ("Remove", "")]).alternatives()
         }
         EditKind::Schedule => {
             let policy = file.spec.etcd.backup.clone().unwrap_or_default();
