@@ -2,7 +2,7 @@
 
 use crate::{
     cluster::MemberName,
-    event::{RunEvent, RunState, Step, StepOutcome, TaskId, changes::voting},
+    event::{RunEvent, RunState, Step, StepOutcome, TaskId, changes::voting, state::NodeState},
     logic::{
         record::change::{PlannedChange, Voter},
         script::task_name,
@@ -189,6 +189,14 @@ impl Changes {
                 [task_name::with_target(verb, &plan.name), task_name::with_target(verb, plan.id)]
                     .contains(&task.name)
             });
+            // A node that has lost its data no longer has the ID of its old entry.
+            let has_old_entry = |own: &&NodeState| {
+                verb == task_name::REMOVE
+                    && own.is_outside()
+                    && self.voters.iter().any(|voter| voter.name == own.plan.name)
+            };
+            let target =
+                target.or_else(|| run.nodes.iter().find(has_old_entry).map(|own| &own.plan));
             self.subject = Some(target.map_or(node, |plan| &plan.name).clone());
             self.busy_node = Some(node.clone());
         }

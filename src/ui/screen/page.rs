@@ -107,11 +107,6 @@ pub(crate) trait Page {
         false
     }
 
-    /// Whether the sidebar gets a picture of the cluster. A page with its own needs none.
-    fn wants_picture(&self) -> bool {
-        true
-    }
-
     /// The pane below the page in a tall window; `None` gives the page the full height.
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
         None

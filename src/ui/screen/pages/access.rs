@@ -12,7 +12,7 @@ use crate::{
     event::words::number,
     runtime::ssh::prompt::{PresentedHostKey, Prompt},
     ui::screen::{
-        BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
             access::{
                 Focus, edit, is_typing_secret, leave, on_key_compared, on_user_edited, paste,
@@ -25,7 +25,7 @@ use crate::{
             keymap::Command,
             mouse,
         },
-        widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -149,10 +149,6 @@ impl Page for Access {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(cx, theme, RowWriter::new(parts.body, buf));
-    }
-
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(draft::draw)
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

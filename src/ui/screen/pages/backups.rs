@@ -202,8 +202,4 @@ impl Page for Backups {
         widgets::prose::write(writer, theme, &lesson.purpose);
         writer.line(theme.more("w"));
     }
-
-    fn wants_picture(&self) -> bool {
-        false
-    }
 }

@@ -145,10 +145,6 @@ impl Page for Building {
     fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
         vec![(StepStatus::Done, "Welcome"), (StepStatus::Current, "Machines")]
     }
-
-    fn wants_picture(&self) -> bool {
-        false
-    }
 }
 
 #[test]

@@ -8,7 +8,7 @@ use ratatui::buffer::Buffer;
 use crate::{
     event::words::number,
     ui::screen::{
-        BottomPane, Context, Destination, Effect, Exit, KeyHint, Page,
+        Context, Destination, Effect, Exit, KeyHint, Page,
         answers::certificates::{
             CHECKS, Choice, Focus, Folder, count_problems, current_focus, focus_order,
             folder_contents, read,
@@ -18,7 +18,7 @@ use crate::{
             keymap::Command,
             mouse,
         },
-        widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
@@ -159,10 +159,6 @@ impl Page for Certificates {
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         sidebar::paragraphs(writer, &view::sidebar_lines(cx));
-    }
-
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(draft::draw)
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {

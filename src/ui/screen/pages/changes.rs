@@ -103,10 +103,6 @@ impl Page for Changes {
         cluster_overview::draw(cx, theme, &mut writer);
     }
 
-    fn wants_picture(&self) -> bool {
-        false
-    }
-
     fn sidebar_title(&self, _: &Context) -> String {
         "The cluster file".to_owned()
     }

@@ -360,12 +360,8 @@ impl Page for Cluster {
         effects
     }
 
-    fn wants_picture(&self) -> bool {
-        false
-    }
-
-    fn fills_window(&self, cx: &Context) -> bool {
-        !shows_failure(cx)
+    fn fills_window(&self, _: &Context) -> bool {
+        true
     }
 }
 

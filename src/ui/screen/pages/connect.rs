@@ -212,10 +212,6 @@ impl Page for Connect {
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
-    fn wants_picture(&self) -> bool {
-        false
-    }
-
     fn sidebar_title(&self, _: &Context) -> String {
         "Client certificates".to_owned()
     }

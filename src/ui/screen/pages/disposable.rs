@@ -59,10 +59,6 @@ impl Page for Disposable {
             .paragraph("If anything on them matters, quit, and remove `disposable` from the file.");
     }
 
-    fn wants_picture(&self) -> bool {
-        false
-    }
-
     fn sidebar_title(&self, _: &Context) -> String {
         "Why ask?".to_owned()
     }

@@ -252,10 +252,6 @@ impl Page for Drill {
         view::headline(self, cx, theme, width)
     }
 
-    fn note(&self, cx: &Context) -> Option<String> {
-        view::describe_risk(cx)
-    }
-
     fn fills_window(&self, _: &Context) -> bool {
         true
     }

@@ -210,8 +210,4 @@ impl Page for Edit {
         };
         sidebar::paragraphs(writer, &lines);
     }
-
-    fn wants_picture(&self) -> bool {
-        false
-    }
 }

@@ -281,10 +281,6 @@ impl Page for Import {
         cluster_file::draw(file, "from the members", state, theme, writer);
     }
 
-    fn wants_picture(&self) -> bool {
-        false
-    }
-
     fn sidebar_title(&self, _: &Context) -> String {
         "What quorate reads".to_owned()
     }

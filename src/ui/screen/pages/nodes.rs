@@ -6,7 +6,7 @@ use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use crate::ui::screen::{
-    BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
+    Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
     answers::{
         access,
         nodes::{
@@ -20,7 +20,7 @@ use crate::ui::screen::{
         keymap::Command,
     },
     status_line,
-    widgets::{draft, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
 
 const SEE_BELOW: &str = "See the error below the table.";
@@ -138,10 +138,6 @@ impl Page for Nodes {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         view::draw(cx, theme, RowWriter::new(parts.body, buf));
-    }
-
-    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(draft::draw)
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {

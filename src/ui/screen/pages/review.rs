@@ -274,7 +274,8 @@ impl Page for Review {
 
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
         let mut settings = cx.run.files.iter().filter(|file| file.path == layout::ENV_FILE);
-        settings.any(|file| file.counts() != (0, 0)).then_some(diffs::draw_settings)
+        let has_diff = settings.any(|file| file.counts() != (0, 0));
+        (has_diff && !self.is_short(cx)).then_some(diffs::draw_settings)
     }
 }
 

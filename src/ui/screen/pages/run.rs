@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 
 use super::PageId;
 use crate::{
-    event::{Step, state::Link},
+    event::{Intent, Step, state::Link},
     ui::screen::{
         Context, Destination, Dialog, Effect, Page, RunCommand,
         input::{
@@ -23,6 +23,9 @@ pub struct Run;
 
 impl Page for Run {
     fn status_line(&self, cx: &Context) -> String {
+        if cx.run.started.is_none() {
+            return "Connecting to the machines.".to_owned();
+        }
         if cx.run.is_finishing_first {
             return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
                 .to_owned();
@@ -62,6 +65,7 @@ impl Page for Run {
             _ if cx.run.went && !cx.run.changes.voters().is_empty() && step != Step::Verify => {
                 "Comparing every node with the cluster file."
             }
+            _ if cx.run.has_intent(Intent::Check) => "Checking every machine. Nothing is changed.",
             Step::Preflight => "Checking every machine. Nothing is changed.",
             Step::Members => "Changing the member list.",
             Step::Certificates => "Copying the certificates and the key.",
@@ -124,6 +128,9 @@ impl Page for Run {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        if cx.run.started.is_none() {
+            return;
+        }
         let step = shown_step(cx).unwrap_or(Step::Verify);
         if cx.run.changes.is_empty() {
             progress::draw_setup(cx, theme, step, None, parts.body, buf);

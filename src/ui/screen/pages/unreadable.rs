@@ -49,11 +49,6 @@ impl Page for Unreadable {
         }
     }
 
-    fn wants_picture(&self) -> bool {
-        // Without the file, only the example could be drawn.
-        false
-    }
-
     fn sidebar_title(&self, _: &Context) -> String {
         "Why now?".to_owned()
     }

@@ -53,35 +53,6 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     writer.lines(lines.into_iter().skip(hidden).chain(pending).take(rows));
 }
 
-/// Draws the selected node's tasks. Until that node has a task, the panel would be almost empty, so it
-/// shows all nodes instead.
-pub(crate) fn draw_selected_or_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    if cx.selected().is_some_and(|node| node.tasks.is_empty()) {
-        draw_all(cx, theme, area, buf);
-    } else {
-        draw(cx, theme, area, buf);
-    }
-}
-
-/// Each node with its latest task. If not all of those fit, the nodes get equal shares of the rows.
-pub(crate) fn draw_all(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut writer = Panel::new("All nodes").draw(theme, area, buf);
-    let (width, rows) = (writer.width(), writer.rows_left());
-    let entry = |(index, node): (usize, &NodeState)| {
-        let (_, style) = theme.pointer(index == cx.node);
-        let name = Line::styled(
-            names::of_node(cx, node.plan.name.as_str(), width),
-            style.patch(theme.strong),
-        );
-        let task = current_task(cx, node).map(|task| task_lines(task, theme, width));
-        [vec![name], task.unwrap_or_else(|| survey_lines(cx, node, theme, width))].concat()
-    };
-    let entries: Vec<_> = cx.run.nodes.iter().enumerate().map(entry).collect();
-    let all_fit = entries.iter().map(Vec::len).sum::<usize>() <= rows;
-    let share = if all_fit { rows } else { (rows / entries.len()).max(1) };
-    writer.lines(entries.into_iter().flat_map(|lines| lines.into_iter().take(share)));
-}
-
 /// The task that is running on the node, or else the one that ran last.
 fn current_task<'a>(cx: &Context, node: &'a NodeState) -> Option<&'a TaskState> {
     let id = &cx.run.activities.of(&node.plan.name)?.task;

@@ -13,7 +13,7 @@ use crate::{
 /// The time of day and a space.
 const TIME_WIDTH: usize = 9;
 
-/// As an overlay, the journal scrolls and wraps. As a panel, each entry has one row.
+/// As an overlay, the journal scrolls. As a panel, it leaves out the long fields of routine entries.
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     let is_overlay = cx.overlay == Some(Overlay::Log);
@@ -41,10 +41,9 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         let wrap = |entry| lines(cx, entry, theme, width.saturating_sub(TIME_WIDTH));
         return writer.lines(cx.scroll.tail(entries.iter().flat_map(wrap).collect(), rows));
     }
-    let newest_first = entries
-        .iter()
-        .rev()
-        .flat_map(|entry| lines(cx, entry, theme, usize::MAX).into_iter().rev());
+    let newest_first = entries.iter().rev().flat_map(|entry| {
+        lines(cx, entry, theme, width.saturating_sub(TIME_WIDTH)).into_iter().rev()
+    });
     let lines: Vec<_> = newest_first.take(rows).collect();
     writer.lines(lines.into_iter().rev());
 }
@@ -63,6 +62,7 @@ fn lines(cx: &Context, entry: &JournalEntry, theme: &Theme, width: usize) -> Vec
         Some(last) if last.width() + 2 + text::width(&entry.fields) <= width => {
             last.push_span(theme.muted(format!("  {}", entry.fields)));
         }
+        _ if matches!(entry.level, Level::Info) && cx.overlay != Some(Overlay::Log) => {}
         _ => {
             let fields = text::wrap_code(&format!("  {}", entry.fields), width);
             lines.extend(fields.into_iter().map(|row| theme.muted(row).into()));

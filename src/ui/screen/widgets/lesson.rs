@@ -53,10 +53,7 @@ pub(crate) fn is_rebuild(cx: &Context) -> bool {
 }
 
 /// Leaves out what this user has no use for, or has chosen not to see.
-pub(crate) fn for_reader(
-    cx: &Context,
-    mut lesson: Lesson<'static>,
-) -> Lesson<'static> {
+pub(crate) fn for_reader(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
     if !cx.practice() {
         (lesson.lab, lesson.rationale, lesson.question) = Default::default();
     }

@@ -7,9 +7,28 @@ use crate::ui::screen::Context;
 /// `etcd-1`, and then `1`. Only a name that is still too long is cut.
 pub(crate) fn fit<'a>(
     name: &str,
-    all: impl Iterator<Item = &'a str> + Clone,
+    all: impl IntoIterator<Item = &'a str, IntoIter: Clone>,
     cells: usize,
 ) -> String {
+    text::fit_end(forms(name, all, cells).first().unwrap_or(&name), cells)
+}
+
+/// Like [`fit`], but leaves out all shared words.
+pub(crate) fn shortest<'a>(
+    name: &str,
+    all: impl IntoIterator<Item = &'a str, IntoIter: Clone>,
+    cells: usize,
+) -> String {
+    text::fit_end(forms(name, all, cells).last().unwrap_or(&name), cells)
+}
+
+/// The ends of `name` that fit and tell it from the others, the longest first.
+fn forms<'a, 'n>(
+    name: &'n str,
+    all: impl IntoIterator<Item = &'a str, IntoIter: Clone>,
+    cells: usize,
+) -> Vec<&'n str> {
+    let all = all.into_iter();
     let prefixes = name.match_indices(['-', '.', '_']).filter_map(|(at, _)| name.get(..=at));
     let works = |prefix: &&str| {
         let mut rests = all.clone().filter_map(|own| own.strip_prefix(prefix));
@@ -17,13 +36,21 @@ pub(crate) fn fit<'a>(
         let is_taken = |rest| !prefix.is_empty() && all.clone().any(|other| other == rest);
         is_common && rests.all(|rest| text::width(rest) <= cells && !is_taken(rest))
     };
-    let prefix = std::iter::once("").chain(prefixes).find(works).unwrap_or_default();
-    text::fit_end(name.strip_prefix(prefix).unwrap_or(name), cells)
+    std::iter::once("")
+        .chain(prefixes)
+        .filter(works)
+        .filter_map(|prefix| name.strip_prefix(prefix))
+        .collect()
 }
 
-/// The same for one of the run's nodes.
+/// [`fit`] for one of the run's nodes.
 pub(crate) fn of_node(cx: &Context, name: &str, cells: usize) -> String {
-    fit(name, cx.run.nodes.iter().map(|node| node.plan.name.as_str()), cells)
+    let all = || cx.run.nodes.iter().map(|node| node.plan.name.as_str());
+    // The usual case, in every row of every frame.
+    if all().chain([name]).all(|own| own.len() <= cells) {
+        return name.to_owned();
+    }
+    fit(name, all(), cells)
 }
 
 #[test]
@@ -35,6 +62,6 @@ fn names_lose_shared_words_and_stay_distinct() {
         (["east-1", "west-1", "north-1"], 6, ["east-1", "west-1", "…rth-1"]),
         (["old-db1", "old-db2", "db1"], 6, ["…d-db1", "…d-db2", "db1"]),
     ] {
-        assert_eq!(all.map(|name| fit(name, all.into_iter(), cells)), fitted);
+        assert_eq!(all.map(|name| fit(name, all, cells)), fitted);
     }
 }

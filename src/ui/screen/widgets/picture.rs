@@ -128,7 +128,7 @@ fn draw_list(cluster: &ClusterState, theme: &Theme, mut writer: RowWriter<'_>) {
 
 fn short_names(cluster: &ClusterState, cells: usize) -> Vec<String> {
     let all = || cluster.members.iter().map(|member| member.name.as_str());
-    all().map(|name| names::fit(name, all(), cells)).collect()
+    all().map(|name| names::shortest(name, all(), cells)).collect()
 }
 
 /// Spreads the labels over a ring, clockwise from the top. `None` if they do not fit.

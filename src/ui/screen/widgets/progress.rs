@@ -37,6 +37,10 @@ const ROLLING_CHANGE: [Block<'static>; 1] = [Block::Text(
      `quorate up` continues it.",
 )];
 
+/// The lessons of a setup would be wrong while an existing cluster is checked.
+const RECHECK: [Block<'static>; 1] =
+    [Block::Text("The machines may have changed, so quorate reads them again.")];
+
 /// The width of the right column, with the picture.
 pub(crate) fn side_width(width: u16) -> u16 {
     (width * 7 / 20).clamp(24, 66)
@@ -158,7 +162,9 @@ pub(crate) fn step_of_change(cx: &Context) -> Step {
 }
 
 fn draw_lesson(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
-    let purpose = if is_rolling(cx, step) {
+    let purpose = if cx.earlier_cluster().is_some() {
+        RECHECK.into()
+    } else if is_rolling(cx, step) {
         ROLLING_CHANGE.into()
     } else {
         lesson::current(cx, step).purpose

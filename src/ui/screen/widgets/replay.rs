@@ -36,7 +36,7 @@ pub(crate) fn draw_progress_bar(
     let text = format!(" {} {state} ", text::align_right(&speed, 5));
     // The titles share one column, so that the bar keeps its place.
     let titles = replay.chapters.iter().map(|chapter| text::width(&chapter.title));
-    let column = titles.max().unwrap_or_default().min(usize::from(area.width) / 3);
+    let column = titles.max().unwrap_or_default().min(usize::from(area.width) * 2 / 5);
     let available = usize::from(area.width).saturating_sub(text::width(&text) + column + 3);
     let length = replay.length().max(1);
     let cell = |ms: u64| {

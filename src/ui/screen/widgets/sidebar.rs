@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     cluster::quorum,
-    ui::screen::{Model, Overlay},
+    ui::screen::{Model, Overlay, PageId},
 };
 
 /// The least that is worth a second panel below the sidebar, in rows.
@@ -27,7 +27,7 @@ fn title(model: &Model) -> String {
     }
 }
 
-/// Draws the sidebar. A picture of the cluster follows, if the page wants one and it fits.
+/// Draws the sidebar, and below it a picture of the cluster once its members have run.
 pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let rows = Panel::measure(&mut RowWriter::new(area, buf), |writer| {
         model.current_page().draw_sidebar(model, theme, writer);
@@ -37,13 +37,13 @@ pub(crate) fn draw_column(model: &Model, theme: &Theme, area: Rect, buf: &mut Bu
         return draw(model, theme, RowWriter::new(area, buf));
     }
     draw(model, theme, RowWriter::new(text, buf));
-    if spare.height < MIN_SPARE_ROWS || !model.current_page().wants_picture() {
+    if spare.height < MIN_SPARE_ROWS {
         return;
     }
     let (picture, _) = split_top(spare, cluster_panel::rows(area.width));
-    if model.run.nodes.is_empty() {
-        sketch::draw(model, theme, picture, buf);
-    } else {
+    if model.page == PageId::Welcome {
+        sketch::draw_example(model, theme, &[true; 5], picture, buf);
+    } else if !model.run.history.moments().is_empty() {
         cluster_panel::draw(model, theme, picture, buf);
     }
 }

@@ -1,4 +1,4 @@
-//! Pictures of clusters that do not exist yet: the wizard's answers, and an example.
+//! The picture of an example cluster.
 
 use ratatui::{buffer::Buffer, layout::Rect};
 
@@ -6,22 +6,8 @@ use super::{panel::Panel, picture, theme::Theme};
 use crate::{
     cluster::quorum,
     logic::run_view::cluster::{ClusterHealth, ClusterState, Member, MemberState, Role},
-    ui::screen::{Context, answers::nodes, navigation::wizard},
+    ui::screen::Context,
 };
-
-/// Draws the members that the wizard has so far, or else the example.
-pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    if !wizard::is_open(cx) {
-        return draw_example(cx, theme, &[true; 5], area, buf);
-    }
-    let (form, total) = (&cx.nodes.form, nodes::rows(&cx.nodes.form));
-    let name = |row| form.text(row * nodes::COLUMNS).to_owned();
-    let members = (0..total).map(|row| member(name(row), MemberState::NotStarted, None)).collect();
-    let panel = Panel::new("Cluster").subtitle("from your answers");
-    panel.summary(nodes::describe_tolerance(total)).draw(theme, area, buf);
-    let cluster = ClusterState { members, ..ClusterState::default() };
-    picture::draw(cx, &cluster, theme, Panel::inner(area), buf);
-}
 
 /// Draws numbered members. If they have a quorum, the first one that is up leads.
 pub(crate) fn draw_example(cx: &Context, theme: &Theme, up: &[bool], area: Rect, buf: &mut Buffer) {

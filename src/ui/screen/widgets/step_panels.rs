@@ -61,9 +61,10 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, focus: Option<Step>, area: Rect,
 
 /// The pointer and the names, with a space on each side.
 fn names_width(cx: &Context, width: u16) -> u16 {
-    let longest = cx.run.nodes.iter().map(|node| text::width(node.plan.name.as_str())).max();
     let limit = if width < 80 { 8 } else { 12 + (width - 80) / 3 };
-    cells(longest.unwrap_or_default()).min(limit) + 4
+    let names =
+        cx.run.nodes.iter().map(|node| names::of_node(cx, node.plan.name.as_str(), limit.into()));
+    cells(names.map(|name| text::width(&name)).max().unwrap_or_default()) + 4
 }
 
 /// Until preflight is done, its panel is the only one.

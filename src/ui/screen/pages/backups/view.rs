@@ -13,7 +13,7 @@ use crate::{
         widgets::{
             buttons::{Values, append_values, choice},
             cluster_overview, names,
-            panel::{FRAME_COLUMNS, Panel},
+            panel::{Emphasis, FRAME_COLUMNS, Panel},
             row_writer::RowWriter,
             text,
             theme::Theme,
@@ -29,8 +29,13 @@ pub(super) fn draw(page: &Backups, cx: &Context, theme: &Theme, mut writer: RowW
     let headline = listing.map(|(status, now)| status.headline(now));
     writer.wrapped(" ", " ", headline.as_deref().unwrap_or("Looking for backups."), theme.strong);
     if let Some(warning) = listing.and_then(|(status, _)| status.warning()) {
-        writer.put(1, theme.warning());
-        writer.wrapped("   ", "   ", &warning, theme.plain);
+        let write = |writer: &mut RowWriter<'_>| writer.message(theme.warning(), &warning);
+        let rows = Panel::measure(&mut writer, write);
+        write(&mut Panel::new("Warnings").emphasis(Emphasis::Warning).around(
+            theme,
+            &mut writer,
+            rows,
+        ));
     }
     let footer = footer(page, theme, writer.width().saturating_sub(FRAME_COLUMNS.into()));
     let rows = 3 + entries(cx).len() + footer.len();

@@ -47,6 +47,10 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
     let (game, picture) = split_right(area, if picture_width < 30 { 0 } else { picture_width });
     draw_game(page, cx, theme, &mut Panel::new("While you wait").draw(theme, game, buf));
     sketch::draw_example(cx, theme, &page.members_up, picture, buf);
+    if picture.is_empty() && writer.rows_left() >= GAME_ROWS {
+        let (below, buf) = writer.take(GAME_ROWS);
+        sketch::draw_example(cx, theme, &page.members_up, below, buf);
+    }
 }
 
 fn draw_game(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {

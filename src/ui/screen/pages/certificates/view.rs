@@ -21,7 +21,7 @@ use crate::{
 
 /// Where the members' columns begin, in cells.
 const TABLE_COLUMN: usize = 29;
-/// Width of the folder field at 80 columns, in cells.
+/// Least width of the folder field, in cells.
 const FIELD_WIDTH: usize = 18;
 
 /// The choices that share a row.
@@ -138,14 +138,18 @@ fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         writer.line(line);
         return;
     }
-    let available = FIELD_WIDTH + writer.width().saturating_sub(76);
+    let available = (text::width(form.text(0)) + 2)
+        .max(FIELD_WIDTH)
+        .min(writer.width().saturating_sub(line.width()));
     line.extend(field::spans(form, 0, available, theme));
     let message = match (&cx.certificates.folder, folder_contents(cx)) {
         (_, Some(contents)) => describe_counts(contents),
         (Folder::Unset, _) => "for your own; if empty, quorate creates them".to_owned(),
         _ => String::new(),
     };
-    line.push_span(theme.muted(message));
+    if line.width() + text::width(&message) <= writer.width() {
+        line.push_span(theme.muted(message));
+    }
     writer.line(line);
 }
 

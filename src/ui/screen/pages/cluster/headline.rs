@@ -30,7 +30,7 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
     wrap(theme, symbol, [&event, &meaning], width)
 }
 
-/// A headline on one row if it fits. Otherwise, each sentence begins a row.
+/// A headline on one row if it fits. Otherwise, each sentence has a row, unless the first needs more.
 pub(super) fn wrap(
     theme: &Theme,
     symbol: Span<'static>,
@@ -41,7 +41,10 @@ pub(super) fn wrap(
     if line.width() <= width {
         return vec![line];
     }
-    let rows = |sentence| text::wrap(sentence, width.saturating_sub(2), "", "").into_iter();
+    let rows = |sentence: &str| text::wrap(sentence, width.saturating_sub(2), "", "").into_iter();
+    let joined = format!("{event} {meaning}");
+    let [event, meaning] =
+        if rows(event).count() > 1 { [joined.as_str(), ""] } else { [event, meaning] };
     let blank = Span::styled(" ", symbol.style);
     let leads = std::iter::once(symbol).chain(std::iter::repeat(blank));
     let event = leads.zip(rows(event)).map(|(lead, row)| theme.headline(lead, &row, ""));

@@ -77,6 +77,10 @@ impl Dashboard<'_> {
         if rest.height <= FRAME_ROWS {
             return;
         }
+        // Warnings contain commands, which are easier to copy from long rows.
+        if problem_rows > 0 && live::if_unhealthy(self.cx).is_none() {
+            return self.problem_above_vital_signs(rest);
+        }
         let (left, right) = split_right(rest, (area.width * 7 / 20).min(48));
         let has_picture = area.width >= 72 && self.problem_rows(left.width) <= rest.height;
         let left = if has_picture { left } else { rest };
@@ -84,13 +88,7 @@ impl Dashboard<'_> {
             cluster_panel::draw(self.cx, self.theme, right, self.buf);
         }
         match (problem_rows > 0, left.width >= 96) {
-            (true, _) => {
-                let rows = self.problem_rows(left.width);
-                let has_room = left.height > rows + FRAME_ROWS;
-                let (problem, rest) = split_top(left, if has_room { rows } else { left.height });
-                self.problem(problem);
-                self.vital_signs(rest);
-            }
+            (true, _) => self.problem_above_vital_signs(left),
             (false, true) => {
                 let (left, middle) = split_right(left, 48);
                 self.charts(left);
@@ -98,6 +96,14 @@ impl Dashboard<'_> {
             }
             (false, _) => self.vital_signs(left),
         }
+    }
+
+    fn problem_above_vital_signs(&mut self, area: Rect) {
+        let rows = self.problem_rows(area.width);
+        let has_room = area.height > rows + FRAME_ROWS;
+        let (problem, rest) = split_top(area, if has_room { rows } else { area.height });
+        self.problem(problem);
+        self.vital_signs(rest);
     }
 
     fn tall(&mut self, area: Rect) {

@@ -109,22 +109,22 @@ pub(super) fn headline(
 }
 
 /// What the first stop will mean for the quorum, or what the stops so far mean.
-pub(super) fn describe_risk(cx: &Context) -> Option<String> {
+fn describe_risk(cx: &Context) -> Option<String> {
     let drill = cx.run.drill.as_ref().filter(|drill| drill.stop_ms.is_some() || drill.ended);
-    let (verb, stopped) =
-        drill.map_or(("stop", 1), |drill| ("have stopped", drill.stopped().count()));
+    let (verb, stopped) = drill.map_or(("stop", 1), |drill| ("stopped", drill.stopped().count()));
     let tolerance = cx.run.nodes.len().saturating_sub(cx.run.quorum());
     let risk = if stopped <= tolerance { "safe" } else { "no quorum" };
     let tolerance = text::capitalize(&number(tolerance));
     (stopped > 0 && !predictions::awaits_answer(cx, Step::Drill))
-        .then(|| format!("{tolerance} can fail and you {verb} {}: {risk}.", number(stopped)))
+        .then(|| format!("{tolerance} can fail and you {verb} {}: {risk}", number(stopped)))
 }
 
 fn draw_members(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let mut writer = Panel::new("Members").draw(theme, area, buf);
+    let mut writer =
+        Panel::new("Members").summary(describe_risk(cx).unwrap_or_default()).draw(theme, area, buf);
     let longest = cx.run.nodes.iter().map(|node| text::width(node.plan.name.as_str())).max();
     let name_width = longest.unwrap_or_default().min(writer.width().saturating_sub(37).max(10));
-    let has_gaps = writer.rows_left() + 1 >= 2 * cx.run.nodes.len();
+
     for node in &cx.run.nodes {
         let name = names::of_node(cx, node.plan.name.as_str(), name_width);
         let mut line = Line::from(text::pad_to_width(&name, name_width + 1));
@@ -135,9 +135,6 @@ fn draw_members(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
             line.extend(fits.then(|| theme.muted(note)));
         }
         writer.line(line);
-        if has_gaps {
-            writer.blank();
-        }
     }
 }
 

@@ -162,7 +162,7 @@ pub(super) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     buttons::choices(cx, &mut writer, theme, entries, page.choice);
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
-    activity::draw_selected_or_all(cx, theme, node, buf);
+    activity::draw(cx, theme, node, buf);
 }
 
 /// What Enter would change, and why.

@@ -64,7 +64,7 @@ pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: 
     buttons::choices(cx, &mut writer, theme, entries, page.choice);
     let (picture, node) = split_top(side, cluster_panel::rows(side.width).min(side.height / 2));
     cluster_panel::draw(cx, theme, picture, buf);
-    activity::draw_selected_or_all(cx, theme, node, buf);
+    activity::draw(cx, theme, node, buf);
 }
 
 fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Buffer) {

@@ -14,7 +14,7 @@ use crate::{
         },
         input::{keymap::Command, mouse::Target},
         widgets::{
-            buttons::buttons, field, panel::Panel, row_writer::RowWriter, text, theme::Theme,
+            buttons::buttons, field, names, panel::Panel, row_writer::RowWriter, text, theme::Theme,
         },
     },
 };
@@ -69,6 +69,10 @@ fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut Row
     let shown = writer.visible(total, form.row(), 1 + result_rows + notes.len());
     let hidden = total - shown.len();
     for row in shown {
+        // A row with a mistake has no login to show, which leaves room for what was typed.
+        let typed =
+            member(form, row).err().map_or(0, |_| text::width(form.text(row * COLUMNS + 1)));
+        let address_width = (typed + 2).clamp(ADDRESS_WIDTH, 2 * ADDRESS_WIDTH);
         let (pointer, _) = theme.pointer(!form.on_button() && row == form.row());
         let mut line = Line::from(vec![pointer, theme.muted(format!("{:<3}", row + 1))]);
         cx.add_target(writer.next_row(), Target::Entry(row * COLUMNS + 1));
@@ -76,8 +80,24 @@ fn draw_table(cx: &Context, error: Option<&str>, theme: &Theme, writer: &mut Row
             writer.next_cells(0, line.width() + name_width),
             Target::Entry(row * COLUMNS),
         );
-        for (column, width) in [(0, name_width), (1, ADDRESS_WIDTH)] {
-            line.extend(field::spans(form, row * COLUMNS + column, width, theme));
+        for (index, width) in [(row * COLUMNS, name_width), (row * COLUMNS + 1, address_width)] {
+            if index.is_multiple_of(COLUMNS)
+                && !(form.editing() && form.focus == index)
+                && text::width(form.text(index)) >= width
+            {
+                let name = names::fit(
+                    form.text(index),
+                    (0..total).map(|row| form.text(row * COLUMNS)),
+                    width - 1,
+                );
+                let style = if form.focus == index { theme.selected } else { theme.plain };
+                line.extend([
+                    Span::styled(text::pad_to_width(&name, width - 1), style),
+                    " ".into(),
+                ]);
+            } else {
+                line.extend(field::spans(form, index, width, theme));
+            }
         }
         line.extend(row_status(cx, row, writer.width().saturating_sub(line.width()), theme));
         writer.line(line);
