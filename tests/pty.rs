@@ -5,6 +5,7 @@
 mod pty {
     mod delete;
     mod hostile;
+    mod mouse;
     mod replay;
     mod wizard;
 }
@@ -143,6 +144,7 @@ fn ctrl_z_gives_the_terminal_back_and_fg_takes_it_again() {
     session.assert_terminal_restored();
     session.signal(Signal::CONT);
     session.wait_for_raw("?1049h", 2);
+    session.wait_for_raw("?1000h", 2);
     session.wait_for("Enter log");
     session.press("\x03\x03");
     session.wait_for("You stopped the run");

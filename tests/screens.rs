@@ -10,6 +10,10 @@ mod address_lists;
 mod backups;
 #[path = "screens/by_hand.rs"]
 mod by_hand;
+#[path = "screens/calm.rs"]
+mod calm;
+#[path = "support/calm_frames.rs"]
+mod calm_frames;
 #[path = "screens/certificates.rs"]
 mod certificates;
 #[path = "screens/changes.rs"]
@@ -48,6 +52,8 @@ mod life;
 mod live;
 #[path = "screens/logs.rs"]
 mod logs;
+#[path = "screens/mouse.rs"]
+mod mouse;
 #[path = "screens/operations.rs"]
 mod operations;
 #[path = "screens/predictions.rs"]
@@ -171,14 +177,6 @@ fn pages() {
 
 /// The keys that lead from the review, past the Preflight lesson, to Certificates.
 const TO_CERTIFICATES: &[(u64, &[KeyCode])] = &[(800, &[KeyCode::Enter, KeyCode::Enter])];
-
-#[test]
-fn the_panel_of_all_nodes_leaves_none_out() {
-    let model = play(HEALTHY, TO_CERTIFICATES, 500);
-    let screen = draw(&model, 120, 40).backend().to_string();
-    let (_, panel) = screen.split_once("All nodes").expect("the panel");
-    assert!((1..=5).all(|number| panel.contains(&format!("│ icc-etcd-{number} "))), "{screen}");
-}
 
 /// Guided mode: the lesson of a finished step, and a step before, during and after its run.
 #[test]

@@ -202,9 +202,9 @@ fn connect_offers_to_admit_the_application_only_behind_a_firewall() {
 fn an_edit_shuts_out_only_the_clients_that_it_names() {
     let with_table = format!("{SAMPLE}[firewall]\nclients = ['10.0.1.1', '10.0.1.2']\n");
     for (file, answers, expected) in [
-        (SAMPLE, "10.0.5.7\n", "10.0.5.7 10.0.9.0/24"),
+        (SAMPLE, "10.0.5.7", "10.0.5.7 10.0.9.0/24"),
         (SAMPLE, "\n10.0.9.0/24", ""),
-        (&with_table, "10.0.5.7\n10.0.1.1", "10.0.1.2 10.0.5.7"),
+        (&with_table, "10.0.5.7\t10.0.1.1", "10.0.1.2 10.0.5.7"),
     ] {
         let mut model = connect_page("firewall rule ufw 10.0.9.0/24 2379");
         open_edit(&mut model, file, answers);
@@ -216,9 +216,9 @@ fn an_edit_shuts_out_only_the_clients_that_it_names() {
 fn a_wrong_list_or_unknown_rules_get_one_sentence() {
     for (answers, firewall, message) in [
         ("\n", Ok(UFW), "Type an address to add or to remove."),
-        ("db1\n", Ok(UFW), "db1 is not an IP address or a subnet"),
+        ("db1", Ok(UFW), "db1 is not an IP address or a subnet"),
         ("\n10.0.5.7", Ok(UFW), "10.0.5.7 is not in the list"),
-        ("10.0.5.7\n", Err("timed out"), "✗ Cannot read the firewalls: timed out."),
+        ("10.0.5.7", Err("timed out"), "✗ Cannot read the firewalls: timed out."),
     ] {
         let mut model = connect_page("");
         open_edit(&mut model, SAMPLE, answers);
@@ -250,7 +250,7 @@ fn with_metrics(urls: &str) -> String {
 
 pub(super) fn monitoring() -> Model {
     let mut model = prometheus();
-    open_edit(&mut model, &with_metrics(""), "10.0.7.7\n");
+    open_edit(&mut model, &with_metrics(""), "10.0.7.7");
     model
 }
 
@@ -264,7 +264,7 @@ fn prometheus_is_offered_a_metrics_port_and_the_clients_keep_their_rules() {
         ("http://0.0.0.0:9379", "http://0.0.0.0:9379"),
     ] {
         let mut model = prometheus();
-        open_edit(&mut model, &with_metrics(before), "10.0.7.7\n");
+        open_edit(&mut model, &with_metrics(before), "10.0.7.7");
         let file = edited(&mut model);
         assert_eq!(file.etcd.settings["listen-metrics-urls"], after);
         let policy = file.firewall.expect("a table");
@@ -306,4 +306,13 @@ fn the_review_of_a_first_setup_lists_the_backup_timer() {
     let mut model = model_at(NO_PACKAGES, 500);
     model.spec = Some(spec(&format!("{SAMPLE}[backup]\n")));
     assert_shows(&model, "Backups a timer (daily); keeps the last 7 in /var/backups/etcd");
+}
+
+#[test]
+fn enter_on_an_address_to_add_leads_to_the_plan() {
+    let mut model = monitoring();
+    let screen = super::ui_text(&model);
+    assert!(screen.contains("▸ Add") && screen.contains("Enter see the plan"), "{screen}");
+    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
+    assert!(matches!(effects[..], [Effect::Job(Job::Edit(_))]));
 }

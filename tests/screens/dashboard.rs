@@ -152,13 +152,13 @@ fn the_header_the_picture_and_the_table_agree_at_every_size_and_in_every_state()
 }
 
 #[test]
-fn setup_advice_is_not_shown_during_a_problem() {
-    for (signs, has_advice) in [("+++", true), ("++x", false), ("+xx", false)] {
-        let mut scene = Scene::new(3, SHORT);
-        scene.poll(signs);
-        let screen = draw(&scene.model, 200, 50).backend().to_string();
-        assert_eq!(screen.contains("What to do next"), has_advice, "{screen}");
-    }
+fn advice_waits_behind_w() {
+    let mut scene = Scene::new(3, SHORT);
+    scene.poll("+++");
+    let screen = draw(&scene.model, 200, 50).backend().to_string();
+    assert!(!screen.contains("--rehearse"), "{screen}");
+    key(&mut scene.model, KeyCode::Char('w'));
+    assert_shows(&scene.model, &["--rehearse"], &[]);
 }
 
 #[test]

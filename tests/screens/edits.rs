@@ -25,7 +25,14 @@ pub(super) fn enter(model: &mut Model) -> Vec<Effect> {
 
 pub(super) fn type_text(model: &mut Model, text: &str) {
     for ch in text.chars() {
-        key(model, if ch == '\n' { KeyCode::Enter } else { KeyCode::Char(ch) });
+        key(
+            model,
+            match ch {
+                '\n' => KeyCode::Enter,
+                '\t' => KeyCode::Tab,
+                _ => KeyCode::Char(ch),
+            },
+        );
     }
 }
 

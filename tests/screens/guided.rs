@@ -10,7 +10,7 @@ use quorate::{
             guidance::{Part, Pause, PausedChange},
         },
     },
-    ui::screen::{Effect, Model, Msg, PageId, RunCommand, update},
+    ui::screen::{Effect, Model, Msg, Overlay, PageId, RunCommand, update},
 };
 
 use super::{draw, key, progress::REPAIR, snapshot, ui_text, words};
@@ -111,6 +111,7 @@ fn an_upgrade_shows_the_running_versions_and_its_own_lesson() {
         Entry::new(RunEvent::Unknown, Detail::Paused { pause: Some(Pause::Change(change)) });
     let record = Record::new(model.run.ms, entry);
     update(&mut model, Msg::Run(Box::new(record)));
+    model.overlay = Some(Overlay::Why);
     model.page = PageId::Guided;
     let screen = draw(&model, 200, 50).backend().to_string();
     let rows = screen.lines().filter(|line| line.contains(":2380") && line.contains(" 3.4.23 "));

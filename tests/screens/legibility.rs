@@ -26,7 +26,7 @@ use super::{
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
 const LONG_PREFIX: &str = "sv-production-etcd-frankfurt-";
 
-fn with_long_names(log: &str) -> String {
+pub(super) fn with_long_names(log: &str) -> String {
     log.replace("icc-etcd-", LONG_PREFIX)
 }
 
@@ -74,7 +74,7 @@ fn with_members(log: &str, total: usize) -> String {
 }
 
 /// Each page's states, and the stages of a run for other cluster sizes and long names.
-fn states() -> Vec<(String, Model)> {
+pub(super) fn states() -> Vec<(String, Model)> {
     let mut states = Vec::new();
     for page in all_pages() {
         let numbered = page_states(page).into_iter().enumerate();
@@ -100,12 +100,12 @@ fn states() -> Vec<(String, Model)> {
     states
 }
 
-fn frame(model: &mut Model, (width, height): (u16, u16)) -> Buffer {
+pub(super) fn frame(model: &mut Model, (width, height): (u16, u16)) -> Buffer {
     update(model, Msg::Resized(width, height));
     draw(model, width, height).backend().buffer().clone()
 }
 
-fn text(frame: &Buffer) -> String {
+pub(super) fn text(frame: &Buffer) -> String {
     let rows = frame.content.chunks(frame.area.width.into());
     rows.map(|row| row.iter().map(Cell::symbol).chain(["\n"]).collect::<String>()).collect()
 }
@@ -119,7 +119,7 @@ const OVERLAYS: [(Command, Overlay); 5] = [
 ];
 
 /// Everything that the page's keys open, page by page.
-fn overlay_text(model: &mut Model, size: (u16, u16)) -> String {
+pub(super) fn overlay_text(model: &mut Model, size: (u16, u16)) -> String {
     let mut all = String::new();
     for (command, overlay) in OVERLAYS {
         if model.accepts(command) {

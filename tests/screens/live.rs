@@ -12,7 +12,7 @@ use quorate::{
     },
     runtime::{engine::etcd::RequestError, ssh::https::TlsFault},
     ui::screen::{
-        Artifact, Dialog, Effect, Exit, Job, JobResult, Model, Msg,
+        Artifact, Dialog, Effect, Exit, Job, JobResult, Model, Msg, RunMode,
         live::outlook::Outlook,
         pages::cluster::{ClusterAction, choices},
         update,
@@ -262,6 +262,9 @@ fn a_disk_is_marked_only_if_it_is_provably_slow() {
     {
         let mut model = result();
         model.run.state.nodes[0].fsync = Some(fsync);
+        let screen = draw(&model, 80, 24).backend().to_string();
+        assert_eq!(screen.contains("slow, fine for practice"), is_marked, "{screen}");
+        model.mode = RunMode::Live;
         let screen = draw(&model, 80, 24).backend().to_string();
         assert_eq!(screen.contains("! 99% within"), is_marked, "{screen}");
     }

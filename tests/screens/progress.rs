@@ -8,7 +8,7 @@ use quorate::{
             frames::{RenderOptions, render_still},
             transcript,
         },
-        screen::PageId,
+        screen::{Overlay, PageId},
     },
 };
 
@@ -49,6 +49,7 @@ fn each_change_shows_its_number_its_node_and_the_voters_that_are_up() {
         ("icc-etcd-2", "start.started", "▸ 5 Restart icc-etcd-2 restarting", ["2 of 3 up", "◌ 2"]),
     ] {
         for screen in screens(REPAIR, start_of(REPAIR, node, task)) {
+            let node = if task.starts_with("members.") { "icc-etcd-3" } else { node };
             for text in [step, count, member, &format!("╭ {node} · "), "▸ Changes", "· 6 Verify"]
             {
                 assert!(screen.contains(text), "{text}\n{screen}");
@@ -132,11 +133,17 @@ fn an_upload_shows_its_bytes() {
     );
 }
 
+fn lesson(log: &str) -> String {
+    let mut model = model_at(log, 3000);
+    model.overlay = Some(Overlay::Why);
+    super::draw(&model, 200, 50).backend().to_string()
+}
+
 #[test]
 fn the_install_lesson_follows_the_method() {
     let release = r#"},"detail":{"is":"operation","kind":"apply","installs_release":true}}"#;
     let (start, rest) = HEALTHY.split_once("}}\n").expect("a first line");
-    let lesson = |log: &str| super::draw(&model_at(log, 3000), 200, 50).backend().to_string();
+
     let (package, release) = (lesson(HEALTHY), lesson(&format!("{start}{release}\n{rest}")));
     assert!(package.contains("systemctl mask etcd") && !package.contains("sha256sum"), "{package}");
     assert!(release.contains("sha256sum") && !release.contains("same package"), "{release}");
@@ -144,9 +151,7 @@ fn the_install_lesson_follows_the_method() {
 
 #[test]
 fn an_operator_reads_nothing_about_the_lab() {
-    let lesson = |log: &str| super::draw(&model_at(log, 3000), 200, 50).backend().to_string();
-    let own =
-        HEALTHY.replace("\"practice\":true", "\"practice\":false").replace("icc-etcd", "prod");
+    let own = HEALTHY.replace("\"practice\":true", "\"practice\":false");
     assert!(lesson(HEALTHY).contains("The lab"));
     assert!(!lesson(&own).contains(" lab"), "{}", lesson(&own));
 }

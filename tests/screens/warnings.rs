@@ -1,7 +1,10 @@
 //! Every warning can be read in full: on the page, or after `w`.
 
 use crossterm::event::KeyCode;
-use quorate::{event::Finding, ui::screen::Model};
+use quorate::{
+    event::Finding,
+    ui::screen::{Model, RunMode},
+};
 
 use super::{HEALTHY, NO_PACKAGES, key, model_at, snapshot, ui_text, words};
 
@@ -14,6 +17,7 @@ fn warning(number: usize) -> String {
 /// The review and the result, each with `count` warnings.
 fn pages(count: usize) -> [Model; 2] {
     [model_at(NO_PACKAGES, 500), model_at(HEALTHY, u64::MAX)].map(|mut model| {
+        model.mode = RunMode::Live;
         let finding = |n| Finding::stop("slow-disk", None, warning(n), "", "Use an SSD.").look();
         model.run.state.findings = (1..=count).map(finding).collect();
         model
@@ -40,4 +44,13 @@ fn warnings_that_do_not_fit_are_counted_and_w_shows_them() {
         let screen = words(&ui_text(&model));
         assert!(screen.contains(&format!("{} Use an SSD.", warning(7))), "{screen}");
     }
+}
+
+#[test]
+fn on_practice_machines_notes_about_speed_wait_behind_w() {
+    let [_, mut model] = pages(1);
+    model.mode = RunMode::Practice;
+    assert!(!ui_text(&model).contains("1 of 100"));
+    key(&mut model, KeyCode::Char('w'));
+    assert!(words(&ui_text(&model)).contains(&warning(1)));
 }

@@ -72,6 +72,7 @@ impl Session {
         command.env("TERM", "xterm-256color");
         command.env_remove("LC_ALL");
         command.env_remove("NO_COLOR");
+        command.env_remove("QUORATE_NO_MOUSE");
         command.env_remove("RUST_BACKTRACE");
         command.env_remove("SSH_AUTH_SOCK");
         let state = tempfile::tempdir().expect("a directory");
@@ -256,6 +257,10 @@ impl Session {
         {
             let (on_at, off_at) = (raw.rfind(on), raw.rfind(off));
             assert!(on_at.is_some() && off_at > on_at, "{on} is not undone: {raw:?}");
+        }
+        for mode in ["?1000", "?1002", "?1006"] {
+            let [on_at, off_at] = ["h", "l"].map(|end| raw.rfind(&format!("{mode}{end}")));
+            assert!(off_at >= on_at, "the mouse is still reported: {raw:?}");
         }
         let master = self.master.as_ref().expect("open");
         let modes = format!("{:?}", master.get_termios().expect("termios").local_flags);
