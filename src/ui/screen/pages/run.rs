@@ -17,6 +17,8 @@ use crate::{
     },
 };
 
+const CHECKING: &str = "Checking every machine. Nothing is changed.";
+
 /// The Run page. Its state is in [`Context::run`].
 #[derive(Debug, Default)]
 pub struct Run;
@@ -24,7 +26,7 @@ pub struct Run;
 impl Page for Run {
     fn status_line(&self, cx: &Context) -> String {
         if cx.run.started.is_none() {
-            return "Connecting to the machines.".to_owned();
+            return CHECKING.to_owned();
         }
         if cx.run.is_finishing_first {
             return "Finishing first: a stop here would leave members down. Ctrl-C stops now."
@@ -65,8 +67,8 @@ impl Page for Run {
             _ if cx.run.went && !cx.run.changes.voters().is_empty() && step != Step::Verify => {
                 "Comparing every node with the cluster file."
             }
-            _ if cx.run.has_intent(Intent::Check) => "Checking every machine. Nothing is changed.",
-            Step::Preflight => "Checking every machine. Nothing is changed.",
+            _ if cx.run.has_intent(Intent::Check) => CHECKING,
+            Step::Preflight => CHECKING,
             Step::Members => "Changing the member list.",
             Step::Certificates => "Copying the certificates and the key.",
             Step::Install => "Installing etcd.",

@@ -215,7 +215,7 @@ impl Dashboard<'_> {
         // A cluster without clients has only a flat line to show.
         let is_idle =
             self.cx.live.vitals.samples().iter().all(|own| own.writes_per_minute <= Some(0));
-        let write_rows = if is_idle { rows.min(1) } else { rows / 2 };
+        let write_rows = if is_idle { (rows / 2).min(2) } else { rows / 2 };
         for (chart, rows) in
             [(Chart::Reads, rows - write_rows), (Chart::Writes, write_rows), (Chart::Members, 1)]
         {
