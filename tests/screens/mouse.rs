@@ -108,14 +108,15 @@ fn no_click_confirms_a_dialog_or_changes_a_live_machine() {
     };
     let mut typed = with(Dialog::undo_all("x".to_owned()), model_at(NO_PACKAGES, u64::MAX));
     key(&mut typed, KeyCode::Char('x'));
-    for (mut model, label) in [
+    let cases = vec![
         (with(Dialog::start_run(), model_at(NO_PACKAGES, 500)), "Change them"),
         (with(Dialog::stop(), model_at(HEALTHY, 3000)), "Stop now"),
         (typed, "Enter undo"),
         (play(HEALTHY, TO_CERTIFICATES, 500), "Run all remaining"),
         (drill(8_000), "Stop icc-etcd"),
         (page_states(PageId::Cluster).remove(0), "Try again"),
-    ] {
+    ];
+    for (mut model, label) in cases {
         model.mode = RunMode::Live;
         for label in [label, label, label, "Enter "] {
             assert!(click(&mut model, label).is_empty(), "{label}");

@@ -124,7 +124,7 @@ pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_a
     session.wait_for("▸ Prometheus");
     session.press("a");
     session.wait_for("The plan comes first.");
-    session.press(&lab.address(MONITOR).to_string());
+    session.press(&lab.address(MONITOR));
     session.wait_for(&format!("+ metrics = [\"{}\"]", lab.address(MONITOR)));
     session.press("\r");
     run(&mut session);
@@ -134,7 +134,7 @@ pub(crate) fn patroni_and_monitoring_get_through_the_firewalls_with_the_wizard_a
     open_connect(&mut session);
     session.press("a");
     session.wait_for("The plan comes first.");
-    session.press(&lab.address(MONITOR).to_string());
+    session.press(&lab.address(MONITOR));
     session.wait_for("+ clients = ");
     session.press("\r");
     run(&mut session);
