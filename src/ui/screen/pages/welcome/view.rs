@@ -191,6 +191,13 @@ fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>
     vec![Span::styled(title, style), pad.into(), theme.running(), format!(" {message}").into()]
 }
 
+/// The widths of a known cluster's name and summary, in a row of `width` cells.
+fn cluster_columns(page: &Welcome, width: usize) -> (usize, usize) {
+    let longest = page.known.iter().map(|known| text::width(known.name.as_str())).max();
+    let name_width = (longest.unwrap_or_default() + 1).min(width / 2).max(13);
+    (name_width, width.saturating_sub(name_width + 13))
+}
+
 fn cluster_spans(
     page: &Welcome,
     known: &ClusterSummary,
@@ -203,11 +210,10 @@ fn cluster_spans(
         verdict => theme.verdict(verdict),
     };
     let mode = if known.practice { "PRACTICE" } else { "LIVE" };
-    let longest = page.known.iter().map(|known| text::width(known.name.as_str())).max();
-    let name_width = (longest.unwrap_or_default() + 1).min(width / 2).max(13);
+    let (name_width, available) = cluster_columns(page, width);
     let name = text::fit_end(known.name.as_str(), name_width - 1);
     let pad = " ".repeat(name_width.saturating_sub(text::width(&name)));
-    let available = width.saturating_sub(name_width + 13);
+
     let summary = text::fit(&known.summary, available);
     let spare = available.saturating_sub(text::width(&summary));
     let time = if text::width(&known.time_label) < spare { &known.time_label } else { "" };
@@ -264,6 +270,9 @@ fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mu
     let Some(MenuItem::KnownCluster(name, unfinished)) = page.selected(cx) else { return };
     let Some(known) = page.known.iter().find(|known| known.name == name) else { return };
     let mut writer = Panel::new(format!("Open {name}")).fill(theme, writer, 0);
+    if text::width(&known.summary) > cluster_columns(page, writer.width()).1 {
+        writer.message(theme.verdict(known.verdict), &known.summary);
+    }
     let indent = " ".repeat(10);
     let action = if unfinished {
         ["every machine, then asks before it changes anything", "quorate up"]
@@ -276,7 +285,6 @@ fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mu
         Path::new(&known.file).parent().filter(|dir| known.practice && *dir != default_dir);
     let cluster_arg = custom_dir.map_or_else(|| name.to_string(), |dir| dir.display().to_string());
     for (label, message) in [
-        ("State", known.summary.clone()),
         ("Checks", action[0].to_owned()),
         ("Same as", format!("{} {cluster_arg}", action[1])),
         ("File", known.file.clone()),
