@@ -24,7 +24,6 @@ use jiff::Timestamp;
 
 use self::{
     effort::Effort,
-    required::Standing,
     statement::{COURSE_ROW, COURSE_VERSION_ROW, SUMMARY_COLUMNS},
     totals::Totals,
 };
@@ -80,9 +79,9 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
 
     let mut out = render_header(&first.started, &runs, latest, course);
     if let Some(Syllabus { required, .. }) = course {
-        let standing = Standing::new(required, &work, &exercises);
-        (totals.missing, totals.questions_required) = (standing.missing.len(), required.questions);
-        out.push_str(&standing.render());
+        let missing = required::missing(required, &work, &exercises);
+        (totals.missing, totals.questions_required) = (missing.len(), required.questions);
+        out.push_str(&required::render(&missing));
     }
     out.push_str(&render_summary(&runs, &work, &effort));
     let is_up = matches!(latest.state.ended, Some(Ended::Well | Ended::WithFindings));
@@ -108,15 +107,16 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
         let _ = writeln!(out, "{}", render_findings(&problems));
     }
     out.push_str(&ids::render(&first.started, &runs, &latest.state));
+    if detail == Detail::Summary {
+        out.push_str(" To add every command that ran: `quorate report --commands`");
+    }
+    out.push_str("\n\n");
     // In the section of the IDs, so that they cannot be copied without another student's token.
     if course.is_some()
         || work.summary().is_some()
         || totals.predictions_asked + totals.exercises_begun > 0
     {
         let _ = writeln!(out, "{totals}\n");
-    }
-    if detail == Detail::Summary {
-        out.push_str("To add every command that ran: `quorate report --commands`\n\n");
     }
     let _ = writeln!(out, "{}", checksums::render(&out));
     out.push_str(&answers::render(&questions));

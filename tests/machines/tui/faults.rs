@@ -174,7 +174,7 @@ fn assert_report_lists_the_work(lab: &Lab, state: &Path) {
         };
         assert!(row(&fault.title).contains(expected), "{}: {report}", fault.name);
     }
-    assert!(report.contains("| Members |") && report.contains("| rejoined |"), "{report}");
+    assert!(report.contains("| Members |") && report.contains("| restored |"), "{report}");
     assert!(report.lines().count() <= 150, "under three pages: {report}");
     lab.quorate(&["report", "--verify", &file.display().to_string()]).assert_exit(0);
 }

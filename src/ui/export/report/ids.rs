@@ -9,7 +9,7 @@ use crate::{
     ui::screen::widgets::member_table,
 };
 
-/// Lists the IDs with their inputs, so that a reader can recompute them.
+/// Lists the IDs with their inputs, so that a reader can recompute them. Leaves its last line open.
 pub(super) fn render(started: &RunStarted, runs: &[Run], latest: &RunView) -> String {
     let mut out = "## IDs\n\n".to_owned();
     out.push_str(&table_header(&["what", "name", "address", "ID"]));
@@ -45,9 +45,9 @@ pub(super) fn render(started: &RunStarted, runs: &[Run], latest: &RunView) -> St
     }
     out.push_str(if started.token.is_some() {
         "\nThe IDs follow from the token and the addresses. To check them: `quorate report --verify \
-         FILE`\n\n"
+         FILE`."
     } else {
-        "\nThe log of this run does not contain the token, so the IDs cannot be checked.\n\n"
+        "\nThe log of this run does not contain the token, so the IDs cannot be checked."
     });
     out
 }

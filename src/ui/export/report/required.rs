@@ -1,4 +1,4 @@
-//! The report's rows on what the course requires, and what is missing.
+//! The report's row on what the course requires, and the student has not done.
 
 use super::super::markdown::{escape_markdown, row};
 use crate::{
@@ -12,43 +12,26 @@ pub(super) const MISSING_ROW: &str = "missing";
 
 pub(super) const SEPARATOR: &str = "; ";
 
-/// The requirements, each as a few words.
-pub(super) struct Standing {
-    met: Vec<String>,
-    pub(super) missing: Vec<String>,
+/// The requirements that are not met, each as a few words.
+pub(super) fn missing(
+    required: &Requirements,
+    work: &LabWork,
+    exercises: &[ExerciseRecord],
+) -> Vec<String> {
+    let steps = required.by_hand.iter().filter(|step| !work.has_step(**step));
+    let steps = steps.map(|step| format!("{} by hand", step.title()));
+    let left = required.predictions.saturating_sub(work.predictions.len());
+    let predictions =
+        (left > 0).then(|| format!("{left} of {}", count(required.predictions, "prediction")));
+    let is_done = |name: &str| exercises.iter().any(|own| own.id.name == name && own.is_done());
+    let open = required.exercises.iter().filter(|wanted| !is_done(&wanted.name));
+    steps.chain(predictions).chain(open.map(|wanted| wanted.title.replace(';', ","))).collect()
 }
 
-impl Standing {
-    pub(super) fn new(
-        required: &Requirements,
-        work: &LabWork,
-        exercises: &[ExerciseRecord],
-    ) -> Self {
-        let steps = required
-            .by_hand
-            .iter()
-            .map(|step| (work.has_step(*step), format!("{} by hand", step.title())));
-        let predictions = (required.predictions > 0).then(|| {
-            match required.predictions.saturating_sub(work.predictions.len()) {
-                0 => (true, count(required.predictions, "prediction")),
-                left => (false, format!("{left} of {}", count(required.predictions, "prediction"))),
-            }
-        });
-        let exercises = required.exercises.iter().map(|wanted| {
-            let is_done = |own: &ExerciseRecord| own.id.name == wanted.name && own.is_done();
-            (exercises.iter().any(is_done), wanted.title.replace(';', ","))
-        });
-        let mut standing = Self { met: Vec::new(), missing: Vec::new() };
-        for (is_met, text) in steps.chain(predictions).chain(exercises) {
-            if is_met { standing.met.push(text) } else { standing.missing.push(text) }
-        }
-        standing
+/// A row for the table at the top, if anything is missing.
+pub(super) fn render(missing: &[String]) -> String {
+    if missing.is_empty() {
+        return String::new();
     }
-
-    /// Rows for the table at the top; none if the course requires nothing.
-    pub(super) fn render(&self) -> String {
-        let lists = [("required, and done", &self.met), (MISSING_ROW, &self.missing)].into_iter();
-        let lists = lists.filter(|(_, list)| !list.is_empty());
-        lists.map(|(label, list)| row([label, &escape_markdown(&list.join(SEPARATOR))])).collect()
-    }
+    row([MISSING_ROW, &escape_markdown(&missing.join(SEPARATOR))])
 }
