@@ -11,6 +11,8 @@ fn replay(environment: &[(&str, &str)]) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let mut session =
         Session::start_with_env(program, &["replay", log, "--speed", "16"], (80, 24), environment);
+    // The bar can reach its end before the page does, and a click on an outdated page is ignored.
+    session.wait_for("Your cluster is up.");
     session.wait_for("The end.");
     session
 }
