@@ -55,6 +55,8 @@ pub enum Detail {
         kind: OperationKind,
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         installs_release: bool,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_for_kubeadm: bool,
         /// The name that the practice machines were built for.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         student: Option<String>,

@@ -69,6 +69,8 @@ pub struct RunView {
     pub by_hand: WorkByHand,
     /// etcd comes from an upstream release, not from the distribution's package.
     pub installs_release: bool,
+    /// The cluster file says that Kubernetes uses the cluster.
+    pub is_for_kubeadm: bool,
     /// The user has asked to stop, at a point where the run has to continue for a while.
     pub is_finishing_first: bool,
     /// The command that continues an unfinished run. `None` in older logs.
@@ -186,7 +188,8 @@ impl RunView {
 
     fn apply_detail(&mut self, ms: u64, event: &RunEvent, detail: &Detail) {
         match (detail, event) {
-            (Detail::Operation { kind, installs_release, student, course }, _) => {
+            (Detail::Operation { kind, installs_release, is_for_kubeadm, student, course }, _) => {
+                self.is_for_kubeadm = *is_for_kubeadm;
                 self.course.clone_from(course);
                 self.student.clone_from(student);
                 (self.operation, self.installs_release) = (Some(*kind), *installs_release);

@@ -39,8 +39,13 @@ pub(super) fn report_of(name: &str, flags: &[&str]) -> String {
     );
     let (kind, student) = (OperationKind::Apply, Some(student.to_string()));
     let course = Some(Box::new(Course::built_in().syllabus.clone()));
-    first.detail =
-        Some(Box::new(Detail::Operation { kind, installs_release: false, student, course }));
+    first.detail = Some(Box::new(Detail::Operation {
+        kind,
+        installs_release: false,
+        is_for_kubeadm: false,
+        student,
+        course,
+    }));
     let log = format!("{}\n{rest}", serde_json::to_string(&first).expect("JSON"));
     let file = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&file, ids.iter().fold(log, |log, (old, new)| log.replace(old, new)))

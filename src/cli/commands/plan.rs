@@ -83,7 +83,8 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let text = if args.form == Some(PlanFormat::Sh) {
         shell_script::as_sh_through(loaded.jump.as_deref(), cluster, node_files, &surveys, basis)
     } else {
-        let mut plan = PlanText::new(cluster, node_files, &surveys, basis);
+        let mut plan =
+            PlanText::new(cluster, node_files, &surveys, basis).used_for(loaded.used_for);
         if let Some(assessment) = &assessment {
             plan = plan.with_changes(node_files, &surveys, assessment, assessment.plan());
         }

@@ -12,7 +12,10 @@ use std::{
 };
 
 use crate::{
-    cluster::{Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release, kubeadm},
+    cluster::{
+        Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release,
+        application::Application, kubeadm,
+    },
     event::{
         FileChange, Step, TaskPlan,
         table::{member_table, predicted},
@@ -73,6 +76,7 @@ pub struct PlanText<'a> {
     /// By member name, where a `client_address` is set or was removed.
     client_urls: BTreeMap<&'a str, String>,
     operation: OperationKind,
+    used_for: Option<Application>,
     /// `None` for a new cluster.
     changes: Option<Changes<'a>>,
 }
@@ -147,6 +151,7 @@ impl<'a> PlanText<'a> {
             existing,
             client_urls,
             operation,
+            used_for: None,
             changes: None,
         }
     }
@@ -390,15 +395,20 @@ impl<'a> PlanText<'a> {
         )
     }
 
-    /// States that kubeadm accepts this etcd version. The file does not say what the cluster is for,
-    /// so an older version gets a tip, and only while the version is still open.
+    /// Adds the notes for the application that the cluster is for.
+    #[must_use]
+    pub fn used_for(self, used_for: Option<Application>) -> Self {
+        Self { used_for, ..self }
+    }
+
+    /// States that kubeadm accepts this etcd version. An older one gets a tip while it is still open.
     fn kubeadm_note(&self) -> String {
-        match self.version {
+        match self.version.filter(|_| self.used_for == Some(Application::Kubernetes)) {
             Some(version) if kubeadm::accepts(version) => {
                 format!("kubeadm {}.\n", kubeadm::verdict(version))
             }
             Some(_) if self.existing.is_none() => format!(
-                "If this cluster is for Kubernetes, set version = \"{}\" in [etcd].\n",
+                "kubeadm needs a newer etcd: set version = \"{}\" in [etcd].\n",
                 kubeadm::RECOMMENDED
             ),
             _ => String::new(),
@@ -556,6 +566,19 @@ mod tests {
         // The plan number changes with every script, so it is tested separately.
         let text = plan.text("(the table)", false).replace(&plan.number(), "7f3a-19c2");
         insta::assert_snapshot!(text);
+    }
+
+    #[test]
+    fn only_a_plan_for_kubernetes_mentions_kubeadm() {
+        let cluster = lab();
+        for used_for in [None, Some(Application::Patroni), Some(Application::Kubernetes)] {
+            let text = plan(&cluster, |_, _| ()).used_for(used_for).text("", false);
+            assert_eq!(
+                text.contains("kubeadm"),
+                used_for == Some(Application::Kubernetes),
+                "{text}"
+            );
+        }
     }
 
     #[test]

@@ -45,6 +45,7 @@ impl Decoder {
                 Some(Detail::Operation {
                     kind: OperationKind::Restore,
                     installs_release: false,
+                    is_for_kubeadm: false,
                     student: None,
                     course: None,
                 })

@@ -27,6 +27,7 @@ fn check() -> RunView {
             Detail::Operation {
                 kind: OperationKind::Apply,
                 installs_release: false,
+                is_for_kubeadm: false,
                 student: None,
                 course: None,
             },

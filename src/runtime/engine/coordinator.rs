@@ -42,6 +42,7 @@ use crate::{
         plan::{Change, ChangeKind, Reconciler},
         record::{Detail, Entry, Record, change::PlannedChange, guidance::Pause},
         run_view::RunView,
+        spec::Application,
         survey::Facts,
     },
     runtime::{
@@ -145,7 +146,9 @@ impl Coordinator {
         let installs_release = self.config.vault.spec().etcd.version.is_some();
         let student = self.config.student.clone();
         let course = self.config.course.map(|course| Box::new(course.syllabus.clone()));
-        let operation = Detail::Operation { kind, installs_release, student, course };
+        let is_for_kubeadm = self.config.vault.spec().used_for == Some(Application::Kubernetes);
+        let operation =
+            Detail::Operation { kind, installs_release, is_for_kubeadm, student, course };
         self.emit(Entry::new(RunEvent::RunStarted(started), operation));
         if self.start_workers(connector, cancel, inbox).is_err() {
             self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });

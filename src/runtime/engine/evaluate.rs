@@ -320,7 +320,8 @@ fn with_plan_text<T>(
         (node.inputs.may_move_aside, node.inputs.request) = (false, Arc::default());
     }
     let materials = config.vault.node_files();
-    let text = PlanText::new(&config.cluster, materials, &surveys, Basis::Surveyed);
+    let text = PlanText::new(&config.cluster, materials, &surveys, Basis::Surveyed)
+        .used_for(config.vault.spec().used_for);
     read(&text.with_changes(materials, &surveys, &overview.assessment, overview.plan.clone()))
 }
 

@@ -199,8 +199,7 @@ fn write_proofs(state: &RunView, table: &str, out: &mut String) {
     for (n, proof) in proof_lines(state).iter().enumerate() {
         let _ = writeln!(out, "{:9}{proof}", if n == 0 { "checked" } else { "" });
     }
-    // Most clusters with an older etcd are not for Kubernetes; `quorate connect` tells the rest.
-    if let Some(version) = answered.iter().map(|m| m.version).min().filter(|v| kubeadm::accepts(*v))
+    if let Some(version) = answered.iter().map(|m| m.version).min().filter(|_| state.is_for_kubeadm)
     {
         let _ = writeln!(out, "{:9}{}", "kubeadm", kubeadm::verdict(version));
     }
