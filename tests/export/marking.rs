@@ -96,7 +96,7 @@ fn a_platforms_download_gives_one_row_for_each_student() {
     assert_eq!(ada["course"], "Bootstrapping a H/A etcd cluster");
     let sheet = class.spreadsheet();
     let cells = ["student", "verified", "steps_by_hand", "mistakes", "unanswered"];
-    assert_eq!(cells.map(|name| sheet[1][name].as_str()), ["李娜", "yes", "4", "", "7"]);
+    assert_eq!(cells.map(|name| sheet[1][name].as_str()), ["李娜", "yes", "4", "0", "7"]);
 }
 
 #[test]

@@ -233,6 +233,7 @@ fn use_hints_and_undo(session: &mut Session) {
     session.press("v");
     session.wait_for("exit 1: no");
     session.wait_for("| file=/etc/etcd/ca.pem");
+    session.press(&DOWN.repeat(3));
     session.wait_for(r#"| [ -f "$file" ]"#);
     session.press("\x1b");
     session.wait_for("h hint");
