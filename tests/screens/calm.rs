@@ -23,6 +23,7 @@ use super::{
 
 const SIZES: [(u16, u16); 2] = [(80, 24), (120, 40)];
 const DEMO: &str = include_str!("../../assets/demo/run.ndjson");
+const EARLIER_DEMO: &str = include_str!("earlier-demo.ndjson");
 
 fn records(log: &str) -> impl Iterator<Item = Record> {
     log.lines().map(|line| serde_json::from_str(line).expect("an event"))
@@ -91,10 +92,11 @@ fn promise_9_a_new_cluster_is_healthy_only_once_it_is_verified() {
 
 #[test]
 fn a_repair_keeps_the_cluster_in_view_during_its_preflight() {
-    let starts = records(DEMO).filter(|record| matches!(record.event, RunEvent::RunStarted(_)));
+    let starts =
+        records(EARLIER_DEMO).filter(|record| matches!(record.event, RunEvent::RunStarted(_)));
     let start = starts.last().expect("the repair");
-    let (mut live, replay) = (Model::default(), replayed(DEMO, start.ms));
-    live.run.earlier = replayed(DEMO, start.ms - 1).run.last_seen_cluster();
+    let (mut live, replay) = (Model::default(), replayed(EARLIER_DEMO, start.ms));
+    live.run.earlier = replayed(EARLIER_DEMO, start.ms - 1).run.last_seen_cluster();
     update(&mut live, Msg::Run(Box::new(start)));
     save_pictures("repair-preflight", &replay);
     for screen in [ui_text(&live), ui_text(&replay)] {

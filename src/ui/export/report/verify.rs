@@ -116,6 +116,9 @@ impl fmt::Display for Verdict {
     }
 }
 
+/// The cluster ID and the start of the demo that came with version 0.3, as its report has them.
+const EARLIER_DEMO: (&str, &str) = ("53630f9de2b585c", "2026-12-26 08:38:17 UTC");
+
 /// Recomputes the report's IDs, token and checksums. `demo` is the start of the recorded run.
 ///
 /// # Errors
@@ -130,7 +133,9 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
             ["token", value, ..] => set_once("token", &mut token, parse("token", value)?)?,
             ["student", name] => set_once("student", &mut student, parse("student", name)?)?,
             // An anonymous report of the demo has other IDs.
-            ["first run", time] => is_demo |= *time == format_start(demo),
+            ["first run", time] => {
+                is_demo |= *time == format_start(demo) || *time == EARLIER_DEMO.1;
+            }
             ["cluster", _, _, id, ..] => set_once("cluster", &mut cluster, parse("cluster", id)?)?,
             ["member", name, address, id, ..] => {
                 let member = (parse(name, address)?, parse(name, id)?);
@@ -182,7 +187,7 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
     let comparison = checksums::compare(report);
     let statement = Statement::read(report, comparison.as_ref().map(|own| own.intact.as_slice()));
     let edits = comparison.map(|own| own.edits).or_else(|| had_checksums.then(removed));
-    let is_demo = is_demo || cluster == demo.cluster_id;
+    let is_demo = is_demo || cluster == demo.cluster_id || cluster.to_string() == EARLIER_DEMO.0;
     let members = members.len();
     Ok(Verdict { token, cluster, members, mismatches, student, edits, is_demo, statement })
 }
