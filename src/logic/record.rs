@@ -8,7 +8,9 @@ pub mod exercise;
 pub mod guidance;
 pub mod mistake;
 pub mod prediction;
+pub mod shell;
 pub mod syllabus;
+pub mod wizard;
 
 use std::collections::BTreeMap;
 
@@ -20,7 +22,9 @@ use self::{
     guidance::{ManualMode, Pause},
     mistake::Mistake,
     prediction::PredictionEvent,
+    shell::ShellPurpose,
     syllabus::Syllabus,
+    wizard::WizardAnswers,
 };
 use crate::{
     cluster::{EtcdVersion, MemberId, MemberName},
@@ -111,7 +115,12 @@ pub enum Detail {
     ShellScreen {
         node: MemberName,
         rows: Vec<String>,
+        /// `None` once the recording ends, and in older logs.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        purpose: Option<ShellPurpose>,
     },
+    /// Right after the start of a log, if the wizard has led to it.
+    Wizard(WizardAnswers),
     /// With [`RunEvent::StopAsked`], if stopping right away would harm the cluster.
     FinishingFirst,
     /// With the verdict of a run that did not finish: the command that continues it.

@@ -38,7 +38,10 @@ use crate::{
     },
     logic::{
         findings::{Diagnosis, Fix, Tag, has_tag},
-        record::{Detail, Record, exercise::ExerciseEvent, syllabus::Syllabus},
+        record::{
+            Detail, Record, exercise::ExerciseEvent, shell::ShellPurpose, syllabus::Syllabus,
+            wizard::WizardAnswers,
+        },
         script::task_name,
         status::{Health, Status},
         steps::OperationKind,
@@ -87,6 +90,10 @@ pub struct RunView {
     pub exercise_events: Vec<(u64, ExerciseEvent)>,
     /// The node and the rows of a shell that is being recorded.
     pub shell_screen: Option<(MemberName, Vec<String>)>,
+    /// Set while a shell is being recorded, except in older logs.
+    pub shell_purpose: Option<ShellPurpose>,
+    /// The wizard's page that the latest record has.
+    pub wizard: Option<WizardAnswers>,
     /// The version that each member ran at its latest survey, by name.
     pub versions: BTreeMap<String, EtcdVersion>,
     /// The cluster as the run before this one last saw it, if it existed.
@@ -135,6 +142,7 @@ impl RunView {
             *self =
                 Self { state: std::mem::take(&mut self.state), legacy, earlier, ..Self::default() };
         }
+        self.wizard = None;
         self.state.apply(ms, event);
         let legacy = self.legacy.as_mut().filter(|_| record.detail.is_none());
         let decoded =
@@ -240,9 +248,11 @@ impl RunView {
                 }
                 self.guidance.set_pause(pause.as_ref());
             }
-            (Detail::ShellScreen { node, rows }, _) => {
+            (Detail::ShellScreen { node, rows, purpose }, _) => {
+                self.shell_purpose.clone_from(purpose);
                 self.shell_screen = Some((node.clone(), rows.clone()));
             }
+            (Detail::Wizard(answers), _) => self.wizard = Some(answers.clone()),
             (Detail::Prediction(event), _) => self.predictions.record(event),
             (Detail::CommandTyped { node, task }, _) => {
                 self.typed_commands.push((node.clone(), task.clone()));

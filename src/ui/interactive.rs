@@ -35,7 +35,10 @@ use crate::{
         launch::{claim_cluster, create_log, set_course, set_start_time},
     },
     event::{Ended, Intent, RunEvent},
-    logic::{record::Record, run_view::cluster::ClusterState},
+    logic::{
+        record::{Entry, Record},
+        run_view::cluster::ClusterState,
+    },
     pki::{Authority, describe::issuer},
     runtime::{
         engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
@@ -69,14 +72,15 @@ struct Session<'a> {
     last_seen: Option<&'a ClusterState>,
 }
 
-/// Shows one run after another until the user leaves. All of them share one log, and each reads
-/// the files again.
+/// Shows one run after another until the user leaves. Each reads the files again. They share a log,
+/// which begins with `preface`, until the user starts over.
 pub(crate) fn run_loop(
     terminal: &mut terminal::Session,
     loaded: &LoadedCluster,
     first: &RunConfig,
     accept_new: bool,
     origin: Origin<'_>,
+    mut preface: Vec<Entry>,
 ) -> Result<NextAction> {
     let mut config = RunConfig { keep_open: true, ..first.clone() };
     let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::new(&loaded.file));
@@ -96,13 +100,15 @@ pub(crate) fn run_loop(
             opens_drill: next.opens_drill,
             last_seen: last_seen.as_ref(),
         };
-        let outcome = run_once(terminal, &loaded, config.clone(), session, &mut log)?;
+        let preface = std::mem::take(&mut preface);
+        let outcome = run_once(terminal, &loaded, config.clone(), session, &mut log, preface)?;
         last_seen.clone_from(&outcome.cluster);
         if let ControlFlow::Break(action) = next.decide(outcome) {
             return Ok(action);
         }
         (config.intent, config.approved, config.request) =
             (next.intent, next.approved, Arc::clone(&next.request));
+        log.take_if(|_| next.starts_over);
         config.reviewed.take_if(|_| !next.keeps_reviewed_plan);
         // Only a plan that applies the file shows what an edit does.
         if !config.applies_file() {
@@ -139,11 +145,12 @@ fn run_once(
     mut config: RunConfig,
     Session { accept_new, login, back, edits, opens_drill, last_seen }: Session<'_>,
     shared_log: &mut Option<RunLog>,
+    preface: Vec<Entry>,
 ) -> Result<terminal::Outcome> {
     let now = jiff::Timestamp::now();
     set_start_time(&mut config, now);
     let lock = claim_cluster(loaded, &config)?;
-    let log = shared_log.take().map_or_else(|| create_log(&config), Ok)?;
+    let log = shared_log.take().map_or_else(|| create_log(&config), Ok)?.with_preface(preface);
     let has_exercises = config.practice && config.intent != Intent::Reset;
     let earlier_runs = has_exercises.then(|| {
         let started = config.start_event("");

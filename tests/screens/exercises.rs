@@ -285,6 +285,32 @@ fn in_use(log: &str) -> String {
     log.replace(r#""there":[]"#, r#""there":["etcd is running"]"#)
 }
 
+#[test]
+fn a_recorded_tutorial_is_replayed_with_its_checklist_until_its_shell_is_left() {
+    let replayed = |log: &[Record]| -> String {
+        let frame = render_still(log, u64::MAX, &RenderOptions::default());
+        frame.content.iter().map(ratatui::buffer::Cell::symbol).collect()
+    };
+    let (mut lab, tutorial) = (Lab::new(HEALTHY), tutorials().next().expect("a tutorial"));
+    lab.start(tutorial);
+    lab.press(&[F(2)]);
+    lab.assert_shows(&["o record"], &[]);
+    lab.press(&[Char('o')]);
+    lab.send(Msg::Shell(b"echo on stage".to_vec()));
+    lab.pass(1);
+    lab.poll(&[]);
+    let screen = replayed(&lab.log);
+    for text in [tutorial.title.as_str(), "step 2 of", "# echo on stage"] {
+        assert!(screen.contains(text), "{text}\n{screen}");
+    }
+    let log = serde_json::to_string(&lab.log).expect("a log");
+    let log = log.replace(&format!("\"{}\"", tutorial.name), "\"of-another-course\"");
+    let screen = replayed(&serde_json::from_str::<Vec<Record>>(&log).expect("a log"));
+    assert!(screen.contains("# echo on stage") && !screen.contains("Repair"), "{screen}");
+    lab.press(&[Esc]);
+    assert!(!replayed(&lab.log).contains("on stage"));
+}
+
 /// The page, with a tutorial and a fault done.
 fn with_progress() -> Lab {
     let mut lab = Lab::new(HEALTHY);

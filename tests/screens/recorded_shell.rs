@@ -82,3 +82,23 @@ fn a_shell_is_recorded_only_on_request_and_never_on_real_machines() {
         assert!(replayed(&log).contains("This shell was not recorded."), "{keys:?}");
     }
 }
+
+#[test]
+fn a_bookmark_can_be_set_on_every_page_of_a_run_but_not_while_typing_in_its_shell() {
+    use PageId::{Backups, ByHand, Changes, Cluster, Drill, Exercises, Guided, Review, Run};
+    let mut model = play(HEALTHY, TO_CERTIFICATES, 500);
+    model.capabilities.shell = true;
+    assert!(super::ui_text(&model).contains("m mark"), "{}", super::ui_text(&model));
+    for page in [Guided, Review, Run, Cluster, Drill, Exercises, Changes, Backups, ByHand] {
+        model.page = page;
+        key(&mut model, KeyCode::Char('m'));
+        key(&mut model, KeyCode::Char('m'));
+        let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
+        let is_mark =
+            |own: &Effect| matches!(own, Effect::Send(RunCommand::Bookmark(name)) if name == "m");
+        assert!(effects.iter().any(is_mark), "{page:?}");
+    }
+    model.pages.by_hand.in_shell = true;
+    let effects = update(&mut model, Msg::Key(KeyCode::Char('m').into()));
+    assert!(matches!(effects.as_slice(), [Effect::ShellInput(_)]));
+}

@@ -7,7 +7,9 @@ use quorate::{
     logic::{record::Record, run_view::RunView},
     runtime::history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
     ui::screen::{
-        Effect, Model, Msg, Overlay, PageId, follow_replay,
+        Effect, Model, Msg, Overlay, PageId,
+        answers::etcd::{SOURCE_FIELD, TOKEN_FIELD},
+        follow_replay,
         replay::{self, SeekResult, State, StateUpdate},
         update,
     },
@@ -182,5 +184,23 @@ fn the_help_tells_the_playback_keys_apart() {
     let screen = super::words(&ui_text(&model));
     for text in ["← back 5 s", "→ forward 5 s", "+ faster", "- slower"] {
         assert!(screen.contains(text), "{text}\n{screen}");
+    }
+}
+
+#[test]
+fn the_wizards_pages_are_replayed_as_they_were_answered_but_without_a_password() {
+    let mut wizard = super::wizard::etcd();
+    wizard.etcd.form.set(TOKEN_FIELD, "on-stage");
+    wizard.etcd.form.set(SOURCE_FIELD, "https://me:secret@m.example");
+    let nodes = &["╭ Nodes", "198.18.30.32", "✓ 11 ms", "✓ ops", "✓ sudo Deb 12"];
+    let etcd = &["╭ Settings", "on-stage", "https://m.example", "18 GB", "! 1.4 s"];
+    let mut model = replayed(HEALTHY, 0);
+    let entries = replay::wizard::entries(&wizard);
+    assert!(entries.len() == 2 && !format!("{entries:?}").contains("secret"));
+    for (entry, texts) in entries.into_iter().zip([nodes, etcd]) {
+        model.run.apply(&Record::new(0, entry));
+        follow_replay(&mut model);
+        let screen = ui_text(&model);
+        assert!(texts.iter().all(|text| screen.contains(text)), "{screen}");
     }
 }

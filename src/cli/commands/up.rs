@@ -168,7 +168,7 @@ pub(super) fn launch(
         return run_plain_with(global, loaded, config, connector);
     }
     let mut terminal = terminal::Session::default();
-    Ok(match interactive::run_loop(&mut terminal, loaded, &config, accept_new, None)? {
+    Ok(match interactive::run_loop(&mut terminal, loaded, &config, accept_new, None, Vec::new())? {
         interactive::NextAction::Exit(exit) => exit,
         // There is no wizard to return to.
         interactive::NextAction::Back { .. } => Exit::Stopped,

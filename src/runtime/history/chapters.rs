@@ -1,22 +1,48 @@
 //! Splits a run log into chapters for navigation.
 
-use std::collections::HashSet;
+use std::{collections::HashSet, ops::Range};
 
-use crate::event::{Ended, RunEvent, Step, drill::Drilled};
+use crate::{
+    event::{Ended, Intent, Observation, RunEvent, Step, drill::Drilled},
+    logic::record::{Detail, Record, wizard::WizardPage},
+};
 
 const MAX_FINDING_CHAPTERS: usize = 20;
+/// How long a chapter is shown that has a single frame.
+pub(super) const STILL_MS: u64 = 3000;
 
 /// A point in a run that replay can jump to.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Chapter {
     /// The start time, relative to the start of the run.
     pub ms: u64,
     pub title: String,
     /// The key that narration refers to: a step ID, `ready`, a finding ID, a mark's text, `drill`,
-    /// `drill-restart` or `end`.
+    /// `drill-restart`, `end`, or that of a wizard's page.
     pub key: String,
     /// The presenter's text, from a narration.
     pub caption: Option<String>,
+    /// Where a cut ends the chapter. Without one, it lasts until the next chapter.
+    pub cut_ms: Option<u64>,
+    /// How much longer the chapter's last frame stays.
+    pub hold_ms: u64,
+}
+
+/// Pairs each chapter with the run time that it shows. An open end is `u64::MAX`.
+pub fn spans(chapters: &[Chapter]) -> impl Iterator<Item = (&Chapter, Range<u64>)> {
+    let next_starts = chapters.iter().skip(1).map(|next| next.ms).chain([u64::MAX]);
+    chapters
+        .iter()
+        .zip(next_starts)
+        .map(|(own, next_ms)| (own, own.ms..own.cut_ms.unwrap_or(next_ms)))
+}
+
+/// The index of the chapter that shows the run at `ms`; `None` if that moment is cut.
+#[must_use]
+pub fn index_at(chapters: &[Chapter], ms: u64) -> Option<usize> {
+    // A poster repeats a moment of a later chapter.
+    let showing = spans(chapters).enumerate().filter(|(_, (_, span))| span.contains(&ms));
+    showing.last().map(|(index, _)| index)
 }
 
 /// Collects chapters from a stream of events.
@@ -27,11 +53,24 @@ pub(super) struct ChapterBuilder {
     seen_findings: HashSet<String>,
     /// The current run has announced its verdict.
     judged: bool,
+    /// That of the current run.
+    intent: Option<Intent>,
+    /// The current run has found etcd running, or has planned changes to a cluster.
+    has_found_cluster: bool,
+    /// The current drill has not restarted a member yet.
+    awaits_restart: bool,
+    /// The first step's chapter, while the wizard's pages go before it.
+    postponed: Option<Chapter>,
 }
 
 impl ChapterBuilder {
-    /// Adds a chapter if `event` starts one.
-    pub(super) fn apply(&mut self, ms: u64, event: &RunEvent) {
+    /// Adds a chapter if the record starts one.
+    pub(super) fn apply(&mut self, ms: u64, Record { event, detail, .. }: &Record) {
+        if let Some(Detail::Wizard(answers)) = detail.as_deref() {
+            return self.insert_wizard_page(ms, answers.page);
+        }
+        self.all.extend(self.postponed.take().map(|step| Chapter { ms, ..step }));
+        self.forget_repeated_steps(event);
         // A run that was left long after its verdict has no second result.
         if matches!(event, RunEvent::RunEnded { .. }) && std::mem::take(&mut self.judged) {
             return;
@@ -48,10 +87,13 @@ impl ChapterBuilder {
             // In a guided run, the chapter starts with the step's lesson, before any task runs.
             RunEvent::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
             RunEvent::Ready => self.push(ms, "Review", "ready"),
-            RunEvent::Drill { what: Drilled::Began { .. } } => self.push(ms, "Drill", "drill"),
+            RunEvent::Drill { what: Drilled::Began { .. } } => {
+                self.awaits_restart = true;
+                self.push(ms, "Drill", "drill");
+            }
             // Members that are restarted together share a chapter.
             RunEvent::Drill { what: Drilled::Starting { .. } }
-                if self.all.last().is_some_and(|last| last.key == "drill") =>
+                if std::mem::take(&mut self.awaits_restart) =>
             {
                 self.push(ms, "Drill: the restart", "drill-restart");
             }
@@ -76,6 +118,34 @@ impl ChapterBuilder {
         }
     }
 
+    /// Every run passes through the steps, but only a new setup or change gets their chapters again.
+    fn forget_repeated_steps(&mut self, event: &RunEvent) {
+        match event {
+            RunEvent::RunStarted(started) => {
+                let follows_reset = self.intent.replace(started.intent) == Some(Intent::Reset);
+                self.seen_steps.retain(|step| !follows_reset && *step != Step::Members);
+                self.has_found_cluster = false;
+            }
+            RunEvent::Seen { what: Observation::Node(seen) } => {
+                self.has_found_cluster |= seen.runs();
+            }
+            RunEvent::Seen { what: Observation::Changes { changes } } => {
+                self.has_found_cluster |= !changes.is_empty();
+            }
+            RunEvent::Ready if self.intent == Some(Intent::Up) && !self.has_found_cluster => {
+                self.seen_steps.retain(|step| *step == Step::Preflight);
+            }
+            _ => {}
+        }
+    }
+
+    /// The wizard's pages are logged after the run's start, but belong before its first step.
+    fn insert_wizard_page(&mut self, ms: u64, page: WizardPage) {
+        self.postponed = self.postponed.take().or_else(|| self.all.pop());
+        let (title, key) = (page.title().to_owned(), page.key().to_owned());
+        self.all.push(Chapter { ms, title, key, hold_ms: STILL_MS, ..Chapter::default() });
+    }
+
     fn start_step(&mut self, ms: u64, step: Step) {
         if self.seen_steps.insert(step) {
             self.push(ms, step.title(), step.id());
@@ -83,7 +153,12 @@ impl ChapterBuilder {
     }
 
     fn push(&mut self, ms: u64, title: &str, key: &str) {
-        self.all.push(Chapter { ms, title: title.to_owned(), key: key.to_owned(), caption: None });
+        self.all.push(Chapter {
+            ms,
+            title: title.to_owned(),
+            key: key.to_owned(),
+            ..Chapter::default()
+        });
     }
 }
 
@@ -107,9 +182,30 @@ mod tests {
             (40, RunEvent::Drill { what: Drilled::Ended }),
             (50, RunEvent::RunEnded { ended: Ended::Well }),
         ] {
-            chapters.apply(ms, &event);
+            chapters.apply(ms, &Record::new(ms, event));
         }
         let keys: Vec<_> = chapters.all.iter().map(|c| (c.ms, c.key.as_str())).collect();
         assert_eq!(keys, [(10, "ready"), (20, "end"), (30, "drill")]);
+    }
+
+    #[test]
+    fn a_second_setup_has_chapters_for_its_steps_and_other_runs_have_none() {
+        let keys = |logs: &[&str]| {
+            let mut chapters = ChapterBuilder::default();
+            for line in logs.iter().flat_map(|log| log.lines()) {
+                chapters.apply(0, &serde_json::from_str(line).unwrap());
+            }
+            chapters.all.into_iter().map(|chapter| chapter.key).collect::<Vec<_>>().join(" ")
+        };
+        let setup = include_str!("../../../tests/screens/healthy.ndjson");
+        let reset =
+            setup.lines().next().unwrap().replace(r#""intent":"up""#, r#""intent":"reset""#);
+        let rerun = setup.replace(r#""there":[]"#, r#""there":["etcd is running"]"#);
+        let check = include_str!("../../../tests/screens/agrees.ndjson");
+        assert_eq!(keys(&[setup, &reset, setup]), format!("{0} {0}", keys(&[setup])));
+        let restore = include_str!("../../../tests/stored-by-ca5c682/exercise.ndjson");
+        for (second, installs) in [(setup, 2), (&rerun, 1), (check, 1), (restore, 1)] {
+            assert_eq!(keys(&[setup, second]).matches("install").count(), installs);
+        }
     }
 }

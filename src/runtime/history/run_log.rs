@@ -12,7 +12,11 @@ use std::{
 };
 
 use super::paths::state_dir;
-use crate::{cluster::ClusterName, event::RunEvent, logic::record::Record};
+use crate::{
+    cluster::ClusterName,
+    event::RunEvent,
+    logic::record::{Entry, Record},
+};
 
 /// Beyond this size, output and progress events are dropped. A long run takes less than 10 MB.
 const SOFT_LIMIT_BYTES: u64 = 64 << 20;
@@ -34,11 +38,21 @@ pub struct RunLog {
     offset_ms: u64,
     /// The time of the last event, on the log's clock.
     last_ms: u64,
+    /// Written right after the first record.
+    preface: Vec<Entry>,
 }
 
 impl RunLog {
     fn new(file: File, path: PathBuf) -> Self {
-        Self { out: BufWriter::new(file), path, bytes: 0, origin: None, offset_ms: 0, last_ms: 0 }
+        Self {
+            out: BufWriter::new(file),
+            path,
+            bytes: 0,
+            origin: None,
+            offset_ms: 0,
+            last_ms: 0,
+            preface: Vec::new(),
+        }
     }
 
     /// Creates the log for a run on `cluster`. `started_at` is RFC 3339 in UTC.
@@ -65,6 +79,13 @@ impl RunLog {
         )))
     }
 
+    /// Adds what has happened before the run. Each entry gets a millisecond of its own, at which a
+    /// replay can stop.
+    #[must_use]
+    pub fn with_preface(self, preface: Vec<Entry>) -> Self {
+        Self { preface, ..self }
+    }
+
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
@@ -85,6 +106,11 @@ impl RunLog {
         let line = serde_json::to_vec(&event)?;
         let was_full = self.bytes >= SOFT_LIMIT_BYTES;
         self.append(&line)?;
+        for entry in std::mem::take(&mut self.preface) {
+            self.append(&serde_json::to_vec(&Record::new(self.last_ms, entry))?)?;
+            self.last_ms += 1;
+            self.offset_ms += 1;
+        }
         if !was_full && self.bytes >= SOFT_LIMIT_BYTES {
             let mark =
                 Record::new(event.ms, RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() });
@@ -131,7 +157,13 @@ mod tests {
     use super::*;
     use crate::{
         event::{Ended, Step, TaskId},
-        logic::run_view::RunView,
+        logic::{
+            record::{
+                Detail,
+                wizard::{WizardAnswers, WizardPage},
+            },
+            run_view::RunView,
+        },
         runtime::history::run_log_reader::RunLogReader,
     };
 
@@ -184,5 +216,30 @@ mod tests {
         let mark = RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() };
         let last: Vec<_> = last.into_iter().map(|record| record.event).collect();
         assert_eq!(last, [end, RunEvent::Ready, mark]);
+    }
+
+    #[test]
+    fn each_page_of_a_preface_has_its_own_moment_and_chapter() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let answers = |page| WizardAnswers { page, nodes: Vec::new(), etcd: [].into() };
+        let preface = WizardPage::ALL
+            .map(|page| Entry::new(RunEvent::Unknown, Detail::Wizard(answers(page))));
+        let mut log =
+            RunLog::new(file.reopen().unwrap(), file.path().into()).with_preface(preface.into());
+        for line in include_str!("../../../tests/screens/healthy.ndjson").lines() {
+            log.write(&serde_json::from_str(line).unwrap()).unwrap();
+        }
+        let reader = RunLogReader::open(file.path()).unwrap();
+        let pages = reader.chapters().iter().take(3).map(|chapter| {
+            (chapter.key.as_str(), reader.state_at(chapter.ms).wizard.map(|answers| answers.page))
+        });
+        assert_eq!(
+            pages.collect::<Vec<_>>(),
+            [
+                ("wizard-nodes", Some(WizardPage::Nodes)),
+                ("wizard-etcd", Some(WizardPage::Etcd)),
+                ("preflight", None)
+            ]
+        );
     }
 }

@@ -35,7 +35,7 @@ const SEEK_CHUNK_BYTES: usize = 1 << 12;
 pub fn chapters(events: &[Record]) -> Vec<Chapter> {
     let mut chapters = super::chapters::ChapterBuilder::default();
     for record in events {
-        chapters.apply(record.ms, &record.event);
+        chapters.apply(record.ms, record);
     }
     chapters.all
 }

@@ -58,7 +58,11 @@ pub fn anonymize(
     collect_names(&mut replacer, started, events);
     collect_other_ids(&mut replacer, events);
     // Domains are recognized by the host names before them, so names must be collected first.
-    let values = events.iter().map(serde_json::to_value).collect::<Result<Vec<_>, _>>()?;
+    let values = events
+        .iter()
+        .filter(|record| !is_wizard_page(record))
+        .map(serde_json::to_value)
+        .collect::<Result<Vec<_>, _>>()?;
     for value in &values {
         visit_strings(value, &mut |text| replacer.learn_domains(text));
     }
@@ -76,6 +80,11 @@ pub fn anonymize(
         }
     }
     Ok(events)
+}
+
+/// The wizard's answers have folders and jump hosts, which cannot be recognized as names.
+fn is_wizard_page(record: &Record) -> bool {
+    matches!(record.detail.as_deref(), Some(Detail::Wizard(_)))
 }
 
 fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record]) {

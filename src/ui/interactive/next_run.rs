@@ -35,6 +35,8 @@ pub(super) struct NextRun {
     pub keeps_reviewed_plan: bool,
     /// The drill opens once the run has found the cluster healthy.
     pub opens_drill: bool,
+    /// The run is the first of a new lab, and gets a new log.
+    pub starts_over: bool,
     is_up: bool,
     /// The run's plan was opened from the Cluster page.
     is_from_cluster_page: bool,
@@ -51,6 +53,7 @@ impl NextRun {
             approved,
             keeps_reviewed_plan: true,
             opens_drill: false,
+            starts_over: false,
             is_up: false,
             is_from_cluster_page: false,
             command_consents: request.consents.clone(),
@@ -75,12 +78,13 @@ impl NextRun {
         self.opens_drill = exit == Exit::CheckForDrill;
         self.is_up = (self.is_up || succeeded) && !was_reset;
         self.is_from_cluster_page &= !was_reset;
+        self.starts_over = false;
         match exit {
             // After a reset, review the setup.
             Exit::Rerun if was_reset && ended == Some(Ended::Well) => {
-                let starts_over =
+                self.starts_over =
                     self.request.operation == Operation::Reset { remove_packages: true };
-                self.approved = self.is_approved_setup && !starts_over;
+                self.approved = self.is_approved_setup && !self.starts_over;
                 (self.intent, self.request) = (Intent::Up, self.apply_request());
             }
             Exit::Rerun => {}

@@ -81,7 +81,9 @@ pub(crate) fn open(
                 let intent = if resume { Intent::Up } else { Intent::Check };
                 run_known_cluster(&mut terminal, &name, intent, course, &mut model)?
             }
-            Some(MenuItem::NewCluster(path)) => run_new_cluster(&mut terminal, &path, &login)?,
+            Some(MenuItem::NewCluster(path)) => {
+                run_new_cluster(&mut terminal, &path, &login, &model)?
+            }
             Some(MenuItem::Imported(path)) => {
                 let own = services.importer.take_connector().map(|connector| SharedLogin {
                     connector: Arc::new(connector),
@@ -212,9 +214,14 @@ fn open_from_welcome(
         run_config(&loaded, intent).map(|config| (loaded, config))
     });
     match opened {
-        Ok((loaded, config)) => {
-            run_loop(terminal, &loaded, &config, false, Some((OpenedFrom::Welcome, None)))
-        }
+        Ok((loaded, config)) => run_loop(
+            terminal,
+            &loaded,
+            &config,
+            false,
+            Some((OpenedFrom::Welcome, None)),
+            Vec::new(),
+        ),
         // The status line has no room for a path and a mistake, and the remedy is a command.
         Err(
             error @ Error::Course(CourseRequestError::Gone(_) | CourseRequestError::Mistake { .. }),
@@ -235,17 +242,19 @@ fn open_imported(
     let loaded = find_file(path)?;
     let (config, origin) =
         (run_config(&loaded, Intent::Check)?, (OpenedFrom::Welcome, Some(login)));
-    run_loop(terminal, &loaded, &config, false, Some(origin))
+    run_loop(terminal, &loaded, &config, false, Some(origin), Vec::new())
 }
 
 fn run_new_cluster(
     terminal: &mut terminal::Session,
     path: &Path,
     login: &SharedLogin,
+    cx: &Context,
 ) -> Result<NextAction> {
     let loaded = find_file(path)?;
     let config = run_config(&loaded, Intent::Up)?;
-    let next = run_loop(terminal, &loaded, &config, false, Some((OpenedFrom::Pages, Some(login))))?;
+    let (origin, answers) = ((OpenedFrom::Pages, Some(login)), screen::replay::wizard::entries(cx));
+    let next = run_loop(terminal, &loaded, &config, false, Some(origin), answers)?;
     if matches!(next, NextAction::Exit(_)) && path.with_file_name("ca-key.pem").exists() {
         terminal.release()?;
         writeln!(io::stderr(), "{}", gitignore::ADVICE)?;

@@ -209,6 +209,7 @@ pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
 pub(crate) fn follow_recording(cx: &mut Context) {
     let exercise = exercises::in_replay(&cx.run).filter(|record| {
         cx.run.status.is_some()
+            || cx.run.shell_purpose.is_some()
             || cx.course.exercise(&record.id.name).is_some_and(Exercise::is_exam)
     });
     cx.live = State { is_recorded: true, ..State::resume(cx.course, Vec::from_iter(exercise)) };

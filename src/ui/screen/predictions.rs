@@ -72,6 +72,16 @@ fn can_ask(cx: &Context) -> bool {
     cx.practice() && cx.capabilities.refresh && cx.replay.is_none() && cx.accepts_commands()
 }
 
+fn is_recording(cx: &Context) -> bool {
+    cx.is_export || cx.replay.is_some()
+}
+
+/// A recording's viewer cannot answer, so open questions after a step's first answer only distract.
+fn hides_open_question(cx: &Context, step: Step) -> bool {
+    let is_answered = |own: &Prediction| own.predicted.is_some() && own.question.step == step;
+    is_recording(cx) && cx.run.predictions.all().iter().any(is_answered)
+}
+
 fn record(cx: &mut Context, event: PredictionEvent) -> Effect {
     cx.predicting = State::Recording;
     Effect::Send(RunCommand::Record(vec![event.into()]))
@@ -125,7 +135,8 @@ pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>)
     let is_current = |next: &&Prediction| {
         next.predicted.is_some() || due_question(model).as_ref() == Some(&next.question)
     };
-    (result, next.filter(is_current))
+    let hides_open = step.is_some_and(|step| hides_open_question(model, step));
+    (result, next.filter(is_current).filter(|next| next.predicted.is_some() || !hides_open))
 }
 
 fn open_question(model: &Model) -> Option<&AskedQuestion> {
@@ -140,7 +151,8 @@ pub(crate) fn awaits_answer(cx: &Context, step: Step) -> bool {
     // A question on its way through the log would let the answer show for a moment.
     let is_coming = cx.predicting == State::Recording && !last.is_some_and(Prediction::is_pending);
     let has_room = cx.window.0 >= MIN_WINDOW.0 && cx.window.1 >= MIN_WINDOW.1;
-    can_ask(cx) && has_room && (is_open || is_coming)
+    let is_shown = (can_ask(cx) || is_recording(cx)) && !hides_open_question(cx, step);
+    is_shown && has_room && (is_open || is_coming)
 }
 
 /// Why the cluster has answered as it did, if the student has predicted something else.

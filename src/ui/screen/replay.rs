@@ -2,6 +2,7 @@
 //! front end reads the events from the log.
 
 pub mod nested;
+pub mod wizard;
 
 use std::time::Duration;
 
@@ -103,7 +104,9 @@ impl State {
         let event = self
             .next_ms
             .map(|ms| self.timeline.to_playback_ms(ms).saturating_sub(self.position_ms).max(1));
-        let ms = event.map_or(second, |event| event.min(second));
+        let chapter = self.chapters.iter().find(|chapter| chapter.ms > self.position_ms);
+        let chapter = chapter.map(|next| next.ms - self.position_ms);
+        let ms = event.into_iter().chain(chapter).fold(second, u64::min);
         Some(Duration::from_millis(ms * 100 / u64::from(self.speed.max(1)) + 1))
     }
 }
@@ -131,13 +134,17 @@ pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
     {
         let elapsed = u64::try_from(now.saturating_sub(since).as_millis()).unwrap_or(u64::MAX);
         let to = from.saturating_add(elapsed.saturating_mul(replay.speed.into()) / 100);
-        let before = replay.position_ms;
+        let (before, run_before) = (replay.position_ms, replay.run_ms());
         replay.position_ms = to.min(replay.length());
         let stop = replay.chapters.iter().map(|chapter| chapter.ms);
         let stop = stop
             .filter(|ms| replay.pause_at_chapters && *ms > before && *ms <= replay.position_ms)
             .min();
         replay.position_ms = stop.unwrap_or(replay.position_ms);
+        // After a poster, the run goes back to its beginning.
+        if replay.run_ms() < run_before {
+            replay.next_ms = Some(0);
+        }
         if stop.is_some() || replay.position_ms == replay.length() {
             replay.playing_since = None;
         }

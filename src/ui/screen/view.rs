@@ -34,7 +34,8 @@ pub fn view(model: &Model, frame: &mut Frame<'_>) {
 
 fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
     let page = model.current_page();
-    let has_extras = !page.fills_window(model);
+    // The panes beside a page of the wizard need answers that a log does not have.
+    let has_extras = !page.fills_window(model) && model.run.wizard.is_none();
     let (_, below_header) = layout::split_top(area, 1);
     let status = hints::status_rows(model, area.width);
     let status_rows = header::cells(status.len().saturating_sub(1));

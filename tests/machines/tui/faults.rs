@@ -144,12 +144,15 @@ pub(super) fn every_fault_is_repaired_and_reported(lab: &Lab, state: &Path) {
     assert_report_lists_the_work(lab, state);
     assert_replay_shows_fault_and_repair(state);
 
+    let logs = || files(&state.join("runs/practice"), "ndjson").len();
+    let earlier_logs = logs();
     session.choose(RIGHT, "Enter start over");
     session.press("\r");
     session.wait_for("To confirm, type practice");
     session.press("practice\r");
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     assert_eq!(lab.run_on("icc-etcd-1", "command -v etcd || :\n"), "");
+    assert_eq!(logs(), earlier_logs + 1, "the new lab has its own log");
 }
 
 /// Lists the files in `dir` that have this extension, oldest first.

@@ -162,7 +162,7 @@ impl Scan {
                 }
                 self.advance_clock(record.ms);
                 self.unknown_events += u64::from(record.is_unknown());
-                self.chapters.apply(self.ms, &record.event);
+                self.chapters.apply(self.ms, &record);
                 if let RunEvent::RunEnded { ended } = &record.event {
                     self.ended = Some(*ended);
                 }

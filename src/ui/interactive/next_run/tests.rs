@@ -135,3 +135,17 @@ fn the_next_run_knows_its_origin_its_reviewed_plan_and_its_drill() {
     let (next, _) = play(false, &[(Exit::Repair, FAILED)]);
     assert_eq!(next.opened_from(None), Some(OpenedFrom::Cluster { in_wizard: false }));
 }
+
+#[test]
+fn only_the_setup_after_starting_over_gets_a_new_log() {
+    let table: [(&[Turn], _); 5] = [
+        (&[(Exit::StartOver, WELL)], false),
+        (&[(Exit::StartOver, WELL), (Exit::Rerun, WELL)], true),
+        (&[(Exit::StartOver, WELL), (Exit::Rerun, FAILED)], false),
+        (&[(Exit::StartOver, WELL), (Exit::Rerun, WELL), (Exit::Check, WELL)], false),
+        (&[(Exit::UndoAll, FAILED), (Exit::Rerun, WELL)], false),
+    ];
+    for (turns, starts_over) in table {
+        assert_eq!(play(false, turns).0.starts_over, starts_over, "{turns:?}");
+    }
+}

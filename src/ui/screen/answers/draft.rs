@@ -66,7 +66,7 @@ impl Draft {
         (draft != empty).then_some(draft)
     }
 
-    fn capture(cx: &Context, done: usize) -> Self {
+    pub(crate) fn capture(cx: &Context, done: usize) -> Self {
         let rows = cx.nodes.form.fields.chunks(COLUMNS).map(|row| {
             let text = |index: usize| row.get(index).map_or("", Field::text).to_owned();
             (text(0), text(1))
@@ -105,8 +105,8 @@ impl Draft {
         self.etcd.get(*key).or_else(|| self.etcd.get(*old)).map(String::as_str)
     }
 
-    /// Restores the answers and opens the page where the user left off.
-    pub(crate) fn restore(self, cx: &mut Context) -> Vec<Effect> {
+    /// Puts the answers into the pages' forms.
+    pub(crate) fn fill_in(&self, cx: &mut Context) {
         for (index, field) in cx.etcd.form.fields.iter_mut().enumerate() {
             if let Some(text) = self.etcd_field(index) {
                 field.set(text);
@@ -122,11 +122,16 @@ impl Draft {
             .flat_map(|(name, address)| [Field::new("name", name), Field::new("address", address)]);
         cx.nodes.form = Form::new(COLUMNS, fields.collect());
         cx.nodes.form.focus = cx.nodes.form.fields.len();
-        cx.nodes.aliases = self.aliases;
+        cx.nodes.aliases.clone_from(&self.aliases);
         cx.access.form.set(0, &self.user);
         cx.certificates.form.set(0, &self.certificates);
         cx.clients.form.set(ADDRESSES_FIELD, &self.clients);
         cx.clients.admits_this_computer = self.admits_this_computer;
+    }
+
+    /// Restores the answers and opens the page where the user left off.
+    pub(crate) fn restore(self, cx: &mut Context) -> Vec<Effect> {
+        self.fill_in(cx);
         // No login has been tried yet, so Access and Clients may have nothing to ask: start one page earlier.
         let page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
         let mut effects = page

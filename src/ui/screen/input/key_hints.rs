@@ -100,6 +100,11 @@ fn page_hints(model: &Model) -> Vec<KeyHint> {
     }
     let mut key_hints = model.current_page().key_hints(model);
     key_hints.extend(predictions::key_hint(model));
+    // A page lists the bookmark itself only to give it an earlier place.
+    let is_listed = key_hints.iter().any(|hint| hint.commands == [Command::Bookmark]);
+    if !is_listed && !model.typing() && !model.shell_has_focus() {
+        key_hints.extend(bookmark(model));
+    }
     if model.current_page().letter_keys(model) == LetterKeys::StartTyping {
         let is_letter = |command: &Command| {
             key_of(*command)
@@ -147,5 +152,7 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
 /// Enables bookmarks while the run log, which stores them, is still open.
 pub(crate) fn bookmark(cx: &Context) -> Option<KeyHint> {
     let open = cx.run.started.is_some() && !cx.engine_exited && cx.replay.is_none();
-    open.then(|| KeyHint::new(&[Command::Bookmark], ""))
+    open.then(|| {
+        KeyHint::new(&[Command::Bookmark], "mark").with_help(&["a bookmark in the recording"])
+    })
 }

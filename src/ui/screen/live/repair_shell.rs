@@ -4,7 +4,10 @@ use super::exercise::{self, ExerciseJob};
 use crate::{
     cluster::MemberName,
     event::state::NodeState,
-    logic::training::exercise::{Exercise, ExerciseStep, Progress, Repair},
+    logic::{
+        record::shell::ShellProgress,
+        training::exercise::{Exercise, ExerciseStep, Progress, Repair},
+    },
     ui::screen::{Context, Effect, Job},
 };
 
@@ -33,6 +36,26 @@ pub struct Check {
 impl RepairShell {
     pub(crate) fn new(node: MemberName) -> Self {
         Self { node, exercise: None, passed: None, finding: None, probe_pending: false }
+    }
+
+    /// The state of the checklist, for the log.
+    pub(crate) fn progress(&self) -> ShellProgress {
+        let exercise = self.exercise.map(|exercise| exercise.name.to_owned());
+        ShellProgress { exercise, passed: self.passed, finding: self.finding.clone() }
+    }
+
+    /// The checklist of a recorded shell; `None` if its exercise is from another course.
+    pub(crate) fn recorded(
+        cx: &Context,
+        node: MemberName,
+        progress: ShellProgress,
+    ) -> Option<Self> {
+        let ShellProgress { exercise, passed, finding } = progress;
+        let exercise = match exercise {
+            Some(name) => Some(cx.course.exercise(&name)?),
+            None => None,
+        };
+        Some(Self { exercise, passed, finding, ..Self::new(node) })
     }
 }
 

@@ -75,6 +75,8 @@ pub struct ByHand {
     /// The ID of the task that `hint` applies to.
     pub hinted_task: Option<String>,
     pub is_replay: bool,
+    /// The replay is of an exercise that this course does not have.
+    pub lacks_checklist: bool,
     pub is_enlarged: bool,
     has_prompted: bool,
     /// The shell's current line is not empty.
@@ -454,8 +456,9 @@ impl ByHand {
         let keeps_checking = self.start_wait_time(cx).is_some() && cx.run.changes.is_empty();
         let unwatch =
             (cx.accepts_commands() && !keeps_checking).then_some(Effect::Send(RunCommand::Unwatch));
+        let end_of_recording = self.stop_recording();
         let back = Effect::Open(Destination::BackTo { page: std::mem::take(self).return_to, step });
-        [Effect::CloseShell, back].into_iter().chain(unwatch).collect()
+        [Effect::CloseShell, back].into_iter().chain(unwatch).chain(end_of_recording).collect()
     }
 }
 
@@ -495,6 +498,7 @@ impl Page for ByHand {
         if repair_shell::guided_repair(cx).is_some() && !self.done(cx) {
             key_hints.push(KeyHint::new(&[Command::Guided], "step by step"));
         }
+        key_hints.extend(self.recording_hints(cx));
         key_hints.extend(type_command);
         if !self.tasks(cx).is_empty() {
             key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
@@ -507,10 +511,6 @@ impl Page for ByHand {
         }
         if self.watch_state(cx).is_some() {
             key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
-        }
-        if self.can_record(cx) {
-            let label = if self.recording.is_some() { "stop recording" } else { "record" };
-            key_hints.push(KeyHint::new(&[Command::RecordShell], label));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.push(resize);
@@ -627,7 +627,7 @@ impl Page for ByHand {
         if let Some(exercise) = repair_shell::tutorial(cx) {
             return tutorial::draw_sidebar(exercise, cx, theme, writer);
         }
-        if cx.lesson.is_none() {
+        if cx.lesson.is_none() && theme.has_keys {
             view::draw_sidebar(self, cx, theme, writer);
         }
         lesson::draw(cx, self.lesson(cx), theme, writer, false);

@@ -16,7 +16,11 @@ use crate::{
     logic::record::{Detail, Entry, Record, guidance::Pause},
     ui::screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
-        input::{key_hints::KeyHint, keymap::Command, mouse},
+        input::{
+            key_hints::{KeyHint, bookmark},
+            keymap::Command,
+            mouse,
+        },
         navigation::breadcrumbs,
         predictions::Topic,
         widgets::{
@@ -263,6 +267,7 @@ impl Page for Guided {
             let label = if cx.hides_commands() { "" } else { "commands" };
             key_hints.push(KeyHint::new(&[Command::Script], label));
         }
+        key_hints.extend(bookmark(cx));
         if cx.capabilities.shell && (!is_change(cx) || cx.run.guidance.part().is_some()) {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }

@@ -7,10 +7,7 @@ use crate::{
     event::{Intent, Step, state::Link},
     ui::screen::{
         Context, Destination, Dialog, Effect, Page, RunCommand,
-        input::{
-            key_hints::{KeyHint, bookmark},
-            keymap::Command,
-        },
+        input::{key_hints::KeyHint, keymap::Command},
         widgets::{
             layout::Parts, lesson, progress, quorum, row_writer::RowWriter, text, theme::Theme,
         },
@@ -104,7 +101,6 @@ impl Page for Run {
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.push(KeyHint::new(&[Command::Script], "commands"));
-        key_hints.extend(bookmark(cx));
         if cx.is_node_picked && !cx.run.changes.is_empty() {
             key_hints.push(KeyHint::new(&[Command::Back], "follow"));
         }

@@ -1,8 +1,9 @@
 //! Puts the pages of a replay into the state that they had during the run.
 
 use crate::{
-    event::Looked,
-    ui::screen::{Capabilities, Model, Page, PageId, live, pages::by_hand::ByHand},
+    event::{Looked, Step},
+    logic::record::shell::ShellPurpose,
+    ui::screen::{Capabilities, Model, Page, PageId, live, pages::by_hand::ByHand, replay},
 };
 
 /// Restores the page and node that were shown during the run, as far as the log records them.
@@ -14,9 +15,13 @@ pub fn follow_replay(model: &mut Model) {
     let run = &model.run;
     let has_moved_on = run.over || !run.exercise_events.is_empty();
     let view = run.looked.clone();
+    // The first question of a drill comes before the drill begins.
+    let awaits_drill =
+        run.predictions.all().last().is_some_and(|last| last.question.step == Step::Drill);
     model.page = match (run.ended, &view) {
         // The result of a drill stays visible until the run is over, or an exercise begins.
         _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !has_moved_on) => PageId::Drill,
+        (Some(_), _) if awaits_drill && !has_moved_on && !run.was_unhealthy => PageId::Drill,
         (Some(_), _) => PageId::Cluster,
         (None, Some(Looked { by_hand: true, .. })) => PageId::ByHand,
         (None, Some(Looked { guided: true, .. })) => PageId::Guided,
@@ -24,6 +29,7 @@ pub fn follow_replay(model: &mut Model) {
     };
     model.pages.guided.step = view.as_ref().map(|view| view.step);
     show_by_hand(model, view.as_ref());
+    replay::wizard::follow_recording(model);
     if model.page == PageId::Run && model.run.ready && model.needs_review() {
         model.page = PageId::Review;
         model.overlay = None;
@@ -47,19 +53,35 @@ pub fn follow_replay(model: &mut Model) {
     live::select_down_member(model);
 }
 
-/// Shows a step done by hand, and the hints that the user got for it.
+/// Shows a recorded shell or a step done by hand, and the hints that the user got for it.
 fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
     model.pages.by_hand = ByHand::default();
-    let Some(Looked { node, step, by_hand: true, .. }) = view else { return };
+    let recorded_node = model.run.shell_screen.as_ref().map(|(node, _)| node.clone());
+    let (node, purpose) = match (recorded_node.zip(model.run.shell_purpose.clone()), view) {
+        (Some(recorded), _) => {
+            model.page = PageId::ByHand;
+            recorded
+        }
+        (None, Some(Looked { node, step, by_hand: true, .. })) => {
+            (node.clone(), ShellPurpose::Step { step: *step })
+        }
+        (None, _) => return,
+    };
+    match purpose {
+        ShellPurpose::Step { step } => model.pages.by_hand.step = Some(step),
+        ShellPurpose::Exercise(progress) => {
+            model.live.shell = live::RepairShell::recorded(model, node.clone(), progress);
+            model.pages.by_hand.lacks_checklist = model.live.shell.is_none();
+        }
+    }
     model.pages.by_hand.node = Some(node.clone());
-    model.pages.by_hand.step = Some(*step);
     model.pages.by_hand.is_replay = true;
     let recorded = model.cx.run.shell_screen.as_ref();
-    if let Some((_, rows)) = recorded.filter(|(on, rows)| on == node && !rows.is_empty()) {
+    if let Some((_, rows)) = recorded.filter(|(on, rows)| *on == node && !rows.is_empty()) {
         model.pages.by_hand.show_recorded(&model.cx, rows);
     }
     let open = model.pages.by_hand.open_task(model).map(|task| task.plan.id.clone());
-    let hints = model.run.node(node).map(|n| n.hints.as_slice()).unwrap_or_default();
+    let hints = model.run.node(&node).map(|n| n.hints.as_slice()).unwrap_or_default();
     model.pages.by_hand.hint =
         hints.iter().rfind(|(task, _)| Some(task) == open.as_ref()).map(|h| h.1);
 }

@@ -85,7 +85,7 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     if model.page == PageId::Unreadable {
         return Line::default();
     }
-    if model.run.started.is_none() {
+    if model.run.started.is_none() || model.run.wizard.is_some() {
         return theme.muted(NO_CHANGES).into();
     }
     if model.live.is_set_aside() {

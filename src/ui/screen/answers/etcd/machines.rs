@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{VersionChoice, cluster, purpose, version};
+pub use crate::logic::record::wizard::SurveySummary;
 use crate::{
     cluster::{Address, Identity, MemberName, kubeadm},
     event::{
@@ -37,27 +38,6 @@ pub enum SurveyState<'a> {
     Done(Box<SurveySummary>),
 }
 
-/// A machine's survey, formatted for the table.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SurveySummary {
-    /// The distribution and its version, for example `Debian 12`.
-    pub system: String,
-    /// The installed etcd version, or else the one apt offers.
-    pub etcd: String,
-    /// Free disk space, for example `18 GB`.
-    pub free: String,
-    /// The difference from the median of all clocks, for example `0.1 s`.
-    pub clock: String,
-    /// The clock is off by more than 1 s, which makes etcd log warnings.
-    pub skewed: bool,
-    /// For example `ufw`.
-    pub firewall: Option<String>,
-    /// Any etcd already on the machine, for example `packages`.
-    pub existing: String,
-    /// Whether the machine has an etcd or data that does not belong to this member.
-    pub foreign: bool,
-}
-
 /// One entry per valid row, in row order.
 #[must_use]
 pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
@@ -76,6 +56,9 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
     members
         .into_iter()
         .map(|(name, address)| {
+            if let Some(survey) = cx.run.wizard.as_ref().and_then(|logged| logged.survey(address)) {
+                return Machine { name, survey: SurveyState::Done(Box::new(survey.clone())) };
+            }
             let survey = match login(address) {
                 None | Some(LoginResult::Pending) => SurveyState::Pending,
                 Some(LoginResult::Failed { reason, .. }) => SurveyState::Unknown(reason),

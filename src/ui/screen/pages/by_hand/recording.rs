@@ -2,11 +2,16 @@
 
 use std::time::Duration;
 
-use super::{ByHand, Emulator};
+use super::{ByHand, Emulator, record};
 use crate::{
-    event::RunEvent,
-    logic::record::{Detail, Entry},
-    ui::screen::{Context, Effect, RunCommand},
+    logic::record::{Detail, shell::ShellPurpose},
+    ui::screen::{
+        Context, Effect,
+        input::{
+            key_hints::{KeyHint, bookmark},
+            keymap::Command,
+        },
+    },
 };
 
 /// Limits what a flood of output adds to the log.
@@ -16,43 +21,51 @@ const MIN_SECRET_LENGTH: usize = 40;
 
 #[derive(Debug, Default)]
 pub struct Recording {
-    /// The rows that were recorded last, and when.
-    last: Option<(Vec<String>, Duration)>,
+    /// What was recorded last, and when.
+    last: Option<(Detail, Duration)>,
 }
 
 impl ByHand {
-    /// A replay shows only the steps of a run, and a real machine may show secrets.
-    pub(super) fn can_record(&self, cx: &Context) -> bool {
-        cx.practice() && cx.running() && self.step.is_some()
+    pub(super) fn recording_hints(&self, cx: &Context) -> impl Iterator<Item = KeyHint> {
+        // A real machine may show secrets.
+        let can_record = cx.practice() && cx.accepts_commands();
+        let label = if self.recording.is_some() { "stop recording" } else { "record" };
+        let record = can_record.then(|| KeyHint::new(&[Command::RecordShell], label));
+        record.into_iter().chain(bookmark(cx))
     }
 
     pub(super) fn toggle_recording(&mut self) -> Vec<Effect> {
-        if self.recording.take().is_some() {
-            return self.record(Vec::new());
-        }
-        self.recording = Some(Recording::default());
-        Vec::new()
+        let stop = self.stop_recording();
+        self.recording = stop.is_none().then(Recording::default);
+        Vec::from_iter(stop)
+    }
+
+    pub(super) fn stop_recording(&mut self) -> Option<Effect> {
+        let node = self.recording.take().and(self.node.clone())?;
+        Some(record(Detail::ShellScreen { node, rows: Vec::new(), purpose: None }))
     }
 
     /// The time until the shell's screen is recorded; `None` unless it has changed.
     pub(crate) fn recording_due_in(&self, cx: &Context) -> Option<Duration> {
-        let Some((rows, at)) = &self.recording.as_ref()?.last else { return Some(Duration::ZERO) };
-        (*rows != self.shell.public_rows()).then(|| (*at + MIN_INTERVAL).saturating_sub(cx.now))
+        let Some((last, at)) = &self.recording.as_ref()?.last else { return Some(Duration::ZERO) };
+        (*last != self.capture(cx)?).then(|| (*at + MIN_INTERVAL).saturating_sub(cx.now))
     }
 
-    pub(crate) fn record_if_due(&mut self, cx: &Context) -> Vec<Effect> {
-        if self.recording_due_in(cx) != Some(Duration::ZERO) {
-            return Vec::new();
-        }
-        let rows = self.shell.public_rows();
-        self.recording = Some(Recording { last: Some((rows.clone(), cx.now)) });
-        self.record(rows)
+    pub(crate) fn record_if_due(&mut self, cx: &Context) -> Option<Effect> {
+        self.recording_due_in(cx).filter(Duration::is_zero)?;
+        let screen = self.capture(cx)?;
+        self.recording = Some(Recording { last: Some((screen.clone(), cx.now)) });
+        Some(record(screen))
     }
 
-    fn record(&self, rows: Vec<String>) -> Vec<Effect> {
-        let detail = self.node.clone().map(|node| Detail::ShellScreen { node, rows });
-        let entry = detail.map(|detail| Entry::new(RunEvent::Unknown, detail));
-        entry.map(|entry| Effect::Send(RunCommand::Record(vec![entry]))).into_iter().collect()
+    fn capture(&self, cx: &Context) -> Option<Detail> {
+        let exercise = cx.live.shell.as_ref().map(|shell| ShellPurpose::Exercise(shell.progress()));
+        let purpose = self.step.map(|step| ShellPurpose::Step { step }).or(exercise);
+        Some(Detail::ShellScreen {
+            node: self.node.clone()?,
+            rows: self.shell.public_rows(),
+            purpose,
+        })
     }
 
     /// Shows recorded rows in a replay. If the window is smaller, the last ones stay.

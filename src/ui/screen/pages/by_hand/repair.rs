@@ -43,7 +43,10 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
             Some(next) => format!("Done here. {} is next.", next.name),
             None => "All done.".to_owned(),
         };
-        writer.line(Span::styled(format!("{done} {}", page.continue_hint()), theme.strong));
+        writer.line(Span::styled(
+            format!("{done} {}", theme.key_hint(page.continue_hint())),
+            theme.strong,
+        ));
     } else {
         writer.lines(advice);
     }

@@ -44,7 +44,9 @@ pub(super) fn draw(
     let panel = Panel::new(&exercise.title).subtitle(progress).active(!page.in_shell);
     let mut writer = panel.draw(theme, area, buf);
     let mut advice = advice(exercise, cx, theme, writer.width());
-    advice.extend(page.done(cx).then(|| Line::styled(page.continue_hint(), theme.strong)));
+    advice.extend(
+        page.done(cx).then(|| Line::styled(theme.key_hint(page.continue_hint()), theme.strong)),
+    );
     // In a small window, the steps around the open one are enough.
     let focus = open.map_or(if page.done(cx) { checklist.len() } else { 0 }, |index| index + 1);
     let rows = writer.rows_left().saturating_sub(advice.len());

@@ -58,10 +58,11 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     let room = Panel::inner(split_top(parts.body, tallest).0);
     let lines = page.step.map(|step| step_lines(page, cx, theme, step, room));
     let wanted = lines.as_ref().map_or(0, |lines| cells(lines.len()) + FRAME_ROWS);
-    let (above, below) = split_top(parts.body, wanted.clamp(usual, tallest));
+    let rows = if page.lacks_checklist { 0 } else { wanted.clamp(usual, tallest) };
+    let (above, below) = split_top(parts.body, rows);
     if let Some(exercise) = repair_shell::tutorial(cx) {
         super::tutorial::draw(page, exercise, cx, theme, above, buf);
-    } else {
+    } else if rows > 0 {
         let title = page.step.map_or("Repair", |step| title(cx, step));
         let panel = Panel::new(title).subtitle("by hand").active(!page.in_shell);
         let mut writer = panel.draw(theme, above, buf);
@@ -78,7 +79,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
         (false, true) => "you are typing in this shell · F2 leaves it",
         (false, false) => "F2: type in this shell",
     };
-    let panel = Panel::new(format!("root@{node}")).summary(focus_hint).joined(true);
+    let panel = Panel::new(format!("root@{node}")).summary(focus_hint).joined(rows > 0);
     let panel = if page.recording.is_some() { panel.subtitle("recording") } else { panel };
     cx.add_target(below, Target::Key(Command::Focus));
     let mut writer = panel.active(page.in_shell).draw(theme, below, buf);
@@ -237,7 +238,8 @@ fn footer_lines(
     if page.done(cx) {
         // The task's row has the first sentence.
         let risks = tasks.iter().flat_map(|task| Feedback(&task.says).risk().skip(1));
-        let done = lines(&format!("All done. {}", page.continue_hint()), theme.strong);
+        let done =
+            lines(&format!("All done. {}", theme.key_hint(page.continue_hint())), theme.strong);
         return risks.flat_map(|risk| lines(risk, theme.warn)).chain(done).collect();
     }
     let open = page.open_task(cx).filter(|_| page.is_current(cx));

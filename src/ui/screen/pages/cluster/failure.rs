@@ -16,10 +16,7 @@ use crate::{
     ui::screen::{
         Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, PageId,
         ReplaySource, RunCommand,
-        input::{
-            key_hints::{KeyHint, bookmark},
-            keymap::Command,
-        },
+        input::{key_hints::KeyHint, keymap::Command},
         live,
         operations::COMPACT,
         pages::cluster::choices::{can_compact, can_enable_tls},
@@ -289,7 +286,6 @@ impl FailurePanel {
             key_hints.push(KeyHint::new(&[Command::Bundle], ""));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        key_hints.extend(bookmark(cx));
         if can_go_back(cx) {
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }

@@ -189,6 +189,8 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
         .concat(),
         Some(LoginResult::LoggedIn { user, root, took_ms, facts, .. }) => {
             let root_method = if *root == RootAccess::Login { "root" } else { "sudo" };
+            let logged = || Some(cx.run.wizard.as_ref()?.survey(address)?.system.clone());
+            let system = facts.as_ref().map(|facts| facts.system()).or_else(logged);
             [
                 cell(
                     theme.ok(),
@@ -198,12 +200,7 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
                 cell(theme.ok(), "known", KEY_WIDTH),
                 cell(theme.ok(), user, LOGIN_WIDTH),
                 cell(theme.ok(), root_method, ROOT_WIDTH),
-                vec![
-                    facts
-                        .as_ref()
-                        .map_or_else(|| "?".to_owned(), |f| abbreviate(&f.system()))
-                        .into(),
-                ],
+                vec![system.map_or_else(|| "?".to_owned(), |system| abbreviate(&system)).into()],
             ]
             .concat()
         }
