@@ -107,7 +107,7 @@ enum Command {
     Connect(connect::ConnectArgs),
     /// The same as `connect kubernetes --offline`
     Kubernetes(connect::KubernetesArgs),
-    /// Save a run as a recording, web page, picture or transcript
+    /// Save a run as a recording, web page, picture, video or transcript
     Export(export::ExportArgs),
     /// Replay a run; connects to no machine
     Replay(replay::ReplayArgs),

@@ -7,3 +7,4 @@ pub mod history;
 pub mod import;
 pub mod practice;
 pub mod ssh;
+pub(crate) mod video;

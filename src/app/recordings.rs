@@ -9,11 +9,15 @@ use super::{FailedTo, Result, user_files::read_text};
 use crate::{
     base::atomic_file,
     logic::record::Record,
-    runtime::history::{
-        find,
-        narration::Narration,
-        run_log_reader::{RunLogError, RunLogReader},
-        runs,
+    runtime::{
+        history::{
+            excerpt::{Excerpt, ExcerptError},
+            find,
+            narration::Narration,
+            run_log_reader::{Chapter, RunLogError, RunLogReader},
+            runs,
+        },
+        video,
     },
 };
 
@@ -38,6 +42,8 @@ pub(crate) enum RecordingError {
     NoRuns(PathBuf),
     #[error("{} is not a file with captions: {reason}", path.display())]
     NotCaptions { path: PathBuf, reason: String },
+    #[error(transparent)]
+    Excerpt(ExcerptError),
     #[error("{} is a folder; add a file name", .0.display())]
     OutputIsFolder(PathBuf),
     #[error("no folder {}; nothing was written", .0.display())]
@@ -46,6 +52,8 @@ pub(crate) enum RecordingError {
     OutputExists(PathBuf),
     #[error("failed to write {}: {error}", path.display())]
     Unwritable { path: PathBuf, error: io::Error },
+    #[error("an .mp4 needs ffmpeg, which is not installed; install it, or export a .gif")]
+    NoFfmpeg,
     #[error("no free name for it")]
     NoFreeName,
     #[error("no files in {0}; name the folder with the reports")]
@@ -93,6 +101,11 @@ pub(crate) fn open_narration(query: &str, file: Option<&Path>) -> Result<Narrati
     }
 }
 
+/// The chapters of `log` that a replay or an export shows.
+pub(crate) fn shown_chapters(log: &RunLogReader, excerpt: &Excerpt) -> Result<Vec<Chapter>> {
+    Ok(excerpt.chapters(log.chapters(), log.end_ms()).map_err(RecordingError::Excerpt)?)
+}
+
 /// Reads captions or a report that the user has named.
 pub(crate) fn read_file(path: &Path) -> Result<String> {
     Ok(read_text(path)
@@ -129,6 +142,16 @@ pub(crate) fn check_output_path(path: &Path, force: bool) -> Result<()> {
         return Ok(());
     };
     Err(error.into())
+}
+
+/// Fails before the slow rendering if no video can be made.
+pub(crate) fn require_ffmpeg() -> Result<()> {
+    if video::has_ffmpeg() { Ok(()) } else { Err(RecordingError::NoFfmpeg.into()) }
+}
+
+/// `on_progress` gets the milliseconds of video that are done.
+pub(crate) fn make_video(gif: &[u8], on_progress: impl FnMut(u64)) -> Result<Vec<u8>> {
+    video::from_gif(gif, on_progress).failed_to("make the video with ffmpeg")
 }
 
 /// Writes a file atomically, and overwrites only if `force` is set.

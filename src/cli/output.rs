@@ -29,14 +29,32 @@ pub(crate) fn with_progress_bar<T>(
     label: &'static str,
     transfer: impl FnOnce(Progress<'_>) -> T,
 ) -> T {
-    let mut bar =
-        if global.quiet || global.json { ProgressBar::hidden() } else { ProgressBar::no_length() };
     let template =
         "{msg} {bar:24} {decimal_bytes} of {decimal_total_bytes}, {decimal_bytes_per_sec}";
+    with_bar(global, label, template, transfer)
+}
+
+/// Like [`with_progress_bar`], for work that is not counted in bytes.
+pub(crate) fn with_percent_bar<T>(
+    global: &GlobalArgs,
+    label: &'static str,
+    work: impl FnOnce(Progress<'_>) -> T,
+) -> T {
+    with_bar(global, label, "{msg} {bar:24} {percent}%", work)
+}
+
+fn with_bar<T>(
+    global: &GlobalArgs,
+    label: &'static str,
+    template: &str,
+    work: impl FnOnce(Progress<'_>) -> T,
+) -> T {
+    let mut bar =
+        if global.quiet || global.json { ProgressBar::hidden() } else { ProgressBar::no_length() };
     if let Ok(style) = ProgressStyle::with_template(template) {
         bar = bar.with_style(style).with_message(label);
     }
-    let result = transfer(&mut |done, total| {
+    let result = work(&mut |done, total| {
         if bar.length() != Some(total) {
             bar.set_length(total);
         }

@@ -4,6 +4,7 @@ pub mod chapters;
 pub mod cluster_lock;
 pub mod connections;
 pub mod draft;
+pub mod excerpt;
 pub mod exercises;
 pub mod find;
 pub mod known;

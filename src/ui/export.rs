@@ -4,12 +4,16 @@
 //! recording shows exactly what was on the screen.
 
 pub mod anonymous;
+mod braille;
 pub mod cast;
 mod footer;
 pub mod frames;
+pub mod gif;
 pub mod html;
 mod markdown;
 mod palette;
+pub mod png;
+pub mod raster;
 pub mod report;
 mod run_record;
 pub mod svg;

@@ -51,6 +51,11 @@ impl<W: Write> Reporter<W> {
         &self.state
     }
 
+    /// Takes in an event that is cut from a replay.
+    pub fn skip(&mut self, event: &Record) {
+        self.state.apply(event);
+    }
+
     /// Prints one event.
     ///
     /// # Errors

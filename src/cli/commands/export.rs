@@ -8,20 +8,34 @@ use std::{
 
 use clap::Args;
 use color_eyre::eyre::Result;
+use ratatui::buffer::Buffer;
 
+use super::replay::BoundsArgs;
 use crate::{
     app::{
         Exit,
-        recordings::{check_output_path, open_log, open_narration, write_output},
+        recordings::{
+            check_output_path, make_video, open_log, require_ffmpeg, shown_chapters, write_output,
+        },
     },
-    base::units::elapsed,
-    cli::{args::GlobalArgs, error::usage_error},
-    logic::record::Record,
-    runtime::history::{narration, run_log_reader::Chapter},
+    cli::{
+        args::GlobalArgs,
+        error::usage_error,
+        output::{print_note, with_percent_bar},
+    },
+    logic::record::{Record, wizard::WizardPage},
+    runtime::history::{
+        chapters::spans,
+        excerpt::{ExcerptError, Moments, split_poster},
+        narration,
+        run_log_reader::{Chapter, RunLogReader},
+    },
     ui::export::{
         anonymous, cast,
         frames::{RenderOptions, render_frames, render_picture},
-        html, start_event, svg, title, transcript,
+        gif, html, png,
+        raster::Image,
+        start_event, svg, title, transcript,
     },
 };
 
@@ -32,19 +46,21 @@ const MIN_FRAME_INTERVAL_MS: u64 = 400;
 pub(crate) struct ExportArgs {
     /// The run: "last", "demo", a day (2026-11-22), or a file
     pub log: String,
-    /// The file to write: .cast, .html, .svg or .md; or .toml, to write captions in
+    /// The file to write: .gif, .png, .mp4, .cast, .html, .svg or .md; or .toml, to write captions in
     pub out: PathBuf,
-    /// Take titles and captions from this file [default: the .toml beside the log]
+    /// Take titles, captions and cuts from this file [default: the .toml beside the log]
     #[arg(long, value_name = "FILE")]
     pub captions: Option<PathBuf>,
+    #[command(flatten)]
+    pub bounds: BoundsArgs,
     /// The size of the recorded screen
     #[arg(long, default_value = "80x24", value_name = "COLUMNSxROWS")]
     pub size: Size,
     /// The longest pause, in seconds
     #[arg(long, default_value_t = 2.0, value_name = "SECONDS")]
     pub idle: f64,
-    /// For .svg: the time or chapter to show, such as 2:31 or Verify; with --animate, the still
-    /// frame [default: the end]
+    /// For .png and .svg: the time or chapter to show, such as 2:31 or Verify; with --animate, the
+    /// still frame [default: the captions' poster, or else the end]
     #[arg(long, value_name = "MOMENT")]
     pub at: Option<String>,
     /// For .svg: play the whole run, in a loop
@@ -80,34 +96,15 @@ impl FromStr for Size {
     }
 }
 
-/// Milliseconds since the start of a run.
-#[derive(Clone, Copy, Debug)]
-struct TimeOffset(u64);
-
-impl FromStr for TimeOffset {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let invalid = || format!("{text:?} is not a time; write it as 2:31, 1:02:31 or 151.5");
-        let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-        let ms = format!("{fraction:0<3}").get(..3).and_then(|ms| ms.parse::<u64>().ok());
-        let mut seconds: u64 = 0;
-        for field in whole.split(':') {
-            let field: u64 = field.parse().map_err(|_| invalid())?;
-            seconds =
-                seconds.checked_mul(60).and_then(|s| s.checked_add(field)).ok_or_else(invalid)?;
-        }
-        let ms = ms.filter(|_| fraction.len() <= 3).ok_or_else(invalid)?;
-        seconds.checked_mul(1000).map(|s| Self(s + ms)).ok_or_else(invalid)
-    }
-}
-
 /// The output format, chosen by file extension.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Format {
     Cast,
     Html,
     Svg,
+    Png,
+    Gif,
+    Mp4,
     Md,
     Captions,
 }
@@ -119,10 +116,14 @@ impl Format {
             Some("cast") => Ok(Self::Cast),
             Some("html" | "htm") => Ok(Self::Html),
             Some("svg") => Ok(Self::Svg),
+            Some("png") => Ok(Self::Png),
+            Some("gif") => Ok(Self::Gif),
+            Some("mp4") => Ok(Self::Mp4),
             Some("md") => Ok(Self::Md),
             Some("toml") => Ok(Self::Captions),
             _ => Err(usage_error(format!(
-                "{} needs a name that ends in .cast, .html, .svg or .md; or .toml, for captions",
+                "{} needs a name that ends in .gif, .png, .mp4, .cast, .html, .svg or .md; or \
+                 .toml, for captions",
                 path.display()
             ))),
         }
@@ -131,18 +132,18 @@ impl Format {
 
 pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
     let kind = Format::from_path(&args.out)?;
-    if kind != Format::Svg && (args.animate || args.at.is_some()) {
-        return Err(usage_error("--at and --animate work only with .svg"));
-    }
-    if !(0.0..=60.0).contains(&args.idle) {
-        return Err(usage_error("--idle must be 0 to 60 seconds"));
-    }
+    check_flags(kind, args)?;
     check_output_path(&args.out, args.force)?;
+    if kind == Format::Mp4 {
+        require_ffmpeg()?;
+    }
     let mut run = Recording::open(global.quiet, &args.log)?;
     // A template for captions has to list the skipped chapters too.
     if kind != Format::Captions {
-        run.chapters = open_narration(&args.log, args.captions.as_deref())?.annotate(&run.chapters);
+        let excerpt = args.bounds.excerpt(&args.log, args.captions.as_deref())?;
+        run.chapters = shown_chapters(&run.log, &excerpt)?;
     }
+    let at_ms = args.at.as_deref().map(|moment| run.time_of(moment)).transpose()?;
     if args.anonymous {
         run.anonymize()?;
     }
@@ -161,11 +162,34 @@ pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
             bytes
         }
         Format::Html => html::page(&run.events, &run.chapters, &options)?.into_bytes(),
-        Format::Svg => render_svg(&run, args, &options)?.into_bytes(),
+        Format::Svg => render_svg(&run, run.still(at_ms, &options), args, &options)?.into_bytes(),
+        Format::Png => note_missing_glyphs(global, png::still(&run.still(at_ms, &options))?)?,
+        Format::Gif => render_gif(global, &run, &options)?.0,
+        Format::Mp4 => {
+            let (gif, total_ms) = render_gif(global, &run, &options)?;
+            with_percent_bar(global, "Encoding", |progress| {
+                make_video(&gif, |ms| progress(ms, total_ms))
+            })?
+        }
         Format::Md => transcript::markdown(&run.events, &run.chapters).into_bytes(),
         Format::Captions => narration::template(&run.chapters).into_bytes(),
     };
     write_and_announce(global, &args.out, &bytes, args.force)
+}
+
+fn check_flags(kind: Format, args: &ExportArgs) -> Result<()> {
+    let mistake = if args.animate && kind != Format::Svg {
+        "--animate works only with .svg"
+    } else if args.at.is_some() && !matches!(kind, Format::Svg | Format::Png) {
+        "--at works only with .png and .svg; to cut a recording, use --from and --to"
+    } else if kind == Format::Captions && (args.bounds.from.is_some() || args.bounds.to.is_some()) {
+        "a .toml lists every chapter; leave out --from and --to"
+    } else if !(0.0..=60.0).contains(&args.idle) {
+        "--idle must be 0 to 60 seconds"
+    } else {
+        return Ok(());
+    };
+    Err(usage_error(mistake))
 }
 
 /// Writes the file, and prints its path and size.
@@ -183,11 +207,37 @@ pub(super) fn write_and_announce(
     Ok(Exit::Success)
 }
 
-fn render_svg(run: &Recording, args: &ExportArgs, options: &RenderOptions) -> Result<String> {
-    let ms = args.at.as_deref().map_or(Ok(u64::MAX), |moment| run.time_of(moment))?;
-    let still = render_picture(&run.events, &run.chapters, ms, options);
+/// Returns the GIF, and its duration in milliseconds.
+fn render_gif(
+    global: &GlobalArgs,
+    run: &Recording,
+    options: &RenderOptions,
+) -> Result<(Vec<u8>, u64)> {
+    let (image, total_ms) = with_percent_bar(global, "Drawing", |progress| {
+        gif::animation(&run.events, &run.chapters, options, |percent| progress(percent, 100))
+    })?;
+    Ok((note_missing_glyphs(global, image)?, total_ms))
+}
+
+/// Returns the image's bytes.
+fn note_missing_glyphs(global: &GlobalArgs, Image { bytes, missing }: Image) -> Result<Vec<u8>> {
+    if !missing.is_empty() {
+        let examples: String = missing.iter().take(5).collect();
+        let advice = "are drawn as boxes; .svg and .html can show them";
+        print_note(global, &format!("quorate: characters such as {examples} {advice}"))?;
+    }
+    Ok(bytes)
+}
+
+fn render_svg(
+    run: &Recording,
+    still: Buffer,
+    args: &ExportArgs,
+    options: &RenderOptions,
+) -> Result<String> {
+    let title = start_event(&run.events).map(title).unwrap_or_default();
     if !args.animate {
-        return Ok(svg::still(&still, &run.title));
+        return Ok(svg::still(&still, &title));
     }
     let options = RenderOptions { frame_interval_ms: MIN_FRAME_INTERVAL_MS, ..options.clone() };
     let mut animation = svg::Animation::new(still);
@@ -195,7 +245,7 @@ fn render_svg(run: &Recording, args: &ExportArgs, options: &RenderOptions) -> Re
         animation.push_frame(frame.at_ms, frame.buffer);
         Ok::<(), io::Error>(())
     })?;
-    Ok(animation.finish(&run.title, args.duration.map(|seconds| seconds * 1000)))
+    Ok(animation.finish(&title, args.duration.map(|seconds| seconds * 1000)))
 }
 
 pub(super) fn anonymize_events(events: &[Record], chapters: &mut [Chapter]) -> Result<Vec<Record>> {
@@ -206,11 +256,9 @@ pub(super) fn anonymize_events(events: &[Record], chapters: &mut [Chapter]) -> R
 /// A run log, fully loaded into memory.
 pub(super) struct Recording {
     pub(super) events: Vec<Record>,
+    /// The chapters to show.
     chapters: Vec<Chapter>,
-    /// Without the narration, which can skip some.
-    logged_chapters: Vec<Chapter>,
-    end_ms: u64,
-    title: String,
+    log: RunLogReader,
 }
 
 impl Recording {
@@ -226,43 +274,34 @@ impl Recording {
         while let Some(record) = reader.until(u64::MAX)? {
             events.push(record);
         }
-        let (chapters, title) = (log.chapters().to_vec(), title(log.started()));
-        Ok(Self {
-            events,
-            logged_chapters: chapters.clone(),
-            chapters,
-            end_ms: log.end_ms(),
-            title,
-        })
+        Ok(Self { events, chapters: log.chapters().to_vec(), log })
     }
 
     /// Resolves a time, or the title or key of a chapter, to milliseconds since the start.
     fn time_of(&self, moment: &str) -> Result<u64> {
-        let by_title =
-            self.chapters.iter().find(|chapter| chapter.title.eq_ignore_ascii_case(moment));
-        if let Some(chapter) =
-            self.logged_chapters.iter().find(|chapter| chapter.key == moment).or(by_title)
-        {
-            return Ok(chapter.ms);
-        }
-        let TimeOffset(ms) = moment.parse().map_err(|error| {
-            let describe =
-                |chapter: &Chapter| format!("\n  {:>5}  {}", elapsed(chapter.ms), chapter.title);
-            let chapters: String = self.chapters.iter().map(describe).collect();
-            usage_error(format!("{error}, or name a chapter:{chapters}"))
-        })?;
-        if ms > self.end_ms {
-            let end = elapsed(self.end_ms);
-            return Err(usage_error(format!(
-                "the run ends at {end}; choose an earlier time for --at"
-            )));
-        }
-        Ok(ms)
+        let (_, shown) = split_poster(&self.chapters);
+        let moments = Moments { logged: self.log.chapters(), shown, end_ms: self.log.end_ms() };
+        moments.shown_ms(moment).map_err(|error| usage_error(error.to_string()))
+    }
+
+    /// The frame at `ms`; by default, the poster or else the last one.
+    fn still(&self, ms: Option<u64>, options: &RenderOptions) -> Buffer {
+        let poster = split_poster(&self.chapters).0.filter(|_| ms.is_none());
+        let chapters = poster.map_or(self.chapters.as_slice(), std::slice::from_ref);
+        render_picture(&self.events, chapters, ms.unwrap_or(u64::MAX), options)
     }
 
     fn anonymize(&mut self) -> Result<()> {
+        // The wizard's pages are left out, so their chapters would show nothing.
+        let is_page = |own: &Chapter| WizardPage::ALL.iter().any(|page| page.key() == own.key);
+        let pages = spans(self.log.chapters()).take_while(|(own, _)| is_page(own));
+        let wizard_end = pages.last().map(|(_, span)| span.end);
+        let others = spans(&self.chapters).filter(|(_, span)| Some(span.end) > wizard_end);
+        self.chapters = others.map(|(chapter, _)| chapter.clone()).collect();
+        if self.chapters.is_empty() {
+            return Err(usage_error(ExcerptError::Empty.to_string()));
+        }
         self.events = anonymize_events(&self.events, &mut self.chapters)?;
-        self.title = start_event(&self.events).map(title).unwrap_or_default();
         Ok(())
     }
 }

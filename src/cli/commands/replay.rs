@@ -1,6 +1,11 @@
 //! `quorate replay` and `quorate demo`: play back a run log or the bundled recording.
 
-use std::{io, path::PathBuf, thread, time::Duration};
+use std::{
+    io,
+    path::{Path, PathBuf},
+    thread,
+    time::Duration,
+};
 
 use clap::Args;
 use color_eyre::eyre::{Result, WrapErr};
@@ -8,11 +13,15 @@ use color_eyre::eyre::{Result, WrapErr};
 use crate::{
     app::{
         Exit,
-        recordings::{MAX_IDLE_MS, find_log, open_demo, open_file, open_log, open_narration},
+        recordings::{MAX_IDLE_MS, find_log, open_file, open_log, open_narration, shown_chapters},
     },
     cli::{args::GlobalArgs, output::terminal_table},
     event::{Ended, RunEvent},
-    runtime::history::{narration::Narration, run_log_reader::RunLogReader},
+    runtime::history::{
+        chapters::{Chapter, index_at},
+        excerpt::{Excerpt, split_poster},
+        run_log_reader::RunLogReader,
+    },
     ui::{
         interactive,
         plain::Reporter,
@@ -31,9 +40,9 @@ pub(crate) struct ReplayArgs {
     #[arg(default_value = "last")]
     pub log: String,
     /// Follow a run that is still in progress
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["from", "to"])]
     pub follow: bool,
-    /// Take titles and captions from this file [default: the .toml beside the log]
+    /// Take titles, captions and cuts from this file [default: the .toml beside the log]
     #[arg(long, value_name = "FILE")]
     pub captions: Option<PathBuf>,
     #[command(flatten)]
@@ -51,6 +60,26 @@ pub(crate) struct PlaybackArgs {
     /// Pause at each chapter
     #[arg(long)]
     pub stops: bool,
+    #[command(flatten)]
+    pub bounds: BoundsArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct BoundsArgs {
+    /// Begin at this chapter or time, such as Install, install#2 or 2:31
+    #[arg(long, value_name = "MOMENT")]
+    pub from: Option<String>,
+    /// End after this chapter, or at this time
+    #[arg(long, value_name = "MOMENT")]
+    pub to: Option<String>,
+}
+
+impl BoundsArgs {
+    /// Adds the narration in `captions`, or else that of the log that `query` selects.
+    pub(super) fn excerpt(&self, query: &str, captions: Option<&Path>) -> Result<Excerpt> {
+        let narration = open_narration(query, captions)?;
+        Ok(Excerpt { narration, from: self.from.clone(), to: self.to.clone() })
+    }
 }
 
 fn parse_speed(text: &str) -> Result<f64, String> {
@@ -64,32 +93,34 @@ fn parse_seconds(text: &str) -> Result<f64, String> {
 }
 
 pub(crate) fn replay(global: &GlobalArgs, args: &ReplayArgs) -> Result<Exit> {
-    let narration = open_narration(&args.log, args.captions.as_deref())?;
+    let excerpt = args.pace.bounds.excerpt(&args.log, args.captions.as_deref())?;
     if args.log == "demo" {
-        return play(global, open_log("demo")?, narration, &args.pace, false);
+        return play(global, open_log("demo")?, excerpt, &args.pace, false);
     }
-    let max_events = if global.wants_tui() && !args.follow { INITIAL_EVENTS } else { usize::MAX };
+    let starts_early = global.wants_tui() && !args.follow && !excerpt.needs_whole_log();
+    let max_events = if starts_early { INITIAL_EVENTS } else { usize::MAX };
     let log = open_file(&find_log(&args.log)?, max_events)?;
-    play(global, log, narration, &args.pace, args.follow)
+    play(global, log, excerpt, &args.pace, args.follow)
 }
 
 pub(crate) fn demo(global: &GlobalArgs, pace: &PlaybackArgs) -> Result<Exit> {
-    let (log, narration) = open_demo()?;
-    play(global, log, narration, pace, false)
+    play(global, open_log("demo")?, pace.bounds.excerpt("demo", None)?, pace, false)
 }
 
 fn play(
     global: &GlobalArgs,
     log: RunLogReader,
-    narration: Narration,
+    excerpt: Excerpt,
     pace: &PlaybackArgs,
     follow: bool,
 ) -> Result<Exit> {
+    let shown = (!follow).then(|| shown_chapters(&log, &excerpt)).transpose()?;
     if global.wants_tui() {
-        play_in_tui(log, narration, pace, follow)
-    } else {
-        play_plain(global, log, follow)
+        return play_in_tui(log, excerpt, pace, follow);
     }
+    // A script gets the whole log, unless it asks for a part.
+    let shown = shown.filter(|_| !global.json || excerpt.has_bounds());
+    play_plain(global, log, shown.as_deref().map(|shown| split_poster(shown).1), follow)
 }
 
 #[expect(
@@ -99,7 +130,7 @@ fn play(
 )]
 fn play_in_tui(
     log: RunLogReader,
-    narration: Narration,
+    excerpt: Excerpt,
     pace: &PlaybackArgs,
     follow: bool,
 ) -> Result<Exit> {
@@ -107,7 +138,7 @@ fn play_in_tui(
     let idle = (idle > 0).then_some(idle);
     let speed = (pace.speed * 100.0) as u32;
     let options = ReplayOptions {
-        narration,
+        excerpt,
         max_idle_ms: idle,
         speed_percent: speed,
         pause_at_chapters: pace.stops,
@@ -118,21 +149,37 @@ fn play_in_tui(
 }
 
 /// Prints the run as text or JSON, without pauses. With `follow`, waits for the run to end.
-fn play_plain(global: &GlobalArgs, mut log: RunLogReader, follow: bool) -> Result<Exit> {
+fn play_plain(
+    global: &GlobalArgs,
+    mut log: RunLogReader,
+    shown: Option<&[Chapter]>,
+    follow: bool,
+) -> Result<Exit> {
     let mut reporter = Reporter::new(io::stdout(), global.output_options());
     let mut events = log.events(0);
-    let mut start_ms = 0;
+    let (mut start_ms, mut has_summary) = (0, true);
     loop {
         for record in events.by_ref() {
             let mut record = record.wrap_err("failed to read the log")?;
             let is_start = matches!(record.event, RunEvent::RunStarted(_));
             // As text, each run has its own summary and its own clock.
             if let Some(ended) = reporter.state().ended.filter(|_| is_start && !global.json) {
-                reporter.finish(ended, &terminal_table(reporter.state()))?;
+                if has_summary {
+                    reporter.finish(ended, &terminal_table(reporter.state()))?;
+                }
                 start_ms = record.ms;
             }
+            let is_shown = shown.is_none_or(|shown| index_at(shown, record.ms).is_some());
+            // A summary is cut along with its run's verdict.
+            if is_start || reporter.state().ended.is_none() {
+                has_summary = is_shown;
+            }
             record.ms = record.ms.saturating_sub(start_ms);
-            reporter.report(&record)?;
+            if is_shown {
+                reporter.report(&record)?;
+            } else {
+                reporter.skip(&record);
+            }
         }
         if !follow || log.ended().is_some() {
             break;
@@ -140,7 +187,10 @@ fn play_plain(global: &GlobalArgs, mut log: RunLogReader, follow: bool) -> Resul
         thread::sleep(POLL_INTERVAL);
         log.refresh().wrap_err("failed to read the log")?;
     }
-    reporter.finish(log.ended().unwrap_or(Ended::Incomplete), &terminal_table(reporter.state()))?;
+    if has_summary {
+        let ended = log.ended().unwrap_or(Ended::Incomplete);
+        reporter.finish(ended, &terminal_table(reporter.state()))?;
+    }
     if !global.quiet && !global.json {
         for note in log.notes() {
             io::Write::write_all(&mut io::stderr(), format!("quorate: {note}\n").as_bytes())?;

@@ -1,11 +1,15 @@
 //! Presenter notes for a run's chapters, from a TOML file next to the log. Pure.
 
-use std::{collections::HashMap, fmt::Write};
+use std::{collections::HashMap, fmt::Write, time::Duration};
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de::Error};
 
 use super::chapters::Chapter;
-use crate::base::sanitize;
+use crate::base::{sanitize, units::elapsed};
+
+const MAX_HOLD_SECONDS: f64 = 60.0;
+/// The title of skipped chapters that have no chapter before them.
+const LEAD_IN: &str = "Beginning";
 
 /// A parsed narration file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -15,6 +19,20 @@ pub struct Narration {
     /// one repeats.
     #[serde(default)]
     pub chapter: Vec<ChapterCaption>,
+    #[serde(default)]
+    pub poster: Option<Poster>,
+}
+
+/// The picture that a recording opens on.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Poster {
+    /// A chapter or a time.
+    pub at: String,
+    #[serde(default)]
+    pub title: String,
+    #[serde(default)]
+    pub says: String,
 }
 
 /// The narration for one chapter.
@@ -29,9 +47,23 @@ pub struct ChapterCaption {
     /// The text to show during the chapter.
     #[serde(default)]
     pub says: String,
-    /// Leaves the chapter out, so that the one before it continues.
+    /// Makes the chapter a part of the one before it.
     #[serde(default)]
     pub skip: bool,
+    /// Removes the chapter with everything that it shows.
+    #[serde(default)]
+    pub cut: bool,
+    /// How much longer the chapter's last frame stays. The file has seconds.
+    #[serde(default, rename = "hold", deserialize_with = "hold_ms")]
+    pub hold_ms: u64,
+}
+
+fn hold_ms<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+    let seconds = f64::deserialize(deserializer).ok();
+    let seconds = seconds.filter(|seconds| (0.0..=MAX_HOLD_SECONDS).contains(seconds));
+    seconds
+        .and_then(|seconds| Duration::from_secs_f64(seconds).as_millis().try_into().ok())
+        .ok_or_else(|| Error::custom(format!("hold must be 0 to {MAX_HOLD_SECONDS} seconds")))
 }
 
 impl Narration {
@@ -46,36 +78,57 @@ impl Narration {
             entry.title = entry.title.take().map(|title| sanitize::line(title.as_bytes()));
             entry.says = sanitize::text(&entry.says);
         }
+        if let Some(poster) = &mut narration.poster {
+            poster.title = sanitize::line(poster.title.as_bytes());
+            poster.says = sanitize::text(&poster.says);
+        }
         Ok(narration)
     }
 
-    /// Gives each chapter its title and caption, and drops those to skip.
+    /// Gives each chapter its title and caption, and drops those to skip or to cut.
     #[must_use]
     pub fn annotate(&self, chapters: &[Chapter]) -> Vec<Chapter> {
         let mut occurrences: HashMap<&str, usize> = HashMap::new();
-        let narrated = chapters.iter().filter_map(|chapter| {
+        let mut narrated: Vec<Chapter> = Vec::new();
+        for (index, chapter) in chapters.iter().enumerate() {
             let nth = occurrences.entry(&chapter.key).and_modify(|nth| *nth += 1).or_insert(1);
             let entries = self.chapter.iter().filter(|entry| entry.at == chapter.key);
-            let Some(entry) = entries.take(*nth).last() else { return Some(chapter.clone()) };
-            (!entry.skip).then(|| Chapter {
-                title: entry.title.clone().unwrap_or_else(|| chapter.title.clone()),
-                caption: Some(entry.says.clone()).filter(|says| !says.is_empty()),
-                ..chapter.clone()
-            })
-        });
-        narrated.collect()
+            let previous = narrated.last_mut().filter(|previous| previous.cut_ms.is_none());
+            match (entries.take(*nth).last(), previous) {
+                (None, _) => narrated.push(chapter.clone()),
+                (Some(entry), Some(previous)) if entry.cut => previous.cut_ms = Some(chapter.ms),
+                (Some(entry), Some(previous)) if entry.skip => previous.hold_ms += entry.hold_ms,
+                (Some(entry), None) if entry.cut || entry.skip && index > 0 => {}
+                (Some(entry), None) if entry.skip => {
+                    let title = LEAD_IN.to_owned();
+                    narrated.push(Chapter { title, hold_ms: entry.hold_ms, ..chapter.clone() });
+                }
+                (Some(entry), _) => narrated.push(Chapter {
+                    title: entry.title.clone().unwrap_or_else(|| chapter.title.clone()),
+                    caption: Some(entry.says.clone()).filter(|says| !says.is_empty()),
+                    hold_ms: chapter.hold_ms + entry.hold_ms,
+                    ..chapter.clone()
+                }),
+            }
+        }
+        narrated
     }
 }
 
 /// A narration file with an entry for each chapter, for a presenter to fill in.
 #[must_use]
 pub fn template(chapters: &[Chapter]) -> String {
-    let mut text =
-        "# Captions for a recorded run. To leave a chapter out, add: skip = true\n".to_owned();
-    for Chapter { key, title, caption, .. } in chapters {
+    let mut text = "# Captions for a recorded run. A chapter can also have:\n\
+                    #   cut = true     removes it\n\
+                    #   skip = true    makes it a part of the chapter before it\n\
+                    #   hold = 3       shows its last frame for 3 more seconds\n"
+        .to_owned();
+    for Chapter { ms, key, title, caption, .. } in chapters {
         let [key, title, says] =
             [key.as_str(), title, caption.as_deref().unwrap_or_default()].map(toml::Value::from);
-        let _ = write!(text, "\n[[chapter]]\nat = {key}\ntitle = {title}\nsays = {says}\n");
+        let time = elapsed(*ms);
+        let _ =
+            write!(text, "\n# {time}\n[[chapter]]\nat = {key}\ntitle = {title}\nsays = {says}\n");
     }
     text
 }
@@ -85,7 +138,7 @@ mod tests {
     use super::*;
 
     fn chapter(key: &str) -> Chapter {
-        Chapter { ms: 7, title: key.to_owned(), key: key.to_owned(), caption: None }
+        Chapter { ms: 7, title: key.to_owned(), key: key.to_owned(), ..Chapter::default() }
     }
 
     #[test]

@@ -35,7 +35,8 @@ pub fn write(
     render_frames(events, chapters, options, |frame| {
         let text = encode_diff(previous.as_ref(), frame.buffer)?;
         let seconds = Seconds(frame.at_ms);
-        if !text.is_empty() {
+        // A repeated frame makes the recording last until then.
+        if !text.is_empty() || frame.chapters.is_empty() {
             writeln!(out, "[{seconds},\"o\",{}]", serde_json::Value::from(text))?;
         }
         // Markers follow their frame, so a player that pauses on one shows that frame.

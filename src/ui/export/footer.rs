@@ -7,20 +7,25 @@ use ratatui::{
 };
 
 use crate::{
-    runtime::history::chapters::Chapter,
+    runtime::history::{chapters::Chapter, excerpt::split_poster},
     ui::screen::widgets::{layout::split_bottom, row_writer::RowWriter, text, theme::Theme},
 };
 
-/// Draws the chapter at `ms`: its title, its place among the others, and its caption.
-pub(super) fn draw(chapters: &[Chapter], ms: u64, buffer: &mut Buffer) {
+/// Draws the chapter with this index: its title, its place among the others, and its caption.
+pub(super) fn draw(chapters: &[Chapter], index: Option<usize>, buffer: &mut Buffer) {
     let (_, area) = split_bottom(buffer.area, 2);
     Clear.render(area, buffer);
-    let index = chapters.iter().rposition(|chapter| chapter.ms <= ms).unwrap_or_default();
-    let Some(chapter) = chapters.get(index) else { return };
+    let Some((index, chapter)) = index.and_then(|index| Some((index, chapters.get(index)?))) else {
+        return;
+    };
     let (theme, width) = (Theme::new(true), usize::from(area.width).saturating_sub(2));
     let mut writer = RowWriter::new(area, buffer);
     let caption = chapter.caption.as_deref().unwrap_or_default().replace('\n', " ");
-    let position = format!("{} of {}", index + 1, chapters.len());
+    let (poster, numbered) = split_poster(chapters);
+    let position = match index + usize::from(poster.is_none()) {
+        0 => String::new(),
+        number => format!("{number} of {}", numbered.len()),
+    };
     let title = text::fit(&chapter.title, width.saturating_sub(position.len() + 2));
     let title = Span::styled(format!(" {title}"), theme.accent);
     if text::width(&caption) <= width {

@@ -1,9 +1,9 @@
 //! Renders events into timed frames, skipping frames that do not change.
 //!
 //! Playback follows the run's timing, except that a period in which only the clock changes is cut
-//! to [`RenderOptions::idle_ms`].
+//! to [`RenderOptions::idle_ms`]. The chapters say which parts of the run are shown.
 
-use std::{mem, time::Duration};
+use std::{mem, ops::Range, time::Duration};
 
 use jiff::tz::Offset;
 use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
@@ -12,7 +12,7 @@ use super::footer;
 use crate::{
     event::RunEvent,
     logic::record::Record,
-    runtime::history::run_log_reader::Chapter,
+    runtime::history::chapters::{Chapter, index_at, spans},
     ui::screen::{Capabilities, Context, Model, Msg, RunMode, follow_replay, update, view},
 };
 
@@ -54,10 +54,12 @@ pub struct Frame<'a> {
     pub run_ms: u64,
     /// The chapters that start at this frame.
     pub chapters: Vec<Chapter>,
+    /// How much of the recording is rendered.
+    pub percent: u64,
     pub buffer: &'a Buffer,
 }
 
-/// Renders a run, and calls `on_frame` for each frame in order.
+/// Renders a run, and calls `on_frame` for each frame in order. Without chapters, all of it is shown.
 ///
 /// # Errors
 /// Returns the first error from `on_frame`.
@@ -67,23 +69,49 @@ pub fn render_frames<E>(
     options: &RenderOptions,
     on_frame: impl FnMut(&Frame<'_>) -> Result<(), E>,
 ) -> Result<(), E> {
+    let Some(first) = events.first() else { return Ok(()) };
+    let takes = Take::all(chapters, first.ms);
     let mut recorder = Recorder::new(options, chapters, on_frame);
-    let mut remaining = events;
-    let interval = options.frame_interval_ms.max(MIN_FRAME_INTERVAL_MS);
-    while let Some(first) = remaining.first() {
-        // Events within one interval share a frame, as on the live screen.
-        let until = first.ms.max(recorder.run_ms).saturating_add(interval);
-        let count = remaining.iter().position(|s| s.ms >= until).unwrap_or(remaining.len());
-        let (batch, later) = remaining.split_at(count);
-        let ms = batch.iter().map(|s| s.ms).max().unwrap_or(first.ms).max(recorder.run_ms);
-        recorder.tick_until(first.ms)?;
-        for record in batch {
-            apply_event(&mut recorder.model, record);
+    recorder.progress.1 = takes.iter().map(|take| take.events(events).len()).sum();
+    let at_ms = takes.iter().try_fold(0, |at_ms, take| recorder.record(events, take, at_ms))?;
+    // A recording ends with its last frame, so a frame that has to stay is repeated.
+    let lingers = chapters.last().is_some_and(|last| last.hold_ms > 0 || last.cut_ms.is_some());
+    let Recorder { last, run_ms, mut on_frame, .. } = recorder;
+    last.filter(|_| lingers).map_or(Ok(()), |last| {
+        on_frame(&Frame { at_ms, run_ms, chapters: Vec::new(), percent: 100, buffer: &last })
+    })
+}
+
+/// Chapters that follow each other without a cut or a hold.
+struct Take {
+    /// The chapters' indices.
+    chapters: Range<usize>,
+    /// In run time.
+    span: Range<u64>,
+    hold_ms: u64,
+}
+
+impl Take {
+    fn all(chapters: &[Chapter], first_ms: u64) -> Vec<Self> {
+        if chapters.is_empty() {
+            return vec![Self { chapters: 0..0, span: first_ms..u64::MAX, hold_ms: 0 }];
         }
-        recorder.capture(ms, later.is_empty())?;
-        remaining = later;
+        let mut takes: Vec<Self> = Vec::new();
+        for (index, (chapter, span)) in spans(chapters).enumerate() {
+            let continued = takes.pop_if(|last| last.span.end == span.start && last.hold_ms == 0);
+            let (first, start_ms) = continued
+                .map_or((index, span.start), |last| (last.chapters.start, last.span.start));
+            let hold_ms = chapter.hold_ms;
+            takes.push(Self { chapters: first..index + 1, span: start_ms..span.end, hold_ms });
+        }
+        takes
     }
-    Ok(())
+
+    /// The indices of the events after the take's first frame.
+    fn events(&self, events: &[Record]) -> Range<usize> {
+        let start = events.partition_point(|record| record.ms <= self.span.start);
+        start..events.partition_point(|record| record.ms < self.span.end)
+    }
 }
 
 /// Renders the screen as it was `ms` milliseconds into the run.
@@ -100,7 +128,8 @@ fn render_moment(mut model: Model, events: &[Record], ms: u64, options: &RenderO
     render_at(&mut model, ms.min(end), options)
 }
 
-/// Like [`render_still`], with the chapter and its caption in place of the keys.
+/// Like [`render_still`], with the chapter and its caption in place of the keys. For a time
+/// after the last chapter, renders its end.
 #[must_use]
 pub fn render_picture(
     events: &[Record],
@@ -108,8 +137,10 @@ pub fn render_picture(
     ms: u64,
     options: &RenderOptions,
 ) -> Buffer {
+    let end_ms = chapters.last().and_then(|last| last.cut_ms).unwrap_or(u64::MAX);
+    let ms = ms.min(end_ms.saturating_sub(1));
     let mut buffer = render_moment(new_model(options, true), events, ms, options);
-    footer::draw(chapters, ms, &mut buffer);
+    footer::draw(chapters, index_at(chapters, ms), &mut buffer);
     buffer
 }
 
@@ -154,8 +185,12 @@ struct Recorder<'a, S> {
     on_frame: S,
     model: Model,
     chapters: &'a [Chapter],
-    /// How many of the chapters have begun.
-    begun: usize,
+    /// The indices of the current take's chapters that have not begun.
+    upcoming: Range<usize>,
+    /// How many events the model has.
+    applied: usize,
+    /// How many of the events in all takes are rendered, and their total.
+    progress: (usize, usize),
     /// Chapters that start at the next frame.
     pending_chapters: Vec<Chapter>,
     last: Option<Buffer>,
@@ -173,7 +208,9 @@ impl<'a, S> Recorder<'a, S> {
             on_frame,
             model: new_model(options, true),
             chapters,
-            begun: 0,
+            upcoming: 0..0,
+            applied: 0,
+            progress: (0, 0),
             pending_chapters,
             last,
             run_ms: 0,
@@ -185,14 +222,53 @@ impl<'a, S> Recorder<'a, S> {
         self.options.idle_ms.min(MAX_IDLE_MS)
     }
 
+    /// The playback time of `ms`, if only the clock changes until then.
+    fn playback_ms(&self, ms: u64) -> u64 {
+        let (run_ms, at_ms) = self.last_activity;
+        at_ms.saturating_add(ms.saturating_sub(run_ms).min(self.idle_limit()))
+    }
+
+    /// Brings the model to the state after the first `count` events.
+    fn seek(&mut self, events: &[Record], count: usize) {
+        if count < self.applied {
+            (self.model, self.applied) = (new_model(self.options, true), 0);
+        }
+        for record in events.iter().take(count).skip(self.applied) {
+            apply_event(&mut self.model, record);
+        }
+        self.applied = count;
+    }
+
+    /// Renders a take that begins at the playback time `at_ms`, and returns when it ends.
+    fn record<E>(&mut self, events: &[Record], take: &Take, at_ms: u64) -> Result<u64, E>
+    where
+        S: FnMut(&Frame<'_>) -> Result<(), E>,
+    {
+        let own = take.events(events);
+        self.seek(events, own.start);
+        (self.upcoming, self.last_activity) = (take.chapters.clone(), (take.span.start, at_ms));
+        self.capture(take.span.start, true)?;
+        let interval = self.options.frame_interval_ms.max(MIN_FRAME_INTERVAL_MS);
+        while let Some(remaining @ [first, ..]) = events.get(self.applied..own.end) {
+            // Events within one interval share a frame, as on the live screen.
+            let until = first.ms.max(self.run_ms).saturating_add(interval);
+            let batch = remaining.iter().map(|record| record.ms).take_while(|ms| *ms < until);
+            let (count, ms) = (batch.clone().count(), batch.fold(self.run_ms, u64::max));
+            self.tick_until(first.ms)?;
+            self.seek(events, self.applied + count);
+            self.progress.0 += count;
+            self.capture(ms, self.applied == own.end)?;
+        }
+        let end_ms = take.span.end.min(events.last().map_or(0, |last| last.ms));
+        self.tick_until(end_ms)?;
+        Ok(self.playback_ms(end_ms) + take.hold_ms)
+    }
+
     /// Captures one frame per second, up to `until` or the idle limit.
     fn tick_until<E>(&mut self, until: u64) -> Result<(), E>
     where
         S: FnMut(&Frame<'_>) -> Result<(), E>,
     {
-        if self.last.is_none() {
-            return Ok(());
-        }
         let end = until.min(self.last_activity.0.saturating_add(self.idle_limit()));
         let mut second = (self.run_ms / 1000 + 1) * 1000;
         while second < end {
@@ -207,11 +283,13 @@ impl<'a, S> Recorder<'a, S> {
         S: FnMut(&Frame<'_>) -> Result<(), E>,
     {
         self.run_ms = ms;
-        let due = self.chapters.iter().take_while(|c| c.ms <= ms).count();
-        self.pending_chapters.extend(self.chapters.iter().take(due).skip(self.begun).cloned());
-        self.begun = due;
+        let upcoming = self.chapters.get(self.upcoming.clone()).unwrap_or_default();
+        for chapter in upcoming.iter().take_while(|chapter| chapter.ms <= ms) {
+            self.pending_chapters.push(chapter.clone());
+            self.upcoming.start += 1;
+        }
         let mut buffer = render_at(&mut self.model, ms, self.options);
-        footer::draw(self.chapters, ms, &mut buffer);
+        footer::draw(self.chapters, self.upcoming.start.checked_sub(1), &mut buffer);
         let row = usize::from(self.options.columns);
         let body = |buffer: &Buffer| buffer.content.get(row..).map(<[_]>::to_vec);
         let body_changed = self.last.as_ref().is_none_or(|last| body(last) != body(&buffer));
@@ -224,12 +302,13 @@ impl<'a, S> Recorder<'a, S> {
         if !changed && self.pending_chapters.is_empty() || !should_emit {
             return Ok(());
         }
-        let at_ms = self.last_activity.1.saturating_add(idle_ms.min(self.idle_limit()));
+        let at_ms = self.playback_ms(ms);
         if body_changed {
             self.last_activity = (ms, at_ms);
         }
         let chapters = mem::take(&mut self.pending_chapters);
-        let frame = Frame { at_ms, run_ms: ms, chapters, buffer: &buffer };
+        let percent = (100 * self.progress.0 / self.progress.1.max(1)) as u64;
+        let frame = Frame { at_ms, run_ms: ms, chapters, percent, buffer: &buffer };
         (self.on_frame)(&frame)?;
         self.last = Some(buffer);
         Ok(())

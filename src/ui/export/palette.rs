@@ -3,7 +3,10 @@
 //! The live screen leaves named colors to the user's terminal, but a file needs concrete values.
 //! Every color except black has a contrast ratio of at least 4.5 against the background.
 
-use ratatui::style::Color;
+use ratatui::{
+    buffer::Cell,
+    style::{Color, Modifier},
+};
 
 pub(crate) const BACKGROUND: &str = "#171a20";
 pub(crate) const FOREGROUND: &str = "#d7dce4";
@@ -14,8 +17,38 @@ pub(crate) const ANSI_COLORS: [&str; 16] = [
     "#8a93a1", "#f29a94", "#a4dd9f", "#ecd07f", "#a3c6f2", "#d9b3ea", "#8fd9de", "#ffffff",
 ];
 
+/// Returns the colors of a cell's text and background; `None` stands for the default.
+pub(crate) fn cell_colors(cell: &Cell) -> (Option<String>, Option<String>) {
+    let (mut fill, mut background) = (hex(cell.fg), hex(cell.bg));
+    if cell.modifier.contains(Modifier::DIM) {
+        fill = Some(dim(fill.as_deref()));
+    }
+    if cell.modifier.contains(Modifier::REVERSED) {
+        let text = fill.unwrap_or_else(|| FOREGROUND.to_owned());
+        fill = Some(background.unwrap_or_else(|| BACKGROUND.to_owned()));
+        background = Some(text);
+    }
+    (fill, background)
+}
+
+/// Splits `#rrggbb` into its channels.
+pub(crate) fn channels(hex: &str) -> [u8; 3] {
+    let value = u32::from_str_radix(hex.trim_start_matches('#'), 16).unwrap_or_default();
+    let [_, channels @ ..] = value.to_be_bytes();
+    channels
+}
+
+/// Returns the color that is `share` of `whole` parts of the way from `from` to `to`.
+pub(crate) fn mix(mut from: [u8; 3], to: [u8; 3], share: u16, whole: u16) -> [u8; 3] {
+    for (own, other) in from.iter_mut().zip(to) {
+        let sum = u16::from(*own) * (whole - share) + u16::from(other) * share;
+        *own = u8::try_from(sum / whole).unwrap_or(u8::MAX);
+    }
+    from
+}
+
 /// Returns `color` as `#rrggbb`, or `None` for the terminal's default color.
-pub(crate) fn hex(color: Color) -> Option<String> {
+fn hex(color: Color) -> Option<String> {
     let index = match color {
         Color::Reset => return None,
         Color::Rgb(r, g, b) => return Some(format!("#{r:02x}{g:02x}{b:02x}")),
@@ -41,12 +74,10 @@ pub(crate) fn hex(color: Color) -> Option<String> {
 }
 
 /// Returns a color with the dim attribute: two thirds of the way from the background.
-pub(crate) fn dim(hex: Option<&str>) -> String {
+fn dim(hex: Option<&str>) -> String {
     let Some(hex) = hex else { return DIM.to_owned() };
-    let channel = |hex: &str, at: usize| u16::from_str_radix(hex.get(at..at + 2)?, 16).ok();
-    let mix = |at| Some(format!("{:02x}", (2 * channel(hex, at)? + channel(BACKGROUND, at)?) / 3));
-    let channels: Option<String> = [1, 3, 5].into_iter().map(mix).collect();
-    channels.map_or_else(|| DIM.to_owned(), |channels| format!("#{channels}"))
+    let [r, g, b] = mix(channels(BACKGROUND), channels(hex), 2, 3);
+    format!("#{r:02x}{g:02x}{b:02x}")
 }
 
 /// Looks up an xterm color: 16 ANSI colors, a 6×6×6 cube, then 24 grays.

@@ -1,6 +1,6 @@
 //! Collects each task's results on each node, for the transcript and the report.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Range};
 
 use crate::{
     base::units::{elapsed, precise_duration},
@@ -49,6 +49,8 @@ pub(crate) struct RunRecord {
     pub(crate) initial_nodes: BTreeMap<MemberName, NodeSeen>,
     /// When each node started each step, in milliseconds.
     pub(crate) step_starts: BTreeMap<(Step, MemberName), u64>,
+    /// When the last node ended each step, in milliseconds.
+    step_ends: BTreeMap<Step, u64>,
 }
 
 impl RunRecord {
@@ -73,6 +75,9 @@ impl RunRecord {
         match event {
             RunEvent::StepStarted { node, step } => {
                 self.step_starts.entry((*step, node.clone())).or_insert(ms);
+            }
+            RunEvent::StepEnded { step, .. } => {
+                self.step_ends.insert(*step, ms);
             }
             RunEvent::Seen { what: Observation::Node(seen) } => {
                 self.initial_nodes.entry(seen.node.clone()).or_insert_with(|| seen.clone());
@@ -159,6 +164,14 @@ impl RunRecord {
             steps.insert(steps.len().min(1), Step::Members);
         }
         steps
+    }
+
+    /// From the first start of `step` to its last end, or to the start of the next step.
+    pub(crate) fn step_period(&self, step: Step) -> Option<Range<u64>> {
+        let start = self.step_started_ms(step)?;
+        let end = self.step_ends.get(&step).copied().unwrap_or(self.state.ms);
+        let starts = self.steps().into_iter().filter_map(|other| self.step_started_ms(other));
+        Some(start..starts.filter(|ms| *ms > start).fold(end, u64::min).max(start + 1))
     }
 
     /// When the first node started `step`.

@@ -1,6 +1,6 @@
 //! Exports a run as text: the result, then every step with its commands and their output.
 
-use std::fmt::Write;
+use std::{fmt::Write, ops::Range};
 
 use super::{
     markdown::{escape_markdown, fenced, html, row, table_header},
@@ -8,27 +8,36 @@ use super::{
 };
 use crate::{
     base::units::{elapsed, precise_duration},
-    event::{Finding, Step, StepOutcome, TaskOutcome, observation::room, table::observed},
+    event::{
+        Ended, Finding, RunEvent, Step, StepOutcome, TaskOutcome, observation::room,
+        table::observed,
+    },
     logic::{record::Record, run_view::changes::ChangeStatus},
-    runtime::history::{chapters::Chapter, runs},
+    runtime::history::{
+        chapters::{Chapter, spans},
+        excerpt::split_poster,
+        runs,
+    },
     ui::plain::summary::{outcome_line, proof_lines},
 };
 
-/// Renders the transcript as Markdown.
+/// Renders the transcript as Markdown. It has the steps and results that the chapters show, or
+/// all if there are no chapters.
 #[must_use]
 pub fn markdown(events: &[Record], chapters: &[Chapter]) -> String {
     let Some(started) = super::start_event(events) else { return String::new() };
     let title = escape_markdown(&super::title(started));
-    format!("# {title}\n\n{}{}", render_captions(chapters), render_runs(events))
+    format!("# {title}\n\n{}{}", render_captions(chapters), render_runs(events, chapters))
 }
 
 /// Renders the transcript as an HTML fragment without a title.
 pub(super) fn html_fragment(events: &[Record], chapters: &[Chapter]) -> String {
-    html(&(render_captions(chapters) + &render_runs(events)))
+    html(&(render_captions(chapters) + &render_runs(events, chapters)))
 }
 
 /// Lists the chapters, if a presenter has written captions.
 fn render_captions(chapters: &[Chapter]) -> String {
+    let (_, chapters) = split_poster(chapters);
     if chapters.iter().all(|chapter| chapter.caption.is_none()) {
         return String::new();
     }
@@ -44,21 +53,51 @@ fn render_captions(chapters: &[Chapter]) -> String {
     out + "\n"
 }
 
-fn render_runs(events: &[Record]) -> String {
-    let mut out = String::new();
-    for (index, run) in runs::split(events).iter().enumerate() {
-        if index > 0 {
-            let _ = writeln!(out, "# Run {}, {}\n", index + 1, escape_markdown(&run.started.at));
+/// Tells whether any part of a period is shown, on the clock of one run.
+type IsShown<'a> = &'a dyn Fn(Range<u64>) -> bool;
+
+fn render_runs(events: &[Record], chapters: &[Chapter]) -> String {
+    let (_, chapters) = split_poster(chapters);
+    let starts = events.iter().filter(|record| matches!(record.event, RunEvent::RunStarted(_)));
+    let offsets = std::iter::once(0).chain(starts.skip(1).map(|record| record.ms));
+    let (mut out, mut number) = (String::new(), 0);
+    for (run, offset) in runs::split(events).iter().zip(offsets) {
+        let is_shown = |Range { start, end }: Range<u64>| {
+            let overlaps =
+                |span: Range<u64>| span.start < offset + end && offset + start < span.end;
+            chapters.is_empty() || spans(chapters).any(|(_, span)| overlaps(span))
+        };
+        let body = render_body(&RunRecord::from_events(&run.events), &is_shown);
+        number += usize::from(!body.is_empty());
+        if number > 1 && !body.is_empty() {
+            let _ = writeln!(out, "# Run {number}, {}\n", escape_markdown(&run.started.at));
         }
-        out.push_str(&render_body(&RunRecord::from_events(&run.events)));
+        out.push_str(&body);
     }
     out
 }
 
-fn render_body(run: &RunRecord) -> String {
-    let mut out = render_result(run) + &render_changes(run);
+fn moment(ms: u64) -> Range<u64> {
+    ms..ms + 1
+}
+
+fn render_body(run: &RunRecord, is_shown: IsShown<'_>) -> String {
+    let has_result = is_shown(moment(run.state.judged_ms.unwrap_or(run.state.ms)));
+    let mut out = String::new();
+    if has_result {
+        // The outcome of a run that has failed refers to the problems above it.
+        for finding in run.state.findings.iter().filter(|_| run.state.ended != Some(Ended::Well)) {
+            let _ = writeln!(out, "**Problem:** {}\n", escape_markdown(&finding.says));
+        }
+        out.push_str(&render_result(run));
+    }
+    if has_result || run.change_starts.values().any(|(ms, _)| is_shown(moment(*ms))) {
+        out.push_str(&render_changes(run));
+    }
     for step in run.steps() {
-        out.push_str(&render_step(run, step));
+        if run.step_period(step).map_or(has_result, is_shown) {
+            out.push_str(&render_step(run, step, is_shown));
+        }
     }
     out
 }
@@ -129,7 +168,7 @@ fn indented(block: &str) -> String {
     block.lines().map(|line| format!("    {line}\n")).collect()
 }
 
-fn render_step(run: &RunRecord, step: Step) -> String {
+fn render_step(run: &RunRecord, step: Step, is_shown: IsShown<'_>) -> String {
     let mut out = String::new();
     let Some(started_ms) = run.step_started_ms(step) else {
         return format!("## {}\n\nNot reached.\n\n", step.title());
@@ -167,7 +206,7 @@ fn render_step(run: &RunRecord, step: Step) -> String {
     let next = run.steps().into_iter().filter(|s| *s > step).filter_map(|s| run.step_started_ms(s));
     let until = next.min().unwrap_or(u64::MAX);
     let first = run.steps().first() == Some(&step);
-    let in_step = |ms: u64| (first || ms >= started_ms) && ms < until;
+    let in_step = |ms: u64| (first || ms >= started_ms) && ms < until && is_shown(moment(ms));
     let findings: Vec<_> = run.findings.iter().filter(|(ms, _)| in_step(*ms)).cloned().collect();
     if !findings.is_empty() {
         let _ = writeln!(out, "### Problems\n\n{}", render_findings(&findings));

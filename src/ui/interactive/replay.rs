@@ -36,7 +36,7 @@ pub(super) fn play_demo(terminal: &mut terminal::Session) -> Result<Exit> {
 /// The original speed, with long pauses shortened.
 pub(super) fn default_options(narration: Narration) -> ReplayOptions {
     ReplayOptions {
-        narration,
+        excerpt: narration.into(),
         max_idle_ms: Some(MAX_IDLE_MS),
         speed_percent: 100,
         ..ReplayOptions::default()

@@ -11,7 +11,7 @@ use super::{Session, effects::EffectRunner};
 use crate::{
     logic::record::Record,
     runtime::history::{
-        narration::Narration,
+        excerpt::Excerpt,
         run_log_reader::{Chapter, Events, RunLogReader},
         timeline::Timeline,
     },
@@ -31,7 +31,7 @@ const READ_AHEAD_EVENTS: usize = 10_000;
 
 #[derive(Clone, Debug, Default)]
 pub struct ReplayOptions {
-    pub narration: Narration,
+    pub excerpt: Excerpt,
     /// Longer pauses are cut to this, in milliseconds.
     pub max_idle_ms: Option<u64>,
     /// In percent of the original speed.
@@ -47,12 +47,11 @@ pub struct ReplayOptions {
 impl ReplayOptions {
     fn timeline(&self, reader: &RunLogReader) -> (Timeline, Vec<Chapter>) {
         let idle = self.max_idle_ms.filter(|_| !self.follow);
-        let timeline = Timeline::new(reader.gaps(), reader.end_ms(), idle);
-        let mut chapters = self.narration.annotate(reader.chapters());
-        for chapter in &mut chapters {
-            chapter.ms = timeline.to_playback_ms(chapter.ms);
-        }
-        (timeline, chapters)
+        // A log that is still being written can lack a chapter that the excerpt names.
+        let chapters = self.excerpt.chapters(reader.chapters(), reader.end_ms());
+        let chapters =
+            chapters.unwrap_or_else(|_| self.excerpt.narration.annotate(reader.chapters()));
+        Timeline::new(reader.gaps(), reader.end_ms(), idle).with_chapters(chapters)
     }
 }
 

@@ -8,7 +8,7 @@ use ratatui::{
 };
 
 use super::{CELL_HEIGHT, CELL_WIDTH};
-use crate::ui::export::palette;
+use crate::ui::export::{braille, palette};
 
 /// The text baseline within a cell, in tenths of a pixel.
 const BASELINE: u32 = 135;
@@ -217,14 +217,11 @@ fn block_shape(symbol: &str) -> Option<(&'static str, u32, u32)> {
     })
 }
 
-/// Returns a path with a point for each dot. Few monospace fonts have braille.
+/// Returns a path with a point for each dot.
 fn braille_dots(symbol: &str, left: u32) -> Option<String> {
-    /// The column and row of each bit in a character's offset from U+2800.
-    const DOTS: [(u32, u32); 8] = [(0, 0), (0, 1), (0, 2), (1, 0), (1, 1), (1, 2), (0, 3), (1, 3)];
-    let bits = u8::try_from(u32::from(symbol.chars().next()?).checked_sub(0x2800)?).ok()?;
     let mut path = String::new();
-    for (_, (column, row)) in (0..).zip(DOTS).filter(|(bit, _)| bits >> bit & 1 == 1) {
-        let (x, y) = (left + CELL_WIDTH * (2 * column + 1) / 4, CELL_HEIGHT * (2 * row + 1) / 8);
+    for (x, y) in braille::dots(symbol)? {
+        let (x, y) = (left + CELL_WIDTH * u32::from(x) / 4, CELL_HEIGHT * u32::from(y) / 8);
         let _ = write!(path, "M{} {}h0", format_tenths(x), format_tenths(y));
     }
     Some(path)
@@ -266,15 +263,7 @@ fn arms(symbol: &str) -> Option<[bool; 4]> {
 
 /// Returns the cell's text style, and its background color if it has one.
 fn cell_style(cell: &Cell) -> (TextStyle, Option<String>) {
-    let (mut fill, mut background) = (palette::hex(cell.fg), palette::hex(cell.bg));
-    if cell.modifier.contains(Modifier::DIM) {
-        fill = Some(palette::dim(fill.as_deref()));
-    }
-    if cell.modifier.contains(Modifier::REVERSED) {
-        let text = fill.unwrap_or_else(|| palette::FOREGROUND.to_owned());
-        fill = Some(background.unwrap_or_else(|| palette::BACKGROUND.to_owned()));
-        background = Some(text);
-    }
+    let (fill, background) = palette::cell_colors(cell);
     let mut classes = Vec::new();
     for (modifier, class) in
         [(Modifier::BOLD, "b"), (Modifier::ITALIC, "i"), (Modifier::UNDERLINED, "u")]

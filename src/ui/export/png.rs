@@ -1,0 +1,24 @@
+//! Exports one frame as PNG.
+
+use std::io;
+
+use png::{ColorType, Encoder};
+use ratatui::buffer::Buffer;
+
+use super::raster::{Image, Patch, Rasterizer};
+
+/// # Errors
+/// If the image cannot be encoded.
+pub fn still(buffer: &Buffer) -> io::Result<Image> {
+    let (mut rasterizer, mut bytes) = (Rasterizer::new()?, Vec::new());
+    let Patch { area, pixels } = rasterizer.draw(buffer);
+    let mut encoder = Encoder::new(&mut bytes, area.width.into(), area.height.into());
+    encoder.set_color(ColorType::Indexed);
+    encoder.set_palette(rasterizer.color_table());
+    // Filters predict brightness, which color indices do not follow.
+    encoder.set_filter(png::Filter::NoFilter);
+    let mut writer = encoder.write_header()?;
+    writer.write_image_data(&pixels)?;
+    writer.finish()?;
+    Ok(rasterizer.finish(bytes))
+}
