@@ -4,8 +4,12 @@
 
 #[path = "export/browser.rs"]
 mod browser;
+#[path = "export/cutting.rs"]
+mod cutting;
 #[path = "support/demo_frames.rs"]
 mod demo_frames;
+#[path = "export/images.rs"]
+mod images;
 #[path = "export/marking.rs"]
 mod marking;
 #[path = "export/players.rs"]
@@ -36,6 +40,8 @@ use ratatui::buffer::Buffer;
 const HEALTHY: &str = "tests/screens/healthy.ndjson";
 /// A check and the repair of a wiped member, with diagnoses, changes and polls as typed details.
 const DETAILS: &str = "tests/logs/v1-details.ndjson";
+/// The demo of version 0.3: a setup, a drill and a repair. Its captions are beside it.
+const EARLIER_DEMO: &str = "tests/screens/earlier-demo.ndjson";
 const NO_PACKAGES: &str = "tests/screens/no-packages.ndjson";
 
 fn root() -> &'static Path {
@@ -120,7 +126,13 @@ fn existing_files_are_not_overwritten() {
 #[test]
 fn invalid_arguments_are_explained() {
     for (args, want) in [
-        (&["export", HEALTHY, "a.gif"][..], "ends in .cast, .html, .svg or .md"),
+        (&["export", HEALTHY, "a.jpg"][..], "ends in .gif, .png, .mp4, .cast, .html, .svg or .md"),
+        (&["export", HEALTHY, "a.png", "--animate"], "works only with .svg"),
+        (&["export", HEALTHY, "a.toml", "--to", "start"], "lists every chapter"),
+        (&["export", HEALTHY, "a.cast", "--from", "start", "--to", "install"], "must come after"),
+        (&["export", HEALTHY, "a.png", "--from", "start", "--at", "install"], "a part that is cut"),
+        (&["replay", HEALTHY, "--from", "strat"], "name a chapter"),
+        (&["replay", HEALTHY, "--follow", "--to", "start"], "cannot be used with"),
         (&["export", HEALTHY, "/nowhere/a.cast"], "no folder /nowhere"),
         (&["export", HEALTHY, "/proc/a.cast"], "failed to write /proc/a.cast"),
         (&["export", HEALTHY, "src", "--force"], "src needs a name that ends in"),
@@ -128,7 +140,7 @@ fn invalid_arguments_are_explained() {
         (&["report", HEALTHY, "-o", "src", "--force"], "src is a folder"),
         (&["export", "no/such.ndjson", "a.cast"], "no file no/such.ndjson"),
         (&["export", "Cargo.toml", "a.cast"], "is not a run log"),
-        (&["export", HEALTHY, "a.cast", "--at", "0:01"], "work only with .svg"),
+        (&["export", HEALTHY, "a.cast", "--at", "0:01"], "works only with .png and .svg"),
         (&["export", HEALTHY, "a.svg", "--at", "9:00"], "the run ends at 0:08"),
         (
             &["export", HEALTHY, "a.svg", "--at", "verfy"],
@@ -237,14 +249,14 @@ fn a_hundred_thousand_events_are_filmed_in_seconds() {
 /// CONTRIBUTING.md has the command that regenerates the picture.
 #[test]
 fn the_readmes_picture_is_that_of_the_recorded_run() {
-    let (_dir, made) = exported("demo", "quorate.svg", &["--animate", "--at", "verify"]);
+    let (_dir, made) = exported("demo", "quorate.svg", &["--animate"]);
     let kept = read(&root().join("assets/demo/quorate.svg"));
     assert!(kept == read(&made), "generate it again; see CONTRIBUTING.md");
     assert!(read(&root().join("README.md")).contains("](assets/demo/quorate.svg)"));
     assert!(kept.contains("Drill: stop the leader") && kept.contains("A client keeps writing."));
     // Without the animation, the first variant of each row is visible.
     let still: String = kept.lines().filter(|line| line.contains("translate(0 0)")).collect();
-    for words in ["Certs", "Install", "Cluster", "5 of 5 up"] {
+    for words in ["HEALTHY", "None was lost", "Cluster", "5 of 5 up"] {
         assert!(still.contains(words), "{words} in {still}");
     }
 }

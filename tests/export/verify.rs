@@ -101,9 +101,12 @@ fn an_anonymous_report_names_no_student() {
 
 #[test]
 fn the_demos_report_is_recognized() {
-    for args in [&["report", "demo"][..], &["report", "demo", "--anonymous"]] {
-        let (code, verdict) = verify(&quorate(args).1);
-        assert!(code == Some(1) && verdict.contains("quorate's demo"), "{verdict}");
+    for log in ["demo", super::EARLIER_DEMO] {
+        let redated = quorate(&["report", log]).1.replace(" UTC", " CET");
+        for report in [redated, quorate(&["report", log, "--anonymous"]).1] {
+            let (code, verdict) = verify(&report);
+            assert!(code == Some(1) && verdict.contains("quorate's demo"), "{verdict}");
+        }
     }
 }
 

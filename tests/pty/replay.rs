@@ -14,19 +14,21 @@ fn quorate(arguments: &[&str]) -> Session {
 fn the_demo_needs_nothing_and_goes_where_the_presenter_wants() {
     let mut session = quorate(&["demo"]);
     session.wait_for("REPLAY of");
-    session.wait_for("Space pause");
+    session.wait_for("None was lost");
+    // Playing on from the poster goes back to the run's beginning.
+    session.wait_for("HOST KEY");
     session.press(" ");
     session.wait_for("paused");
     session.press("\x1b[F");
     session.wait_for("Your cluster is up.");
     session.wait_for("All five are up again.");
     session.press("\x1b[H");
-    session.wait_for("Five bare Debian machines");
+    session.wait_for("From bare machines");
     // To the next chapters, and back.
     session.press("\x1b[6~\x1b[6~");
-    session.wait_for("The members start together.");
+    session.wait_for("Used for");
     session.press("\x1b[5~");
-    session.wait_for("Each machine gets its certificates");
+    session.wait_for("HOST KEY");
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();
@@ -145,4 +147,16 @@ fn plain_output_has_the_narrow_table_only_on_a_narrow_terminal() {
     }
     let piped = std::process::Command::new(program).args(words).output().expect("it starts");
     assert!(String::from_utf8_lossy(&piped.stdout).contains("| IS LEARNER |"));
+}
+
+#[test]
+fn a_replay_stays_within_its_bounds() {
+    let mut session = quorate(&["replay", HEALTHY, "--from=install", "--to=configure", "--stops"]);
+    session.wait_for("✓ Preflight");
+    session.press("\x1b[F");
+    session.wait_for("The end.");
+    session.wait_for("✓ Configure");
+    assert!(!session.text().contains("Your cluster is up."), "{}", session.text());
+    session.press("q");
+    assert_eq!(session.wait_for_exit().0, 0);
 }

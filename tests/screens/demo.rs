@@ -4,11 +4,13 @@ use std::convert::Infallible;
 
 use quorate::{
     logic::record::Record,
-    runtime::history::{run_log_reader::RunLogReader, timeline::Timeline},
+    runtime::history::{
+        chapters::Chapter, excerpt::Excerpt, run_log_reader::RunLogReader, timeline::Timeline,
+    },
     ui::{
         export::frames::{RenderOptions, render_frames},
         screen::{
-            Model,
+            Context, Model,
             replay::{self, State},
         },
     },
@@ -28,34 +30,29 @@ fn rows(buffer: &Buffer) -> Vec<String> {
     buffer.content.chunks(80).map(|row| row.iter().map(Cell::symbol).collect()).collect()
 }
 
+fn chapters(reader: &RunLogReader) -> Vec<Chapter> {
+    Excerpt::from(narration()).chapters(reader.chapters(), reader.end_ms()).expect("chapters")
+}
+
 #[test]
-fn every_chapter_has_a_caption_and_the_time_to_read_it() {
+fn every_chapter_has_a_caption() {
     let reader = demo();
     assert_eq!(reader.notes(), Vec::<String>::new());
-    let chapters = narration().annotate(reader.chapters());
-    let ends = chapters.iter().skip(1).map(|next| next.ms).chain([reader.end_ms()]);
-    for (chapter, end_ms) in chapters.iter().zip(ends) {
-        assert!(
-            chapter.caption.is_some() && end_ms - chapter.ms >= 1500,
-            "{chapter:?} to {end_ms}"
-        );
-    }
+    assert_eq!(chapters(&reader).iter().find(|chapter| chapter.caption.is_none()), None);
 }
 
 #[test]
 fn every_second_of_the_replay_is_presentable() {
     let reader = demo();
     let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
-    let mut chapters = narration().annotate(reader.chapters());
-    for chapter in &mut chapters {
-        chapter.ms = timeline.to_playback_ms(chapter.ms);
-    }
+    let (timeline, chapters) = timeline.with_chapters(chapters(&reader));
     let first_event_ms = reader.events(0).next_ms().expect("the log").expect("an event");
     let start = State { timeline, first_event_ms, chapters, speed: 100, ..State::default() };
     let frame = |position_ms| {
         let state = State { position_ms, ..start.clone() };
         let (run, _) = reader.seek(state.run_ms());
-        rows(draw(&replay::open(Model::default(), state, run, true), 80, 24).backend().buffer())
+        let model = Model::from(Context { window: (80, 24), ..Context::default() });
+        rows(draw(&replay::open(model, state, run, true), 80, 24).backend().buffer())
     };
     let frames: Vec<_> = (0..=start.length()).step_by(1000).map(frame).collect();
     assert_presentable(&frames);
@@ -69,7 +66,7 @@ fn every_second_of_the_picture_is_presentable() {
     let reader = demo();
     let events: Vec<Record> = reader.events(0).map(|event| event.expect("an event")).collect();
     let options = RenderOptions { frame_interval_ms: 400, ..RenderOptions::default() };
-    let (chapters, mut frames) = (narration().annotate(reader.chapters()), Vec::new());
+    let (chapters, mut frames) = (chapters(&reader), Vec::new());
     let Ok(()) = render_frames(&events, &chapters, &options, |frame| {
         frames.push((frame.at_ms, rows(frame.buffer)));
         Ok::<(), Infallible>(())

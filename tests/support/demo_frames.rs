@@ -4,21 +4,28 @@ use quorate::runtime::history::narration::Narration;
 
 /// Each chapter's title, and texts of which each of its frames has at least one.
 const EVIDENCE: &[(&str, &[&str])] = &[
-    ("The plan", &["▸ Preflight", "in six steps"]),
-    ("Certs, install, config", &["▸ Certificates", "▸ Install", "▸ Configure"]),
-    ("Start", &["▸ Start", "▸ Verify"]),
+    ("quorate", &["None was lost"]),
+    ("Which machines?", &["HOST KEY"]),
+    ("What is it for?", &["Used for"]),
+    ("The plan", &["in six steps"]),
+    ("A step by hand", &["root@icc-etcd-1:~#"]),
+    ("Install", &["▸ Certificates", "▸ Install"]),
+    ("Start", &["▸ Start", "✓ Start"]),
     ("The member table", &["PEER ADDRS"]),
-    ("Drill: stop the leader", &["▸ stop", "▸ election", "writes work again"]),
-    ("Drill: the member returns", &["▸ restart", "✓ restart"]),
-    // A poll notices the fault, and then the machines are checked.
-    ("A member loses its data", &["HEALTHY", "is down", "▸ Preflight"]),
-    ("The repair's plan", &["its data is gone", "Add icc-etcd-"]),
+    ("Predict", &["PREDICT"]),
+    ("Drill: stop the leader", &["▸ stop", "▸ election", "writes work again", "▸ yes"]),
+    ("Drill: the result", &["None was lost"]),
+    ("A member loses its data", &["is down"]),
+    ("The repair's plan", &["its data is gone"]),
     ("The repair", &["Add icc-etcd-"]),
     ("Repaired", &["Your cluster is up"]),
 ];
 
-/// This many equal samples, one per second, span 3 s.
-const STILL_SAMPLES: usize = 4;
+/// Results that appear within a chapter. Like each chapter, they have to stay for [`READING_SAMPLES`].
+const RESULTS: [&str; 2] = ["All done", "As you predicted"];
+const READING_SAMPLES: usize = 3;
+/// This many equal samples, one per second, span 4 s.
+const STILL_SAMPLES: usize = 5;
 
 pub(crate) fn narration() -> Narration {
     Narration::parse(include_str!("../../assets/demo/narration.toml")).expect("a narration")
@@ -27,7 +34,7 @@ pub(crate) fn narration() -> Narration {
 /// Takes the rows of one frame per second, at 80×24.
 #[track_caller]
 pub(crate) fn assert_presentable(frames: &[Vec<String>]) {
-    assert!((38..=55).contains(&frames.len()), "the demo takes {} s", frames.len());
+    assert!((55..=75).contains(&frames.len()), "the demo takes {} s", frames.len());
     let (narration, mut titles) = (narration(), Vec::new());
     for (second, rows) in frames.iter().enumerate() {
         let (screen, page, footer) = (rows.join("\n"), rows[..21].join("\n"), rows[21..].concat());
@@ -35,15 +42,24 @@ pub(crate) fn assert_presentable(frames: &[Vec<String>]) {
         let is_empty = rows[2..21].iter().filter(has_text).count() < 8;
         assert!(!is_empty && !page.contains("No output yet"), "empty at {second} s:\n{screen}");
         assert!(!footer.contains('…'), "cut off at {second} s:\n{screen}");
-        let captioned = narration.chapter.iter().filter(|entry| !entry.skip).find(|entry| {
-            footer.contains(&entry.says)
-                && entry.title.as_ref().is_some_and(|title| footer.contains(title))
-        });
-        let title = captioned.and_then(|entry| entry.title.as_deref());
+        let chapters =
+            narration.chapter.iter().filter_map(|own| Some((own.title.as_ref()?, &own.says)));
+        let mut captions =
+            chapters.chain(narration.poster.iter().map(|own| (&own.title, &own.says)));
+        let caption =
+            captions.find(|(title, says)| footer.contains(*title) && footer.contains(*says));
+        let title = caption.map(|(title, _)| title.as_str());
         let evidence = EVIDENCE.iter().filter(|(known, _)| Some(*known) == title);
         let fits = evidence.flat_map(|(_, texts)| *texts).any(|text| page.contains(text));
         assert!(fits, "not about {title:?} at {second} s:\n{screen}");
         titles.extend(title);
+    }
+    for chapter in titles.chunk_by(PartialEq::eq) {
+        assert!(chapter.len() >= READING_SAMPLES, "too short to read: {chapter:?}");
+    }
+    for result in RESULTS {
+        let samples = frames.iter().filter(|rows| rows.concat().contains(result)).count();
+        assert!(samples >= READING_SAMPLES, "{result:?} stays for {samples} s");
     }
     titles.dedup();
     assert_eq!(titles, EVIDENCE.iter().map(|(title, _)| *title).collect::<Vec<_>>());
