@@ -1,10 +1,13 @@
 //! What no frame may show: a cut name or error, a stale line, or text piled up above the panels.
 
 /// If a frame has the first text, the second one is stale or claims too much.
-const CONTRADICTIONS: [(&str, &str); 14] = [
+const CONTRADICTIONS: [(&str, &str); 17] = [
     (" HEALTHY  ", "✗ stopped by you"),
     (" HEALTHY  ", "▸ Start ─"),
     (" HEALTHY  ", "✗ down"),
+    (" HEALTHY  ", "checking every member"),
+    ("▸ Changes", " · Preflight "),
+    ("▸  2  Add ", "Members change one at a"),
     (" UNKNOWN  ", "▸ Preflight"),
     ("5 of 5 up", "✗ stopped by you"),
     ("100%", " 0 of 5 "),

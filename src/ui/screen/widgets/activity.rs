@@ -22,7 +22,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let inner = Panel::inner(area);
     let (width, rows) = (usize::from(inner.width), usize::from(inner.height));
     let name = names::of_node(cx, node.plan.name.as_str(), width);
-    let step = node.step.map(Step::title).unwrap_or_default();
+    // In a change, the list of changes has the current step.
+    let step = node.step.filter(|_| cx.run.changes.is_empty()).map(Step::title).unwrap_or_default();
     let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
 
     let current = current_task(cx, node);

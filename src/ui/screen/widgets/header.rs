@@ -118,6 +118,11 @@ fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
         ClusterHealth::Healthy if is_unverified => {
             (if model.step() == Some(Step::Start) { "STARTING" } else { "STARTED" }, theme.busy)
         }
+        ClusterHealth::Healthy
+            if model.running() && run.ended.is_none() && run.changes.is_verifying() =>
+        {
+            ("CHECKING", theme.busy)
+        }
         health => (health.label(), theme.health(health)),
     }
 }

@@ -13,8 +13,12 @@ use super::{
     theme::Theme,
 };
 use crate::{
-    event::Step,
+    event::{
+        Step,
+        words::{capitalize, number},
+    },
     logic::{
+        record::change::Subject,
         run_view::cluster::{ClusterHealth, ClusterState},
         steps::OperationKind,
         training::lesson::Block,
@@ -115,11 +119,20 @@ fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &
 
 /// How many members are up during a change, and what that means for clients.
 pub(crate) fn describe_cluster(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
-    let count = format!("{} of {} members up.", cluster.up(), cluster.voters().count());
+    let voters = cluster.voters().count();
+    let count = format!("{} of {voters} members up.", cluster.up());
     let meaning = quorum::meaning(cluster);
     match cluster.health {
         ClusterHealth::Unknown => theme.headline(theme.running(), "Checking the members.", ""),
         ClusterHealth::Healthy => theme.headline(theme.ok(), &count, "There is a quorum."),
+        ClusterHealth::Degraded if cluster.up() == voters && voters < cluster.members.len() => {
+            let joining = capitalize(&number(cluster.members.len() - voters));
+            theme.headline(
+                theme.warning(),
+                &count,
+                &format!("{meaning} {joining} more cannot vote."),
+            )
+        }
         ClusterHealth::Degraded => theme.headline(theme.warning(), &count, meaning),
         ClusterHealth::NoQuorum | ClusterHealth::NoWrites => {
             theme.headline(theme.error(), &count, meaning)
@@ -157,6 +170,12 @@ fn draw_node(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
 
 /// The step to explain while an existing cluster changes.
 pub(crate) fn step_of_change(cx: &Context) -> Step {
+    // A join also configures and starts its member, but has one reason from beginning to end.
+    let mut differences =
+        cx.run.changes.current().into_iter().flat_map(|(_, row)| &row.change.differences);
+    if differences.any(|own| own.subject == Subject::Member) {
+        return Step::Members;
+    }
     let task = activity::selected_task(cx).map(|task| task.plan.id.step);
     task.or_else(|| cx.selected()?.step).unwrap_or(Step::Members)
 }
