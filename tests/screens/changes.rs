@@ -48,8 +48,7 @@ fn a_restart_shows_the_busy_member_and_the_others_as_up() {
         }
     }
     let screen = draw(&model, 80, 24).backend().to_string();
-    for text in
-        ["╭ icc-etcd-2 · Start", "restarting", "4 of 5 up, 3 needed", "icc-etcd-2: Restart etcd"]
+    for text in ["╭ icc-etcd-2 ─", "restarting", "4 of 5 up, 3 needed", "icc-etcd-2: Restart etcd"]
     {
         assert!(screen.contains(text), "{text}\n{screen}");
     }

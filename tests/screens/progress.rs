@@ -50,7 +50,7 @@ fn each_change_shows_its_number_its_node_and_the_voters_that_are_up() {
     ] {
         for screen in screens(REPAIR, start_of(REPAIR, node, task)) {
             let node = if task.starts_with("members.") { "icc-etcd-3" } else { node };
-            for text in [step, count, member, &format!("╭ {node} · "), "▸ Changes", "· 6 Verify"]
+            for text in [step, count, member, &format!("╭ {node} ─"), "▸ Changes", "· 6 Verify"]
             {
                 assert!(screen.contains(text), "{text}\n{screen}");
             }

@@ -18,7 +18,6 @@ use crate::{
         words::{capitalize, number},
     },
     logic::{
-        record::change::Subject,
         run_view::cluster::{ClusterHealth, ClusterState},
         steps::OperationKind,
         training::lesson::Block,
@@ -171,9 +170,7 @@ fn draw_node(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
 /// The step to explain while an existing cluster changes.
 pub(crate) fn step_of_change(cx: &Context) -> Step {
     // A join also configures and starts its member, but has one reason from beginning to end.
-    let mut differences =
-        cx.run.changes.current().into_iter().flat_map(|(_, row)| &row.change.differences);
-    if differences.any(|own| own.subject == Subject::Member) {
+    if cx.cluster().members.get(cx.node).is_some_and(|member| !member.is_voter) {
         return Step::Members;
     }
     let task = activity::selected_task(cx).map(|task| task.plan.id.step);
