@@ -203,6 +203,7 @@ pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     session.press("\r");
     predict(&mut session, "read the private key?", ("2", "no"));
     open_shell(&mut session);
+    session.wait_longer("0 of 4 done", STEP_TIMEOUT_FACTOR);
     session.press("install -D -m 644 -t /etc/etcd *.pem; chmod 600 /etc/etcd/*key.pem\r");
     session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
