@@ -204,10 +204,13 @@ fn machines(cluster: &Cluster, etcd: &Arc<Etcd>, operation: &Operation) -> [Surv
 }
 
 fn add_changes(scripts: &mut Scripts, node: &NodeContext<'_>) {
+    let NodeContext { cluster, member, facts, inputs, .. } = *node;
+    let host = members::Host { cluster, member, facts, inputs, address: member.address };
     for kind in CHANGE_KINDS {
         let change = Change::for_nodes(kind, Vec::new());
         let mut assignment = Assignment::new(&change, kind.actions().collect());
         assignment.version = node.inputs.etcd.version;
+        assignment.request = vec![members::add(&host, member)];
         assignment.run_unix = Some(1);
         assignment.file = Some(FileVersion { serial: 1, digest: Digest::of(b"") });
         assignment.restore = Some(RestoreRecord {
@@ -225,8 +228,6 @@ fn add_changes(scripts: &mut Scripts, node: &NodeContext<'_>) {
             scripts.add_tasks(manual::tasks(step, &NodeContext { inputs: &inputs, ..*node }, true));
         }
     }
-    let NodeContext { cluster, member, facts, inputs, .. } = *node;
-    let host = members::Host { cluster, member, facts, inputs, address: member.address };
     scripts.add_tasks([
         members::add(&host, member),
         members::promote(&host, MemberId(2), "b"),

@@ -30,7 +30,7 @@ is_written() {
 }
 
 # etcd_logged TEXT: etcd has logged this since the exercise began.
-etcd_logged() { journalctl -q -u etcd --since "@$(stat -c %Y $start)" | grep -qF "$1"; }
+etcd_logged() { journalctl -q -u etcd --since "@$(stat -c %Y "$start")" | grep -qF "$1"; }
 
 # through_other ARGUMENT…: etcdctl, for a node whose own member is down.
 through_other() { etcdctl --endpoints "https://${other_addresses%% *}:2379" "$@"; }

@@ -8,7 +8,7 @@ if [ -e "$exam/begun" ]; then
   # The student's unit can have any name.
   own_units=$(find /etc/systemd/system /usr/lib/systemd/system /lib/systemd/system -maxdepth 1 -type f \
     -name '*.service' -newer "$exam/begun" -exec grep -l '^ExecStart=.*etcd' {} + 2>/dev/null)
-  for unit in etcd.service $own_units $(ps -C etcd -o unit= | grep '\.service$' | grep -v '^ssh\|^user@'); do
+  for unit in etcd.service $own_units $(ps -C etcd -o unit= | awk '/\.service$/ && !/^(ssh|user@)/'); do
     SYSTEMCTL_SKIP_SYSV=1 systemctl -q disable "${unit##*/}" 2>/dev/null
     systemctl stop --no-block "${unit##*/}" 2>/dev/null
   done
