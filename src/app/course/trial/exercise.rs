@@ -25,7 +25,7 @@ use crate::{
     runtime::{backup, engine::Node, history::exercises::ExerciseRecord, ssh::network::Network},
 };
 
-type Tested<T = ()> = Result<T, CourseError>;
+type TestResult<T = ()> = Result<T, CourseError>;
 
 /// One exercise under test.
 struct Test<'a> {
@@ -73,14 +73,14 @@ impl Trial {
 }
 
 impl Test<'_> {
-    fn tutorial(&self) -> Tested {
+    fn tutorial(&self) -> TestResult {
         self.set_up()?;
         self.members.iter().try_for_each(|member| self.type_commands(member, &[]))?;
         self.clean_up()
     }
 
     /// An exam is graded as a whole. On bare nodes, a check such as "no port is open" passes.
-    fn exam(&self, exam: &Exam) -> Tested {
+    fn exam(&self, exam: &Exam) -> TestResult {
         self.set_up()?;
         let (cluster, steps) = (&self.trial.loaded.cluster, self.exercise.steps.len());
         let grade = || {
@@ -112,7 +112,7 @@ impl Test<'_> {
         self.clean_up()
     }
 
-    fn fault(&self) -> Tested {
+    fn fault(&self) -> TestResult {
         let has_commands = self.exercise.steps.iter().all(|step| step.command.is_some());
         if has_commands {
             let failing = self.cause_fault()?;
@@ -167,7 +167,7 @@ impl Test<'_> {
     }
 
     /// Returns the steps whose checks fail on each node, once the fault shows.
-    fn cause_fault(&self) -> Tested<Vec<Vec<usize>>> {
+    fn cause_fault(&self) -> TestResult<Vec<Vec<usize>>> {
         self.set_up()?;
         let health = || self.trial.status.poll_and_diagnose().health();
         if !eventually(|| matches!(health(), Health::Degraded | Health::NoWrites)) {
@@ -186,7 +186,7 @@ impl Test<'_> {
 
     /// Enters each step's command. Its check has to fail just before, unless it `has_failed` since
     /// the setup: systemd can restart a failed etcd as soon as the cause is gone.
-    fn type_commands(&self, member: &Member, has_failed: &[usize]) -> Tested {
+    fn type_commands(&self, member: &Member, has_failed: &[usize]) -> TestResult {
         let shell = StudentShell::open(&self.trial.connector, member)
             .map_err(|error| self.error("step.0", format!("cannot open a shell: {error}")))?;
         let all = &self.trial.loaded.cluster.members;
@@ -214,7 +214,7 @@ impl Test<'_> {
     }
 
     /// The screen counts a step only while the checks before it pass, except those that count once.
-    fn require_earlier_steps(&self, member: &Member, current: usize) -> Tested {
+    fn require_earlier_steps(&self, member: &Member, current: usize) -> TestResult {
         let repeated = self.exercise.checks(&self.trial.loaded.cluster, member, current);
         for (index, _) in repeated.into_iter().filter(|(index, _)| *index < current) {
             if !eventually(|| self.passes(member, index).unwrap_or(false)) {
@@ -228,7 +228,7 @@ impl Test<'_> {
         Ok(())
     }
 
-    fn passes(&self, member: &Member, index: usize) -> Tested<bool> {
+    fn passes(&self, member: &Member, index: usize) -> TestResult<bool> {
         let checks = self.exercise.checks(&self.trial.loaded.cluster, member, 0);
         let Some((_, check)) = checks.get(index) else { return Ok(false) };
         let output =
@@ -243,12 +243,12 @@ impl Test<'_> {
         Attempt { exercise: self.exercise, record: &self.record }
     }
 
-    fn set_up(&self) -> Tested {
+    fn set_up(&self) -> TestResult {
         let result = self.machines.set_up(self.attempt());
         result.map_err(|error| self.script_error(SETUP, format!("the setup fails: {error}")))
     }
 
-    fn clean_up(&self) -> Tested {
+    fn clean_up(&self) -> TestResult {
         let result = self.machines.clean_up(self.attempt());
         result
             .map_err(|error| self.script_error(CLEANUP, format!("the cleanup fails: {error}")))?;
@@ -262,7 +262,7 @@ impl Test<'_> {
     }
 
     /// `when` completes the error.
-    fn require_healthy(&self, key: &str, when: &str) -> Tested {
+    fn require_healthy(&self, key: &str, when: &str) -> TestResult {
         let problem = || self.error(key, format!("the cluster is not healthy {when}"));
         self.trial.becomes_healthy().then_some(()).ok_or_else(problem)
     }

@@ -24,12 +24,12 @@ struct Manifest {
     #[serde(default)]
     hide_commands: bool,
     #[serde(default)]
-    required: Required,
+    required: RequiredTable,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct Required {
+struct RequiredTable {
     by_hand: Vec<String>,
     predictions: usize,
     exercises: Vec<String>,
@@ -86,7 +86,7 @@ fn machine_names(file: &TomlFile<'_>, names: &[String]) -> Result<Vec<MemberName
 
 fn requirements(
     file: &TomlFile<'_>,
-    required: &Required,
+    required: &RequiredTable,
     course: &Course,
 ) -> Result<Requirements, CourseError> {
     let steps = || Step::BOOTSTRAP.into_iter().filter(|step| step.has_hands());
@@ -104,7 +104,7 @@ fn requirements(
         let (name, title) = (exercise.name.to_owned(), exercise.public_title().to_owned());
         Ok(RequiredExercise { name, title })
     })?;
-    let Required { predictions, questions, .. } = *required;
+    let RequiredTable { predictions, questions, .. } = *required;
     if predictions > course.predictions.len() {
         let offered = course.predictions.len();
         let problem = format!("{PREDICTIONS} has only {offered}; require at most that many");

@@ -29,7 +29,7 @@ pub struct Row {
     pub verified: bool,
     /// Why it does not verify.
     pub problems: Vec<String>,
-    pub not_checked: Vec<Unchecked>,
+    pub not_checked: Vec<SkippedCheck>,
     /// The other reports from its cluster.
     pub same_cluster: Vec<SameCluster>,
     pub totals: Option<Totals>,
@@ -51,7 +51,7 @@ pub struct Row {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Unchecked {
+pub enum SkippedCheck {
     /// The token is not derived from a name.
     Name,
     /// The report has no checksums.
@@ -95,8 +95,10 @@ impl Row {
     fn from_verdict(file: &str, report: &str, verdict: &Verdict) -> Self {
         let stated = &verdict.statement;
         let student = verdict.student.as_ref().map(ToString::to_string);
-        let not_checked =
-            [(student.is_none(), Unchecked::Name), (verdict.edits.is_none(), Unchecked::Edits)];
+        let not_checked = [
+            (student.is_none(), SkippedCheck::Name),
+            (verdict.edits.is_none(), SkippedCheck::Edits),
+        ];
         let text = |text: &Option<String>| text.as_deref().map(clean);
         let texts = |texts: &[String], limit| texts.iter().take(limit).map(|t| clean(t)).collect();
         Self {
@@ -165,9 +167,9 @@ impl Row {
     }
 
     fn describe_unchecked(&self) -> Vec<&'static str> {
-        let describe = |own: &Unchecked| match own {
-            Unchecked::Name => "whose cluster this is",
-            Unchecked::Edits => "who did what",
+        let describe = |own: &SkippedCheck| match own {
+            SkippedCheck::Name => "whose cluster this is",
+            SkippedCheck::Edits => "who did what",
         };
         self.not_checked.iter().map(describe).collect()
     }
