@@ -50,3 +50,11 @@ fn a_variable_and_a_key_turn_the_mouse_off() {
     }
     session.wait_for("The mouse now selects text.");
 }
+
+#[test]
+fn promise_10_keys_work_after_a_position_that_is_out_of_range() {
+    let mut session = replay(&[]);
+    session.press("\x1b[<0;0;0M\x1b[<32;65535;65535M\x1b[<0;0;0m\x1b[M \0\0");
+    session.press("q");
+    assert_eq!(session.wait_for_exit().0, 0);
+}

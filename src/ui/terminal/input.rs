@@ -4,6 +4,7 @@ use std::{
     io::{self, PipeReader, PipeWriter},
     iter,
     os::fd::AsFd,
+    panic::{self, AssertUnwindSafe},
     sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel},
     thread,
     time::Duration,
@@ -39,7 +40,9 @@ impl Input {
         let (exit_tx, exit_rx) = sync_channel(0);
         thread::Builder::new().name("input".to_owned()).spawn(move || {
             let _exit_tx: SyncSender<()> = exit_tx;
-            if let Err(error) = forward(&messages, &stop_rx) {
+            // Without this thread, no key could close the screen.
+            let result = panic::catch_unwind(AssertUnwindSafe(|| forward(&messages, &stop_rx)));
+            if let Err(error) = result.unwrap_or_else(|_| Err(io::Error::other("a panic"))) {
                 tracing::error!("failed to read keys: {error}");
                 drop(messages.send(Msg::Terminate));
             }
@@ -92,7 +95,10 @@ fn translate(event: Event) -> Option<Msg> {
         Event::Key(key) => Some(Msg::Key(key)),
         Event::Paste(text) => Some(Msg::Paste(text)),
         Event::Resize(columns, rows) => Some(Msg::Resized(columns, rows)),
-        Event::Mouse(event) => Some(Msg::Mouse(event)),
+        // A position of zero has wrapped around.
+        Event::Mouse(event) => {
+            (event.column.max(event.row) < u16::MAX).then_some(Msg::Mouse(event))
+        }
         Event::FocusGained | Event::FocusLost => None,
     }
 }
