@@ -67,6 +67,8 @@ describe_process() {
   for tool in etcdctl etcdutl; do
     [ ! -x "/proc/$main/root${exe%/*}/$tool" ] || echo "process-tool $tool"
   done
+  # The kernel resolves links, and /opt is one on an immutable system.
+  ! [ "${exe%/*/*}" -ef /opt/etcd ] || exe=/opt/etcd${exe#"${exe%/*/*}"}
   # If it has ended meanwhile, the lines above are incomplete.
   [ ! -e "/proc/$main/exe" ] || echo "process $main $exe"
 }

@@ -74,7 +74,7 @@ pub fn program(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs, name: &str
     format!("{dir}/{name}")
 }
 
-/// The expected target of `/proc/PID/exe` for the node's etcd.
+/// The file that the node's etcd has to run from.
 #[must_use]
 pub fn executable(node: &NodeContext<'_>) -> String {
     program_path(node.release(), "etcd")

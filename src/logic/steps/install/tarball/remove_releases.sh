@@ -1,3 +1,4 @@
 rm -rf "$new" "$pin"
 for f in "$releases"/*/"$marker"; do [ ! -e "$f" ] || { rm "$f" && remove_dir "${f%/*}"; }; done
-[ ! -d "$releases" ] || rmdir --ignore-fail-on-non-empty "$releases"
+# A link, a mount point, or a folder with other files stays.
+rmdir "$releases" 2>/dev/null || :

@@ -1,8 +1,8 @@
 # refuse MESSAGE: removes partial files, and fails.
 refuse() {
   rm -rf "$new"
-  rmdir --ignore-fail-on-non-empty "$releases"
+  rmdir "$releases" 2>/dev/null
   echo "$*"
   exit 1
 }
-install -d -m 0755 "$releases"
+(umask 022 && install -d -m 0755 "$releases/")
