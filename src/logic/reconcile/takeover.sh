@@ -8,12 +8,12 @@ export SYSTEMCTL_SKIP_SYSV=1
 # A log in a wal-dir is copied, and its original stays there under a dated name.
 release_member() {
   [ -n "$wal_dir" ] || [ "$old_data" != "$data" ] || return 0
-  systemctl disable -q "$old_unit" && sync /etc/systemd/system/*.wants || return 1
+  systemctl disable -q "$old_unit" && fsync /etc/systemd/system/*.wants || return 1
   [ -n "$wal_dir" ] || return 0
   wal=$old_data/member/wal original=$wal_dir/aside.$(date -u +%Y%m%dT%H%M%SZ)
   { [ ! -e "$wal" ] || mv -T "$wal" "$old_data/${original##*/}.wal"; } && install -d -m 0700 "$wal" &&
-    cp -a "$wal_dir"/*.wal "$wal" && relabel "$wal" && sync "$wal"/*.wal "$wal" "$old_data/member" &&
-    mkdir "$original" && mv "$wal_dir"/*.wal "$original" && sync "$wal_dir"
+    cp -a "$wal_dir"/*.wal "$wal" && relabel "$wal" && fsync "$wal"/*.wal "$wal" "$old_data/member" &&
+    mkdir "$original" && mv "$wal_dir"/*.wal "$original" && fsync "$wal_dir"
 }
 
 # Gives the member to the user etcd and to etcd.service.
@@ -34,7 +34,7 @@ disown_member() {
   chown -R "$owner" "$old_data/member"
   echo "$log_owners" | while read -r user file; do [ -z "$file" ] || chown -h "$user" "$file"; done
   if [ -n "$wal_dir" ] && ! ls "$wal_dir"/*.wal >/dev/null 2>&1; then
-    cp -a "$old_data"/member/wal/*.wal "$wal_dir" && sync "$wal_dir"/*.wal "$wal_dir" &&
+    cp -a "$old_data"/member/wal/*.wal "$wal_dir" && fsync "$wal_dir"/*.wal "$wal_dir" &&
       rm -r "$old_data/member/wal" || return 1
   fi
   [ "$was_enabled" != enabled ] || systemctl enable -q "$old_unit"

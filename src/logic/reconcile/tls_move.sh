@@ -5,7 +5,7 @@ staged=$data/aside.restoring listed=yes
 # remember NAME VALUE…: adds shell variables to the record, which has what a rollback needs.
 remember() {
   { { [ ! -e "$record" ] || cat "$record"; } && printf "%s='%s'\n" "$@"; } >"$record.new" &&
-    sync "$record.new" && mv -f "$record.new" "$record" && sync "$state" && return
+    put_in_place "$record.new" "$record" && return
   fail "$record cannot be written"
 }
 
@@ -32,7 +32,7 @@ stage() {
   output=$(snapshot_tool restore "$1" --data-dir "$staged" --name "$member" --initial-cluster-token "$token" \
     --initial-cluster "$initial_cluster" --initial-advertise-peer-urls "$peer_url" 2>&1) || fail "$(error_in "$output")"
   rm -f "$1"
-  find "$staged" -exec sync {} + || fail "$staged cannot be written"
+  flush "$staged" || fail "$staged cannot be written"
   restored_revision=$(revision_of "$staged/member/snap/db" | grep .) || fail 'the restored revision cannot be read'
   [ "$restored_revision" -ge "$stopped_revision" ] ||
     fail "the copy has revision $restored_revision, but this member has $stopped_revision"
@@ -43,10 +43,10 @@ stage() {
 exchange() {
   # shellcheck disable=SC2086 # a list of files
   reason=$({
-    { [ -d "$state/old" ] || save $paths; } && systemctl disable -q "$old_unit" && sync /etc/systemd/system/*.wants &&
+    { [ -d "$state/old" ] || save $paths; } && systemctl disable -q "$old_unit" && fsync /etc/systemd/system/*.wants &&
       { [ -d "$aside/member" ] || { mkdir -p "$aside" && mv "$old_data/member" "$aside"; }; } &&
       { [ ! -d "$staged/member" ] || mv -T "$staged/member" "$data/member"; } &&
-      sync "$aside" "$old_data/" "$data/" && put new && adopt && rm -rf "$staged"
+      fsync "$aside" "$old_data/" "$data/" && put new && adopt && rm -rf "$staged"
   } 2>&1) || fail "$reason"
 }
 
@@ -81,7 +81,7 @@ roll_back() {
     halt_new
     [ "$was_written" != no ] || [ "$has_written" = no ] || fail 'the new cluster has stored a write since it was stopped'
     [ ! -e "$data/member" ] || mv -T "$data/member" "$data/aside.failed-tls.${aside##*.}" || exit 1
-    mv "$aside/member" "$old_data" && rmdir "$aside" && sync "$old_data/" || exit 1
+    mv "$aside/member" "$old_data" && rmdir "$aside" && fsync "$old_data/" || exit 1
   fi
   if [ -d "$state/old" ]; then
     put old && disown_member && finish || exit 1
@@ -104,4 +104,4 @@ keep_new() {
   finish && forget && rm -rf "$state/new"
 }
 
-forget() { rm -f "$record" "$state/before-tls.db" "$state/last-before-tls.db" && sync "$state"; }
+forget() { rm -f "$record" "$state/before-tls.db" "$state/last-before-tls.db" && fsync "$state"; }

@@ -126,16 +126,22 @@ mod tests {
 
     #[test]
     fn promise_5_a_file_is_synced_before_its_rename_and_its_folder_afterwards() {
-        let dir = tempfile::tempdir().unwrap();
-        let sync = dir.path().join("sync");
-        fs::write(&sync, "#!/bin/sh\necho \"sync $* with\" $(ls state)\n").unwrap();
-        fs::set_permissions(&sync, fs::Permissions::from_mode(0o755)).unwrap();
-        let script = format!(
-            "{DURABLE}PATH=$PWD:$PATH\nmkdir state\n: >state/new\nput_in_place state/new state/record\n"
-        );
-        let output = Command::new("sh").args(["-ec", &script]).current_dir(&dir).output().unwrap();
-        let calls = String::from_utf8(output.stdout).unwrap();
-        assert_eq!(calls, "sync state/new with new\nsync state/ with record\n");
+        let gnu = "state/new with new\nstate/ with record\n";
+        let uutils = "-d state/new with new\n-f state/new with new\n\
+                      -d state/ with record\n-f state/ with record\n";
+        for (install, expected) in [("cp", gnu), ("ln -s", uutils)] {
+            let dir = tempfile::tempdir().unwrap();
+            let program = dir.path().join("program");
+            fs::write(&program, "#!/bin/sh\necho \"$* with\" $(ls state)\n").unwrap();
+            fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
+            let script = format!(
+                "{}{install} program sync\nPATH=$PWD:$PATH\nmkdir state\n: >state/new\n\
+                 put_in_place state/new state/record\n",
+                DURABLE.replace("/bin/sync", "sync")
+            );
+            let output = Command::new("sh").args(["-ec", &script]).current_dir(&dir).output();
+            assert_eq!(String::from_utf8(output.unwrap().stdout).unwrap(), expected);
+        }
     }
 
     #[test]

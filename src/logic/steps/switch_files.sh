@@ -43,5 +43,5 @@ finish() {
       cp -aT --backup=numbered "$old" "$path.$date" && flush "$path.$date" || return 1
     fi
   done <"$state/old/paths"
-  rm -rf "$state/saving" && mv -T "$state/old" "$state/saving" && sync "$state" && rm -r "$state/saving"
+  rm -rf "$state/saving" && mv -T "$state/old" "$state/saving" && fsync "$state" && rm -r "$state/saving"
 }

@@ -28,7 +28,7 @@ stopped_data() {
 last_failure() {
   await_crash
   ended=$(TZ=UTC systemctl show etcd -p ExecMainExitTimestamp --value)
-  [ -n "$ended" ] && ended=$(date -d "$ended" +%s) || return 0
+  [ -n "$ended" ] && ended=${ended#* } && ended=$(TZ=UTC0 date -d "${ended% UTC}" +%s) || return 0
   [ -z "$(find "$1/member" -newerct "@$((ended + 1))" -print -quit)" ] || return 0
   id=$(systemctl show etcd -p InvocationID --value)
   [ -z "$id" ] || why_ended etcd "$id" | sed 's/^/failure /'

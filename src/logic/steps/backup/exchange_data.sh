@@ -13,5 +13,5 @@ aside=
 if [ -e "$data/member" ]; then move_data_aside; fi
 mv -T "$staged/member" "$data/member"
 rm -r "$staged"
-sync "$data/"
+fsync "$data/"
 [ -z "$aside" ] || echo "The previous data is in $aside" || :

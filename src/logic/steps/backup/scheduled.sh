@@ -73,7 +73,7 @@ record() {
     sed -n 's/^ *\(Next elapse\|(in UTC)\): [^ ]* \([0-9-]* [0-9:]*\).*/\2/p' | tail -n 1)
   [ -n "$due" ] || fail "systemd finds no next time for the schedule '$schedule'"
   mkdir -p "${status_file%/*}"
-  printf '%s %s\n' "$(date -u -d "$due" +%s)" "$1" >"$status_file.new" && put_in_place "$status_file.new" "$status_file"
+  printf '%s %s\n' "$(TZ=UTC0 date -d "$due" +%s)" "$1" >"$status_file.new" && put_in_place "$status_file.new" "$status_file"
 }
 
 if [ "${1:-}" = --reschedule ]; then

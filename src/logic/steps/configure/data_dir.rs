@@ -84,6 +84,8 @@ pub fn create(cluster: &Cluster) -> Task {
     let change = prelude(cluster)
         .var("allowed", DATA_DIR_ENTRIES)
         .include(include_str!("data_dir/refuse_other_files.sh"))
+        // uutils applies the umask to the parents that it creates.
+        .line("umask 022")
         .line(format!("install -d -o etcd -g etcd -m 0700 {dir}/"))
         .line(format!("[ ! -e {dir}/member ] || chown -R etcd:etcd {dir}/member"));
     Task::new(

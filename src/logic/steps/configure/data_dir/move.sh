@@ -3,13 +3,13 @@
 relocate() {
   [ ! -e "$2/member" ] || { echo "$2/member already exists"; return 1; }
   if [ "$(findmnt -no TARGET -T "$1")" = "$(findmnt -no TARGET -T "$2")" ]; then
-    mv -T "$1/member" "$2/member" && relabel "$2/member" && sync "$1/" "$2/"
+    mv -T "$1/member" "$2/member" && relabel "$2/member" && fsync "$1/" "$2/"
     return
   fi
   copy=$2/aside.moving
   rm -rf "$copy"
-  cp -a "$1/member" "$copy" && relabel "$copy" && find "$copy" -exec sync {} + && mv -T "$copy" "$2/member" && copy=$2/member &&
-    sync "$2/" && (data=$1 && move_data_aside) && return
+  cp -a "$1/member" "$copy" && relabel "$copy" && flush "$copy" && mv -T "$copy" "$2/member" && copy=$2/member &&
+    fsync "$2/" && (data=$1 && move_data_aside) && return
   rm -rf "$copy"
   return 1
 }
