@@ -55,7 +55,7 @@ pub fn install(tools: &[Package]) -> Result<(), Error> {
         return Err(Error::NeedsRoot);
     }
     let names = tools.iter().map(|p| p.name);
-    let apt = ["DEBIAN_FRONTEND=noninteractive", "apt-get", "-q", "-y"];
+    let apt = ["DEBIAN_FRONTEND=noninteractive", "NEEDRESTART_SUSPEND=1", "apt-get", "-q", "-y"];
     let args: Vec<_> =
         apt.into_iter().chain(["install", "--no-install-recommends"]).chain(names).collect();
     // Missing or stale package lists cause most failures, so update them and retry once.

@@ -12,9 +12,10 @@ use zeroize::Zeroizing;
 /// The script becomes a function body. A shell parses the whole function before running it, so a
 /// script truncated in transfer does nothing.
 ///
-/// Without `secure_path`, sudo keeps the user's `PATH`, which may lack root's programs.
+/// Without `secure_path`, sudo keeps the user's `PATH`, which may lack root's programs. From Ubuntu
+/// 24.04 on, needrestart would restart other services after each call of apt.
 pub const PROLOGUE: &str = "\
-set -u; export LC_ALL=C; umask 077
+set -u; export LC_ALL=C NEEDRESTART_SUSPEND=1; umask 077
 export PATH=\"${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\"
 printf '\\036MARK begin\\n'; printf '\\036MARK begin\\n' >&2
 run() { :

@@ -1,5 +1,5 @@
 set -u
-export LC_ALL=C
+export LC_ALL=C NEEDRESTART_SUSPEND=1
 export PATH="${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 umask 077
 report() { printf '%-14s %-24s %s\n' "$node" "$1" "$2"; }
