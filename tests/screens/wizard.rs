@@ -480,7 +480,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     snapshot("etcd-purpose", at_purpose());
     (0..4).for_each(|_| key(&mut model, KeyCode::Right));
     let mut package = Etcd::default();
-    package.settings.insert("auto-compaction-retention".to_owned(), "1h".to_owned());
+    package.settings.insert("auto-compaction-retention".to_owned(), "1".to_owned());
     assert_eq!(answered(&mut model), package);
     let mut lab = at_purpose();
     let address = "198.18.30.36".parse().expect("an address");

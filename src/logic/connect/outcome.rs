@@ -257,7 +257,7 @@ impl Outcome {
         if client.api() == Api::Gateway && !self.compacts && !has_kubernetes {
             advice.push(format!(
                 "{} never compacts etcd's history, so the database fills up. Add \
-                 auto-compaction-retention = \"1h\" to [etcd.settings].",
+                 auto-compaction-retention = \"1\" to [etcd.settings].",
                 client.kind
             ));
         }

@@ -169,7 +169,7 @@ fn write_long_history(cluster: &Scenario<'_>) {
 }
 
 pub(crate) fn a_long_history_that_was_never_compacted_is_noted(lab: &Lab) {
-    const LINE: &str = "auto-compaction-retention = \"1h\"";
+    const LINE: &str = "auto-compaction-retention = \"1\"";
     let mut cluster = Scenario::prepared(lab);
     let assert_silent = |cluster: &Scenario<'_>| {
         let output = cluster.run(&["check"]).assert_exit(0).output();

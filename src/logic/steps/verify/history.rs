@@ -6,8 +6,9 @@ use crate::logic::{
     survey::Facts,
 };
 
-/// The flag and value that new cluster files get, unless Kubernetes compacts for them.
-pub const AUTO_COMPACTION: (&str, &str) = ("auto-compaction-retention", "1h");
+/// The flag and value that new cluster files get, unless Kubernetes compacts for them. A number
+/// means hours in every version, while etcd 3.2 rejects `1h`.
+pub const AUTO_COMPACTION: (&str, &str) = ("auto-compaction-retention", "1");
 
 /// Kubernetes compacts every five minutes, usually long before this revision.
 const LONG_HISTORY: u64 = 10_000;

@@ -81,10 +81,10 @@ mod tests {
         for expected in [
             (Some(Application::Kubernetes), release, None),
             (Some(Application::K3s), release, None),
-            (Some(Application::Patroni), release, Some("1h")),
-            (Some(Application::Apisix), release, Some("1h")),
-            (None, None, Some("1h")),
-            (None, None, Some("1h")),
+            (Some(Application::Patroni), release, Some("1")),
+            (Some(Application::Apisix), release, Some("1")),
+            (None, None, Some("1")),
+            (None, None, Some("1")),
         ] {
             let etcd = state.etcd().unwrap();
             let retention = etcd.settings.get("auto-compaction-retention").map(String::as_str);
