@@ -29,8 +29,8 @@ systemd_log() { journalctl "INVOCATION_ID=$1" -n 10 --quiet --no-pager -o cat; }
 # The log of this start. If systemd has just restarted etcd, the previous start has the reason.
 began=$(property ExecMainStartTimestampMonotonic)
 if [ "$(property SubState)" != auto-restart ] && [ "$restarts" != 0 ] && [ $((${now%.*} - began / 1000000)) -lt 10 ]; then
-  # SD_MESSAGE_UNIT_PROCESS_EXIT in sd-messages.h.
-  previous=$(journalctl --boot UNIT=etcd.service MESSAGE_ID=98e322203f7a4ed290d09fe03c09fe15 -n 1 -o export |
+  # RHEL 8's record of an exit has no MESSAGE_ID.
+  previous=$(journalctl --boot UNIT=etcd.service EXIT_CODE=exited EXIT_CODE=killed EXIT_CODE=dumped -n 1 -o export |
     sed -n 's/^INVOCATION_ID=//p')
   if [ -n "$previous" ] && [ -n "$(why_ended etcd "$previous")" ]; then
     id=$previous
