@@ -237,7 +237,15 @@ fn questions() {
     let (user, host) = ("ops".to_owned(), "icc-etcd-1".to_owned());
     update(
         &mut model,
-        Msg::Prompt { id: 0, prompt: Prompt::SudoPassword { user, host, is_retry: true } },
+        Msg::Prompt {
+            id: 0,
+            prompt: Prompt::SudoPassword {
+                owner: String::clone(&user),
+                user,
+                host,
+                is_retry: true,
+            },
+        },
     );
     "xyzzy".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     assert!(!ui_text(&model).contains("xyz"), "{}", ui_text(&model));

@@ -106,7 +106,15 @@ pub(super) fn password() -> Model {
     let (user, host) = ("ops".to_owned(), "198.18.30.33".to_owned());
     update(
         &mut model,
-        Msg::Prompt { id: 9, prompt: Prompt::SudoPassword { user, host, is_retry: true } },
+        Msg::Prompt {
+            id: 9,
+            prompt: Prompt::SudoPassword {
+                owner: String::clone(&user),
+                user,
+                host,
+                is_retry: true,
+            },
+        },
     );
     "xyzzy".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     model

@@ -17,7 +17,12 @@ use super::{
 };
 
 fn password(again: bool) -> Prompt {
-    Prompt::SudoPassword { user: "alice".into(), host: "127.0.0.1".into(), is_retry: again }
+    Prompt::SudoPassword {
+        user: "alice".into(),
+        owner: "alice".into(),
+        host: "127.0.0.1".into(),
+        is_retry: again,
+    }
 }
 
 #[test]
@@ -44,11 +49,40 @@ fn sudo_that_gives_no_root_says_why() {
         Ok(_) => panic!("{user} became root"),
     };
     let nobody = FakePrompter::default();
-    assert_eq!(sudo("alice", &nobody), SudoError::PasswordRequired { user: "alice".into() });
+    assert_eq!(
+        sudo("alice", &nobody),
+        SudoError::PasswordRequired { user: "alice".into(), owner: "alice".into() }
+    );
     let declines = FakePrompter::with_replies([Reply::No]);
     assert_eq!(sudo("alice", &declines), SudoError::Declined);
     let wrong = FakePrompter::with_replies([secret("a"), secret("b"), secret("c")]);
-    assert_eq!(sudo("alice", &wrong), SudoError::WrongPassword { user: "alice".into() });
+    assert_eq!(sudo("alice", &wrong), SudoError::WrongPassword { owner: "alice".into() });
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn with_targetpw_the_prompt_and_the_error_name_root() {
+    let server = Server::start();
+    server.sudoers("Defaults targetpw");
+    let nobody = FakePrompter::default();
+    let error = connect(&server.spec("alice"), &nobody).err().unwrap().to_string();
+    assert!(error.contains("root's password") && error.contains("give alice"), "{error}");
+    let prompts = nobody.prompts();
+    assert!(matches!(&prompts[..], [Prompt::SudoPassword { owner, .. }] if owner == "root"));
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn an_option_that_rules_out_scripts_is_named_with_a_line_that_works() {
+    let server = Server::start();
+    let log_in = || connect(&server.spec("bob"), &FakePrompter::default());
+    for option in ["requiretty", "noexec"] {
+        server.sudoers(&format!("Defaults {option}"));
+        let error = log_in().err().unwrap().to_string();
+        let (_, line) = error.split_once("add to sudoers: ").expect(&error);
+        server.sudoers(&format!("Defaults {option}\n{line}"));
+        log_in().unwrap();
+    }
 }
 
 /// Delays its first reply until sudo has timed out.
@@ -59,7 +93,7 @@ impl Prompter for SlowPrompter {
         let waits = || {
             let all = fs::read_dir("/proc").unwrap().flatten();
             let mut lines = all.filter_map(|of| fs::read_to_string(of.path().join("cmdline")).ok());
-            lines.any(|line| line.starts_with("sudo\0-S\0-p\0[[password-"))
+            lines.any(|line| line.starts_with("sudo\0-S\0-p\0[[%p]][[password-"))
         };
         while self.0.prompts().is_empty() && waits() {
             thread::yield_now();

@@ -53,6 +53,8 @@ pub enum Prompt {
     },
     SudoPassword {
         user: String,
+        /// Whose password it is: usually that of `user`.
+        owner: String,
         host: String,
         /// The last answer was wrong.
         is_retry: bool,

@@ -23,8 +23,15 @@ pub enum SudoError {
     #[error("sudo is not installed there; log in as root, or install sudo")]
     Missing,
     /// `requiretty` is set.
-    #[error("sudo needs a terminal (requiretty); log in as root, or turn that off in sudoers")]
-    NeedsTty,
+    #[error(
+        "sudo needs a terminal; log in as root, or add to sudoers: Defaults:{user} !requiretty"
+    )]
+    NeedsTty { user: String },
+    /// `noexec` is set.
+    #[error(
+        "sudo lets a shell run no programs; log in as root, or add to sudoers: Defaults:{user} !noexec"
+    )]
+    NoExec { user: String },
     #[error("sudo refuses {user}: {message}")]
     Refused {
         user: String,
@@ -33,13 +40,13 @@ pub enum SudoError {
     },
     /// A password is needed, but prompting is unavailable.
     #[error(
-        "sudo needs {user}'s password, and quorate cannot ask for it here; log in as root, or \
+        "sudo needs {owner}'s password, and quorate cannot ask for it here; log in as root, or \
          give {user} NOPASSWD"
     )]
-    PasswordRequired { user: String },
+    PasswordRequired { user: String, owner: String },
     /// Three different wrong passwords.
-    #[error("sudo rejected {user}'s password")]
-    WrongPassword { user: String },
+    #[error("sudo rejected {owner}'s password")]
+    WrongPassword { owner: String },
     /// The server ran another program instead of the requested command (`ForceCommand`).
     #[error("neither sudo nor a shell answers there; it says {output:?} and closes the connection")]
     NoShell {
@@ -72,7 +79,7 @@ pub(super) fn open(
     prompter: &dyn Prompter,
 ) -> Result<ScriptRunner, SudoError> {
     let (mut failures, mut restarts) = (0, 0);
-    while failures < MAX_PASSWORD_ATTEMPTS {
+    loop {
         match try_sudo(session, user, host, password, failures > 0, prompter)? {
             Attempt::Root(shell) => return Ok(shell),
             // Keep the password for the next attempt.
@@ -80,20 +87,24 @@ pub(super) fn open(
             Attempt::PromptTimedOut => {
                 return Err(classify_failure(user, None, PROMPT_TIMEOUT_MESSAGE.as_bytes(), &[]));
             }
-            Attempt::WrongPassword => {
+            Attempt::WrongPassword { owner } => {
                 failures += 1;
                 *password = None;
+                if failures == MAX_PASSWORD_ATTEMPTS {
+                    return Err(SudoError::WrongPassword { owner });
+                }
             }
         }
     }
-    Err(SudoError::WrongPassword { user: user.to_owned() })
 }
 
 /// The result of one sudo invocation.
 enum Attempt {
     /// The root shell is ready.
     Root(ScriptRunner),
-    WrongPassword,
+    WrongPassword {
+        owner: String,
+    },
     /// sudo timed out before the user answered.
     PromptTimedOut,
 }
@@ -109,9 +120,9 @@ fn try_sudo(
 ) -> Result<Attempt, SudoError> {
     let nonce = script_runner::nonce()?;
     let (prompt, go) = (format!("[[password-{nonce}]]"), format!("[[go-{nonce}]]"));
-    // `LC_ALL=C` keeps sudo's messages in English.
+    // `LC_ALL=C` keeps sudo's messages in English. The inner `env` fails under sudo's `noexec`.
     let command = format!(
-        "exec env LC_ALL=C sudo -S -p '{prompt}' sh -c 'printf %s \"{go}\" >&2; exec sh -s'"
+        "exec env LC_ALL=C sudo -S -p '[[%p]]{prompt}' sh -c 'env printf %s \"{go}\" >&2 && exec sh -s'"
     );
     let mut channel = script_runner::exec(session, &command)?;
     let (mut stderr, mut stdout) = (Vec::new(), Vec::new());
@@ -130,14 +141,16 @@ fn try_sudo(
         match SudoState::parse(&stderr, &prompt, &go) {
             SudoState::Ready => return Ok(Attempt::Root(ScriptRunner::from_channel(channel)?)),
             SudoState::Prompts(n) if n > usize::from(sent) => {
+                let owner = password_owner(&stderr, &prompt).unwrap_or_else(|| user.to_owned());
                 if sent {
                     session.close(&mut channel);
-                    return Ok(Attempt::WrongPassword);
+                    return Ok(Attempt::WrongPassword { owner });
                 }
-                answer =
-                    password_line(user, host, password, again, prompter).inspect_err(|_| {
+                answer = password_line(user, owner, host, password, again, prompter).inspect_err(
+                    |_| {
                         session.close(&mut channel);
-                    })?;
+                    },
+                )?;
                 (sent, input) = (true, &answer);
                 deadline = Instant::now() + RESPONSE_TIMEOUT;
             }
@@ -159,6 +172,15 @@ fn try_sudo(
             SudoState::Prompts(_) => {}
         }
     }
+}
+
+/// Whose password sudo asks for: root's with `targetpw`, which is the default on SUSE.
+fn password_owner(stderr: &[u8], prompt: &str) -> Option<String> {
+    let text = String::from_utf8_lossy(stderr);
+    let (_, name) = text.split_once(prompt)?.0.strip_suffix("]]")?.rsplit_once("[[")?;
+    let is_name = (1..=64).contains(&name.len())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || "._-@".contains(c));
+    is_name.then(|| name.to_owned())
 }
 
 /// Whether the output is longer than any sudo lecture, and so comes from another program.
@@ -187,6 +209,7 @@ impl SudoState {
 /// Returns the password followed by a newline, prompting the user if necessary.
 fn password_line(
     user: &str,
+    owner: String,
     host: &str,
     password: &mut Option<Secret>,
     again: bool,
@@ -196,10 +219,16 @@ fn password_line(
         secret
     } else {
         let (user, host) = (user.to_owned(), host.to_owned());
-        match prompter.ask(&Prompt::SudoPassword { user: user.clone(), host, is_retry: again }) {
+        let prompt = Prompt::SudoPassword {
+            user: user.clone(),
+            owner: owner.clone(),
+            host,
+            is_retry: again,
+        };
+        match prompter.ask(&prompt) {
             Some(Reply::Secret(secret)) => secret,
             Some(_) => return Err(SudoError::Declined),
-            None => return Err(SudoError::PasswordRequired { user }),
+            None => return Err(SudoError::PasswordRequired { user, owner }),
         }
     };
     let mut answer = Zeroizing::new(Vec::with_capacity(secret.reveal().len() + 1));
@@ -217,7 +246,10 @@ fn classify_failure(user: &str, status: Option<i32>, stderr: &[u8], stdout: &[u8
         return SudoError::Missing;
     }
     if last.contains("must have a tty") {
-        return SudoError::NeedsTty;
+        return SudoError::NeedsTty { user: user.to_owned() };
+    }
+    if last.ends_with("env: Permission denied") {
+        return SudoError::NoExec { user: user.to_owned() };
     }
     if status == Some(0) {
         let first = stdout.split(|&b| b == b'\n').next().unwrap_or_default();
@@ -237,7 +269,11 @@ mod tests {
             |said: &str| SudoError::Refused { user: "eve".to_owned(), message: said.to_owned() };
         for (status, said, want) in [
             (Some(127), "env: 'sudo': No such file or directory\n", SudoError::Missing),
-            (Some(1), "sudo: sorry, you must have a tty to run sudo\n", SudoError::NeedsTty),
+            (
+                Some(1),
+                "sudo: sorry, you must have a tty to run sudo\n",
+                SudoError::NeedsTty { user: "eve".to_owned() },
+            ),
             (
                 Some(1),
                 "lecture\neve is not in the sudoers file.\n",

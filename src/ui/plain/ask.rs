@@ -45,9 +45,9 @@ impl Prompter for TerminalPrompter {
             Prompt::Password { user, host, is_retry, .. } => {
                 read_secret(*is_retry, &format!("Password for {user} on {host}: "))
             }
-            Prompt::SudoPassword { user, host, is_retry } => read_secret(
+            Prompt::SudoPassword { owner, host, is_retry, .. } => read_secret(
                 *is_retry,
-                &format!("sudo password for {user} (tried on {host} first): "),
+                &format!("sudo password for {owner} (tried on {host} first): "),
             ),
             Prompt::EtcdLogin { user: None, is_retry } => {
                 let text = "etcd's authentication is on. User (Enter for root): ";

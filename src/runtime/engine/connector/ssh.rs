@@ -339,7 +339,9 @@ impl PasswordCache {
                 (Account::JumpHost { host: host.clone(), user: user.clone() }, *is_retry)
             }
             Prompt::Password { user, is_retry, .. } => (Account::Login(user.clone()), *is_retry),
-            Prompt::SudoPassword { user, is_retry, .. } => (Account::Sudo(user.clone()), *is_retry),
+            Prompt::SudoPassword { owner, is_retry, .. } => {
+                (Account::Sudo(owner.clone()), *is_retry)
+            }
             // Replies to these prompts are not cached here.
             Prompt::HostKey { .. }
             | Prompt::Passphrase { .. }

@@ -335,7 +335,7 @@ fn prompt_text(model: &Model, request: &Prompt) -> (&'static str, Vec<String>) {
             );
             ("Log in to etcd", vec![format!("{}{question}", retry_prefix(is_retry))])
         }
-        Prompt::SudoPassword { user, host, is_retry } => (
+        Prompt::SudoPassword { owner: user, host, is_retry, .. } => (
             "sudo password",
             vec![format!(
                 "{}sudo on {host} needs the password for {user}. It is tried on this machine first.",

@@ -244,7 +244,7 @@ fn prompt_target(cx: &Context, request: &Prompt) -> String {
         Prompt::Password { user, host, is_jump_host: true, .. } => {
             format!("for {user} on {host}, the jump host")
         }
-        Prompt::Password { user, host, .. } | Prompt::SudoPassword { user, host, .. } => {
+        Prompt::Password { user, host, .. } | Prompt::SudoPassword { owner: user, host, .. } => {
             format!("for {user}, tried on {} first", display_name(cx, host))
         }
         Prompt::Interactive { host, prompt, .. } => format!("{}: {prompt}", display_name(cx, host)),
