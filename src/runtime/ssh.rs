@@ -100,6 +100,8 @@ pub enum HostError {
         /// The server's error message.
         reason: String,
     },
+    #[error("the SSH server allows no more sessions; set MaxSessions in sshd_config to at least 2")]
+    SessionLimit,
     /// The node cannot connect to the address `to`.
     #[error("cannot connect from there to {to}: nothing is listening, or there is no route")]
     Unreachable {

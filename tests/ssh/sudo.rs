@@ -35,7 +35,7 @@ fn a_wrong_password_is_asked_again_and_never_tried_twice() {
     assert_eq!(prompter.prompts(), [password(false), password(true)]);
     let answer = run(&mut ssh, "cat; id -un; ps -ef | grep '[s]udo'").unwrap();
     assert!(answer.stdout.starts_with("root\n"), "{}", answer.stdout);
-    assert!(answer.stdout.contains("sudo -S -p"), "{}", answer.stdout);
+    assert!(answer.stdout.contains("sudo --stdin -p"), "{}", answer.stdout);
     assert!(!answer.stdout.contains(PASSWORD) && !answer.stderr.contains(PASSWORD));
 }
 
@@ -93,7 +93,7 @@ impl Prompter for SlowPrompter {
         let waits = || {
             let all = fs::read_dir("/proc").unwrap().flatten();
             let mut lines = all.filter_map(|of| fs::read_to_string(of.path().join("cmdline")).ok());
-            lines.any(|line| line.starts_with("sudo\0-S\0-p\0[[%p]][[password-"))
+            lines.any(|line| line.starts_with("sudo\0--stdin\0-p\0[[%p]][[password-"))
         };
         while self.0.prompts().is_empty() && waits() {
             thread::yield_now();

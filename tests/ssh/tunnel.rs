@@ -226,6 +226,24 @@ fn where_nothing_is_forwarded_bash_on_the_node_connects() {
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
+fn tunnels_through_bash_stay_within_max_sessions() {
+    let authority = Authority::new("ours");
+    let client = client(&authority, &authority);
+    let to = serve(&authority, LOOPBACK, SslVersion::TLS1_3);
+    let server = Server::with_config("DisableForwarding yes\nMaxSessions 2");
+    let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
+    assert!(matches!(ssh.dial_all(&[to; 4], TIMEOUT)[..], [Ok(_)]), "the root shell has the other");
+    for i in 0..20 {
+        assert_eq!(fetch(&mut ssh, &client, to, &format!("/{i}")).unwrap(), format!("/{i}"));
+    }
+
+    let server = Server::with_config("DisableForwarding yes\nMaxSessions 1");
+    let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
+    assert_eq!(ssh.dial(to, TIMEOUT).err(), Some(HostError::SessionLimit));
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_tls_error_names_the_side_that_refused() {
     let server = Server::start();
     let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();

@@ -12,7 +12,7 @@ use super::{
     Call, HostError, ScriptOutput, Stream,
     channel_io::{self, Lines},
     frame::{self, Delimiter, Piece, Reader},
-    session::SshSession,
+    session::{SshSession, WaitError},
 };
 use crate::base::sanitize;
 
@@ -52,9 +52,32 @@ pub(super) fn nonce() -> Result<String, HostError> {
     Ok(format!("{:032x}", u128::from_ne_bytes(bytes)))
 }
 
+/// Opens a channel for a command, unless sshd's `MaxSessions` is reached.
+pub(super) fn try_open_channel(session: &SshSession) -> Result<Channel, HostError> {
+    let refusal = ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_CHANNEL_FAILURE);
+    match session.with_retry(REQUEST_TIMEOUT, ssh2::Session::channel_session) {
+        Err(WaitError::Failed(error)) if error.code() == refusal => Err(HostError::SessionLimit),
+        result => Ok(result?),
+    }
+}
+
+/// Waits for a free session. sshd counts a closed one until its process has ended, and does not
+/// report that end.
+pub(super) fn open_channel(session: &SshSession) -> Result<Channel, HostError> {
+    for doublings in 0..10 {
+        match try_open_channel(session) {
+            Err(HostError::SessionLimit) => {
+                std::thread::sleep(Duration::from_millis(4 << doublings))
+            }
+            result => return result,
+        }
+    }
+    try_open_channel(session)
+}
+
 /// Starts `command` on a new channel.
 pub(super) fn exec(session: &SshSession, command: &str) -> Result<Channel, HostError> {
-    let mut channel = session.with_retry(REQUEST_TIMEOUT, ssh2::Session::channel_session)?;
+    let mut channel = open_channel(session)?;
     session.with_retry(REQUEST_TIMEOUT, |_| channel.exec(command))?;
     Ok(channel)
 }

@@ -75,7 +75,7 @@ impl SshHost {
         let root = self.connection_info.user == "root";
         let sudo = if root { None } else { Some(SudoPromptFilter::new()?) };
         let session = &self.session;
-        let mut channel = session.with_retry(REQUEST_TIMEOUT, ssh2::Session::channel_session)?;
+        let mut channel = super::script_runner::open_channel(session)?;
         let cells = Some((u32::from(size.cols), u32::from(size.rows), 0, 0));
         session.with_retry(REQUEST_TIMEOUT, |_| channel.request_pty(TERM, None, cells))?;
         match &sudo {

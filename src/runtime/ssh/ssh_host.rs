@@ -14,7 +14,7 @@ use super::{
     keys::KeyCache,
     login,
     prompt::{NoPrompter, Prompter},
-    script_runner::{REQUEST_TIMEOUT, ScriptRunner},
+    script_runner::{self, REQUEST_TIMEOUT, ScriptRunner},
     session::{SshSession, WaitError},
     socket::Proxy,
     sudo::{self, SudoError},
@@ -284,7 +284,17 @@ impl Host for SshHost {
                     },
                 }
             }
-            let wire = tunnel::through_bash(session, to, timeout);
+            let channel = if dialed.is_empty() {
+                script_runner::open_channel(session)
+            } else {
+                match script_runner::try_open_channel(session) {
+                    // The caller dials the rest once it has closed these.
+                    Err(HostError::SessionLimit) => break,
+                    channel => channel,
+                }
+            };
+            let wire =
+                channel.and_then(|channel| tunnel::through_bash(session, channel, to, timeout));
             dialed.push(wire.map(|wire| Box::new(wire) as Box<dyn ByteStream>));
         }
         dialed

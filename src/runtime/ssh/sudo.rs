@@ -121,8 +121,9 @@ fn try_sudo(
     let nonce = script_runner::nonce()?;
     let (prompt, go) = (format!("[[password-{nonce}]]"), format!("[[go-{nonce}]]"));
     // `LC_ALL=C` keeps sudo's messages in English. The inner `env` fails under sudo's `noexec`.
+    // uutils's `env` would take sudo's short option `-S` for its own.
     let command = format!(
-        "exec env LC_ALL=C sudo -S -p '[[%p]]{prompt}' sh -c 'env printf %s \"{go}\" >&2 && exec sh -s'"
+        "exec env LC_ALL=C sudo --stdin -p '[[%p]]{prompt}' sh -c 'env printf %s \"{go}\" >&2 && exec sh -s'"
     );
     let mut channel = script_runner::exec(session, &command)?;
     let (mut stderr, mut stdout) = (Vec::new(), Vec::new());

@@ -56,12 +56,13 @@ const MAX_BANNER_BYTES: usize = 64 * 1024;
 /// Opens a tunnel through bash on the node, for servers with `AllowTcpForwarding no`.
 pub(super) fn through_bash(
     session: &SshSession,
+    mut channel: Channel,
     to: SocketAddr,
     timeout: Duration,
 ) -> Result<Tunnel<'_>, HostError> {
     let (nonce, deadline) = (script_runner::nonce()?, Instant::now() + timeout);
     let command = format!("exec bash -c '{BASH_RELAY_SCRIPT}' {} {} {nonce}", to.ip(), to.port());
-    let mut channel = script_runner::exec(session, &command)?;
+    session.with_retry(script_runner::REQUEST_TIMEOUT, |_| channel.exec(&command))?;
     // Unread data on stderr would hide the EOF.
     session.with_retry(timeout, |_| channel.handle_extended_data(ExtendedData::Merge))?;
     let mut tunnel = Tunnel::new(session, channel, timeout);
