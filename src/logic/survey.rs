@@ -14,6 +14,7 @@ pub mod obstacles;
 pub mod process;
 pub mod records;
 pub mod response;
+pub mod restrictions;
 pub mod route;
 pub mod settings;
 pub mod tools;
@@ -82,6 +83,7 @@ fn build(name: &str, own: &str, peers: &[String], data_dir: &str) -> Script {
         .var("min_free_kib", MIN_FREE_KIB)
         .var("state_dir", STATE_DIR)
         .var("backup_script", layout::BACKUP_SCRIPT)
+        .var("fallback_backup_script", layout::FALLBACK_BACKUP_SCRIPT)
         .var("backup_ledger", layout::BACKUP_LEDGER)
         .var("key_list", settings::KEY_LIST_PREFIX)
         .var("kept_list", settings::KEPT_LIST_PREFIX)
@@ -95,6 +97,7 @@ fn build(name: &str, own: &str, peers: &[String], data_dir: &str) -> Script {
         .include(wal::HAS_NO_DATA)
         .include(TLS_PROGRESS)
         .include(layout::profile_is_managed())
+        .include(include_str!("survey/restrictions.sh"))
         .include(include_str!("survey/survey.sh"))
         .build()
 }

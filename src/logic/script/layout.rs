@@ -34,6 +34,9 @@ pub const UNIT_HEADER: &str = "# etcd from an upstream release, set up by quorat
 /// The script that the backup timer runs.
 pub const BACKUP_SCRIPT: &str = "/usr/local/sbin/quorate-backup";
 
+/// Takes the place of [`BACKUP_SCRIPT`] if `/usr/local` is read-only.
+pub const FALLBACK_BACKUP_SCRIPT: &str = "/var/lib/quorate-node/backup.sh";
+
 /// Lists the scheduled backups that retention may delete.
 pub const BACKUP_LEDGER: &str = "/var/lib/quorate-node/backup-ledger";
 

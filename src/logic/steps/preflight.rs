@@ -2,6 +2,7 @@
 
 pub mod cross_node;
 pub mod obstacles;
+mod restrictions;
 
 use std::{collections::BTreeSet, fmt::Display};
 
@@ -50,7 +51,7 @@ pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
         foreign_files(node),
         data_elsewhere(node),
     ];
-    let obstacles = obstacles::findings(node);
+    let obstacles = obstacles::findings(node).into_iter().chain(restrictions::findings(node));
     let checks = checks.into_iter().flatten().chain(obstacles).chain(check_ports(node));
     checks.chain(firewall::findings::of_node(node)).collect()
 }

@@ -82,6 +82,8 @@ pub struct Facts {
     pub apt_lock: Option<(u32, String)>,
     /// The installed etcd version, if both server and client are installed.
     pub installed: Option<EtcdVersion>,
+    /// The version of the distribution's package, if both server and client are installed.
+    pub package: Option<EtcdVersion>,
     /// The upstream release that quorate installed.
     pub upstream: Option<EtcdVersion>,
     /// etcd's programs that someone else has put on the `PATH`.
@@ -340,9 +342,9 @@ impl Facts {
         let version =
             |wanted: &str| packages.iter().find(|(name, _)| *name == wanted).map(|(_, v)| *v);
         if version("etcd-client").is_some() {
-            facts.installed = version("etcd-server").and_then(|v| v.parse().ok());
+            facts.package = version("etcd-server").and_then(|v| v.parse().ok());
         }
-        facts.installed = facts.upstream.or(facts.installed);
+        facts.installed = facts.upstream.or(facts.package);
         facts.backup_schedule = prunable
             .and_then(|count| InstalledSchedule::parse(&String::from_utf8_lossy(&schedule), count));
         facts.process = Process::parse(output);

@@ -1,5 +1,7 @@
 //! Node configuration that can prevent etcd from being installed or started.
 
+use super::restrictions::Restrictions;
+
 /// The obstacles that the survey found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Obstacles {
@@ -15,10 +17,7 @@ pub struct Obstacles {
     pub pinned: Vec<String>,
     /// A read-only path at or above the data directory.
     pub read_only: Option<String>,
-    /// A read-only folder at or above the one for upstream releases.
-    pub read_only_release: Option<String>,
-    /// The mount point of the folder for upstream releases, if it has the option `noexec`.
-    pub noexec_release: Option<String>,
+    pub restrictions: Restrictions,
     /// The node has no apt, so etcd has to be an upstream release.
     pub lacks_apt: bool,
     /// The node was not booted with systemd.
@@ -57,6 +56,11 @@ pub enum LocalUnit {
 }
 
 impl Obstacles {
+    #[must_use]
+    pub fn can_install_packages(&self) -> bool {
+        !self.lacks_apt && self.restrictions.packages.is_none()
+    }
+
     /// Parses one line of survey output, ignoring unknown keys.
     pub(crate) fn parse_line(&mut self, key: &str, fields: &[&str]) {
         match (key, fields) {
@@ -75,8 +79,6 @@ impl Obstacles {
             ("hold", [package]) => self.held.push((*package).to_owned()),
             ("pinned", [path]) => self.pinned.push((*path).to_owned()),
             ("readonly", [path]) => self.read_only = Some((*path).to_owned()),
-            ("readonly_release", [path]) => self.read_only_release = Some((*path).to_owned()),
-            ("noexec_release", [path]) => self.noexec_release = Some((*path).to_owned()),
             ("noapt", _) => self.lacks_apt = true,
             ("missing", ["systemd"]) => self.lacks_systemd = true,
             ("missing", [tool]) => self.missing_tools.push((*tool).to_owned()),
@@ -84,7 +86,7 @@ impl Obstacles {
             ("nolocalhost", _) => self.lacks_localhost = true,
             ("reboots", [time]) => self.reboot_time = Some((*time).to_owned()),
             ("others", name) => self.unrelated_files.push(name.join(" ")),
-            _ => {}
+            _ => self.restrictions.parse_line(key, fields),
         }
     }
 }

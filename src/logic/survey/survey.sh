@@ -158,17 +158,8 @@ fi
 set -- /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
   /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem /etc/profile.d/etcdctl.sh
 sha256sum "$@" 2>/dev/null | while read -r sum name; do echo "file $sum $name"; done
-stat -c 'mode %a %n' "$@" /opt /opt/etcd 2>/dev/null
-for f in /opt/etcd /opt; do
-  [ -d $f ] || continue
-  [ -w $f ] || echo "readonly_release $f"
-  # No file on a noexec mount passes the test -x. The last line is the mount on top.
-  [ -x /opt/etcd/current/etcd ] || findmnt -rno TARGET,VFS-OPTIONS -T $f | {
-    while read -r line; do top=$line; done
-    case ${top:-} in *,noexec*) echo "noexec_release ${top% *}" ;; esac
-  }
-  break
-done
+stat -c 'mode %a %n' "$@" 2>/dev/null
+survey_restrictions
 # etcd listens on localhost.
 grep -qsE '^[^#]*[[:space:]]localhost([[:space:]#]|$)' /etc/hosts ||
   timeout 2 getent ahosts localhost >/dev/null || echo "nolocalhost"
@@ -224,6 +215,7 @@ done
 for f in applied replaced restored backup; do
   [ -r "$state_dir"/$f ] && read -r line <"$state_dir"/$f && printf '%s %s\n' $f "$line"
 done
+[ ! -e "$fallback_backup_script" ] || backup_script=$fallback_backup_script
 if [ -r "$backup_script" ]; then
   # The variables come before the functions, whose first line every version writes alike.
   header=$(sed '/^data=.* tools=.* reserve_kib=[0-9]*$/Q' "$backup_script")

@@ -1,4 +1,4 @@
 systemctl disable -q --now quorate-backup.timer 2>/dev/null
 systemctl stop quorate-backup.service 2>/dev/null
-rm -f "$@"
+for file; do [ ! -w "$file" ] || rm "$file"; done
 systemctl daemon-reload

@@ -7,7 +7,7 @@ use crate::{
     logic::{
         script::{
             Script, Task,
-            layout::{BACKUP_LEDGER, BACKUP_SCRIPT as SCRIPT, STATE_DIR},
+            layout::{BACKUP_LEDGER, BACKUP_SCRIPT, FALLBACK_BACKUP_SCRIPT, STATE_DIR},
             quote, task_name,
         },
         steps::{
@@ -41,19 +41,22 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
 
 fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
     let BackupPolicy { schedule, keep, dir, .. } = policy;
+    // /var may be mounted noexec, and SELinux lets systemd run nothing there.
+    let (path, command, unused) = if node.facts.obstacles.restrictions.has_read_only_local {
+        (FALLBACK_BACKUP_SCRIPT, format!("/bin/sh {FALLBACK_BACKUP_SCRIPT}"), BACKUP_SCRIPT)
+    } else {
+        (BACKUP_SCRIPT, BACKUP_SCRIPT.to_owned(), FALLBACK_BACKUP_SCRIPT)
+    };
     let service = format!(
         "[Unit]\nDescription=Back up etcd\nAfter=etcd.service\nRequiresMountsFor={dir}\n\n\
-         [Service]\nType=oneshot\nUser=root\nExecStart={SCRIPT}\nTimeoutStartSec=6h\nNice=10\nIOSchedulingPriority=7\n"
+         [Service]\nType=oneshot\nUser=root\nExecStart={command}\nTimeoutStartSec=6h\nNice=10\nIOSchedulingPriority=7\n"
     );
     let timer = format!(
         "[Unit]\nDescription=Back up etcd on a schedule\n\n\
          [Timer]\nOnCalendar={schedule}\nPersistent=true\nAccuracySec=5s\n\n[Install]\nWantedBy=timers.target\n"
     );
-    let files = [
-        (SCRIPT, "0700", script(node, policy)),
-        (SERVICE, "0644", service),
-        (TIMER, "0644", timer),
-    ];
+    let files =
+        [(path, "0700", script(node, policy)), (SERVICE, "0644", service), (TIMER, "0644", timer)];
     let digest = Digest::of(
         files.iter().map(|(.., content)| content.as_str()).collect::<String>().as_bytes(),
     );
@@ -61,24 +64,25 @@ fn install(node: &NodeContext<'_>, policy: &BackupPolicy) -> Task {
         .var("sha256", digest)
         .var("status_file", status_file())
         .var("policy", format!("{schedule}, keep {keep} in {dir}"))
-        .args([SCRIPT, SERVICE, TIMER])
+        .args([path, SERVICE, TIMER])
         .include(include_str!("probe_schedule.sh"));
     let [script, service, timer] = files.map(|(path, mode, content)| {
         write_atomically(path, "root:root", mode, node.facts, |temp| cat(&content, temp))
     });
     let change = Script::builder()
         .line(format!("systemd-analyze calendar {} || exit 1", quote(schedule)))
-        .var("script", SCRIPT)
+        .var("script", BACKUP_SCRIPT)
         .var("ledger", BACKUP_LEDGER)
         .include(DURABLE)
         .include(include_str!("start_ledger.sh"))
         .include(script)
-        .line(format!("{SCRIPT} --reschedule"))
+        .line(format!("{command} --reschedule"))
         .include(service)
         .include(timer)
         .line("systemctl enable -q quorate-backup.timer")
         .line("flush /etc/systemd/system/timers.target.wants")
-        .line("systemctl restart quorate-backup.timer");
+        .line("systemctl restart quorate-backup.timer")
+        .line(format!("[ ! -w {unused} ] || rm {unused}"));
     Task::new(
         Step::Configure,
         task_name::BACKUP_SCHEDULE,
@@ -124,7 +128,7 @@ pub fn remove(step: Step) -> Task {
     let probe =
         format!("[ ! -e {status} ] || {{ echo 'scheduled backups should stop'; exit 1; }}\n");
     let change = Script::builder()
-        .args([SCRIPT, SERVICE, TIMER, &status])
+        .args([BACKUP_SCRIPT, FALLBACK_BACKUP_SCRIPT, SERVICE, TIMER, &status])
         .include(include_str!("remove_schedule.sh"));
     Task::new(
         step,

@@ -55,8 +55,16 @@ pub fn profile(node: &NodeContext<'_>) -> String {
         .is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
     let [cert, key] = client_pair(&node.inputs.etcd);
     let api = if defaults_to_v2 { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
-    // In the Red Hat family, sudo leaves the wrapper's folder out of `PATH`.
-    let path = if node.facts.obstacles.lacks_apt { "  PATH=$PATH:/usr/local/bin\n" } else { "" };
+    let obstacles = &node.facts.obstacles;
+    let path = if obstacles.restrictions.has_read_only_local && node.release().is_some() {
+        // There is no wrapper.
+        "  PATH=/opt/etcd/current:$PATH\n"
+    } else if obstacles.lacks_apt {
+        // In the Red Hat family, sudo leaves the wrapper's folder out of `PATH`.
+        "  PATH=$PATH:/usr/local/bin\n"
+    } else {
+        ""
+    };
     fill(
         include_str!("etcdctl_profile/profile.sh.in"),
         &[
@@ -71,10 +79,12 @@ pub fn profile(node: &NodeContext<'_>) -> String {
     )
 }
 
-/// Defines the shell function `wrapper_is_managed`, which succeeds if quorate wrote [`WRAPPER`].
-fn wrapper_is_managed() -> ScriptBuilder {
+/// Defines the shell function `can_replace_wrapper`. It fails for a user's own etcdctl, and if
+/// [`WRAPPER`]'s folder is read-only.
+fn can_replace_wrapper() -> ScriptBuilder {
     Script::builder().line(format!(
-        "wrapper_is_managed() {{ sed -n 2p {WRAPPER} | grep -aq '^# From quorate'; }}"
+        "can_replace_wrapper() {{\n  [ -w /usr/local/bin ] &&\n    \
+         {{ [ ! -e {WRAPPER} ] || sed -n 2p {WRAPPER} | grep -aq '^# From quorate'; }}\n}}"
     ))
 }
 
@@ -89,12 +99,12 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         .var("profile_sha256", Digest::of(profile.as_bytes()))
         .var("wrapper_sha256", Digest::of(wrapper.as_bytes()))
         .include(profile_is_managed())
-        .include(wrapper_is_managed())
+        .include(can_replace_wrapper())
         .include(include_str!("etcdctl_profile/probe.sh"));
     let change =
         write_atomically(PROFILE, "root:root", "0644", node.facts, |temp| cat(&profile, temp))
-            .include(wrapper_is_managed())
-            .line(format!("[ ! -e {WRAPPER} ] || wrapper_is_managed || exit 0"))
+            .include(can_replace_wrapper())
+            .line("can_replace_wrapper || exit 0")
             .include(write_atomically(WRAPPER, "root:root", "0755", node.facts, |temp| {
                 cat(&wrapper, temp)
             }));
@@ -105,18 +115,18 @@ pub fn task(node: &NodeContext<'_>) -> Task {
 
 /// Moves the profile aside and deletes the wrapper, which is only generated code.
 fn remove_script() -> ScriptBuilder {
-    wrapper_is_managed()
+    can_replace_wrapper()
         .include(move_aside::rename(PROFILE))
-        .line(format!("[ ! -e {WRAPPER} ] || ! wrapper_is_managed || rm {WRAPPER}"))
+        .line(format!("[ ! -e {WRAPPER} ] || ! can_replace_wrapper || rm {WRAPPER}"))
 }
 
 /// Removes the profile and the wrapper, for `reset`.
 #[must_use]
 pub fn reset() -> Task {
-    let probe = wrapper_is_managed()
+    let probe = can_replace_wrapper()
         .line(format!("[ ! -e {PROFILE} ] || {{ echo '{PROFILE} is there'; exit 1; }}"))
         .line(format!(
-            "[ ! -e {WRAPPER} ] || ! wrapper_is_managed || {{ echo '{WRAPPER} is there'; exit 1; }}"
+            "[ ! -e {WRAPPER} ] || ! can_replace_wrapper || {{ echo '{WRAPPER} is there'; exit 1; }}"
         ));
     let title = format!("Move {PROFILE} aside");
     Task::new(Step::Reset, task_name::ETCDCTL, &title, probe.build(), Script::new(remove_script()))

@@ -135,7 +135,9 @@ pub fn trial_download(
         missing_release(cluster, facts, inputs).filter(|v| facts.own_release() != Some(*v))?;
     let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
     let text = scripts::trial(&url(&inputs.etcd, version)?, version, check_archive);
-    Some(Script::new(text).with_timeout(Duration::from_mins(2)))
+    let variables =
+        Script::builder().flag("keeps_ca_bundle", !facts.obstacles.can_install_packages());
+    Some(variables.include(text).build().with_timeout(Duration::from_mins(2)))
 }
 
 /// Installs the release and everything that the package would provide: user, binaries and unit.
@@ -171,7 +173,7 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
     let url = url(&node.files.etcd, version).filter(|_| local_archive(node, version).is_none());
     let mut tasks = Vec::new();
     let is_https = url.as_ref().is_some_and(|url| url.starts_with("https:"));
-    if is_https && !node.facts.obstacles.lacks_apt {
+    if is_https && node.facts.obstacles.can_install_packages() {
         tasks.push(install_ca_bundle(version));
     }
     tasks.push(unpack(node, version, url.as_deref()));

@@ -6,7 +6,7 @@ for _ in $(seq 4000); do
   [ "$ActiveState" != failed ] || exit 0
   # An upstream release's unit restarts instead of failing.
   [ -z "$is_release" ] || [ "$SubState" != auto-restart ] || exit 0
-  if [ "$MainPID" != "$old" ] && [ "/proc/$MainPID/exe" -ef "$program" ]; then
+  if [ "$MainPID" != "$old" ] && [ "$(readlink "/proc/$MainPID/exe")" -ef "$program" ]; then
     # etcd responds to its peers once it has created its WAL.
     if [ -z "$starts_first" ] || [ -d "$data/member/wal" ]; then exit 0; fi
   fi

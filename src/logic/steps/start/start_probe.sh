@@ -4,7 +4,7 @@ case $ActiveState in active|activating) ;; *) echo "etcd is $ActiveState"; exit 
 [ -e "/proc/$MainPID/environ" ] || { echo 'etcd is not running'; exit 1; }
 if [ -n "$release_program" ]; then
   exe=$(readlink "/proc/$MainPID/exe")
-  [ "$exe" = "$release_program" ] || { echo "etcd runs from ${exe:-nowhere}, should be $release_program"; exit 1; }
+  [ "$exe" -ef "$release_program" ] || { echo "etcd runs from ${exe:-nowhere}, should be $release_program"; exit 1; }
 fi
 tr '\0' '\n' <"/proc/$MainPID/environ" | compare_settings 'runs with: ' || exit 1
 # shellcheck disable=SC2013 # a line can have several names

@@ -9,6 +9,5 @@ esac
 mode=$(stat -c %a "$profile")
 case $mode in *[4567]) ;; *) echo "$profile cannot be read by etcd: mode $mode"; exit 1 ;; esac
 case $sums in *"$wrapper_sha256  $wrapper"*) [ ! -x "$wrapper" ] || exit 0 ;; esac
-# An etcdctl of your own stays.
-[ ! -e "$wrapper" ] || wrapper_is_managed || exit 0
+can_replace_wrapper || exit 0
 echo "$wrapper is missing, or out of date"; exit "$outdated"

@@ -7,8 +7,8 @@ use crate::{
     cluster::{Cluster, MemberName, etcd::Source},
     logic::{
         findings::{Diagnosis, found, journal},
-        script::layout::RELEASES_DIR,
         steps::{NodeFiles, SurveyedNode},
+        survey::restrictions::ClosedFolder,
     },
 };
 
@@ -46,17 +46,14 @@ fn check_archive(
             &[("version", &version), ("arch", &arch)],
         ));
     }
-    if let Some(path) = &facts.obstacles.read_only_release {
+    let restrictions = &facts.obstacles.restrictions;
+    if let Some(path) = &restrictions.read_only_release {
         return Some(found("release-folder/read-only", Some(name), &[("path", path)]));
     }
-    if let Some(path) = &facts.obstacles.noexec_release {
+    if let Some(path) = &restrictions.noexec_release {
         return Some(found("release-folder/noexec", Some(name), &[("path", path)]));
     }
-    let closed = ["/opt", RELEASES_DIR].into_iter().find_map(|path| {
-        facts.file_modes.get(path).filter(|mode| *mode & 0o011 == 0).map(|mode| (path, mode))
-    });
-    if let Some((path, mode)) = closed {
-        let mode = format!("{mode:o}");
+    if let Some(ClosedFolder { path, mode }) = &restrictions.closed_release {
         return Some(found(
             "release-folder/closed",
             Some(name),

@@ -1,4 +1,4 @@
 for p in etcd etcdutl; do
-  [ "$(readlink /usr/local/bin/$p)" != "$releases/current/$p" ] || rm /usr/local/bin/$p
+  [ ! -w /usr/local/bin ] || [ "$(readlink /usr/local/bin/$p)" != "$releases/current/$p" ] || rm /usr/local/bin/$p
 done
 rm -f "$releases/current"

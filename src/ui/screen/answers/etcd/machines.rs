@@ -74,11 +74,19 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
         .collect()
 }
 
-pub(super) fn any_lacks_apt(cx: &Context) -> bool {
+/// Why a machine cannot get the distribution's package.
+pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
     let mut surveys =
         members.iter().filter_map(|(_, address)| facts(cx.nodes.logins.get(address)?));
-    surveys.any(|facts| facts.obstacles.lacks_apt)
+    surveys.find_map(|facts| {
+        if facts.obstacles.lacks_apt {
+            return Some("Without apt".to_owned());
+        }
+        let restriction =
+            facts.obstacles.restrictions.packages.filter(|_| facts.package.is_none())?;
+        Some(format!("Because {restriction}"))
+    })
 }
 
 /// Whether every machine was surveyed, and passes the `test`.
@@ -173,8 +181,8 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         let machines = capitalize(&all(total, "machine"));
         notes.push((verdict, format!("{machines} will run etcd {version}{remark}")));
     }
-    if any_lacks_apt(cx) {
-        notes.push((Verdict::Ok, "Without apt, etcd has to be an upstream release.".to_owned()));
+    if let Some(reason) = package_obstacle(cx) {
+        notes.push((Verdict::Ok, format!("{reason}, etcd has to be an upstream release.")));
     }
     if release.is_none() && surveys.values().any(|f| !f.has_apt_lists && f.installed.is_none()) {
         let message = "Some machines have no apt package lists yet. Install fetches them first.";

@@ -105,9 +105,10 @@ pub(crate) fn choose(state: &mut State, command: Command) -> bool {
     true
 }
 
-/// Replaces the package with the recommended release if a machine has no apt. Returns whether it did.
+/// Replaces the package with the recommended release if a machine cannot install it. Returns whether it did.
 pub(crate) fn avoid_package(cx: &mut Context) -> bool {
-    let is_replaced = cx.etcd.form.text(VERSION_FIELD) == PACKAGE && machines::any_lacks_apt(cx);
+    let is_replaced =
+        cx.etcd.form.text(VERSION_FIELD) == PACKAGE && machines::package_obstacle(cx).is_some();
     if is_replaced {
         cx.etcd.form.set(VERSION_FIELD, RECOMMENDED);
     }

@@ -1,7 +1,7 @@
 [ -d "$new" ] || exit 0
 trap 'rm -rf "$new"' EXIT
 # The installation begins with ca-certificates, where they are missing.
-case $url in https:*) [ ! -x "$apt_helper" ] || [ -s /etc/ssl/certs/ca-certificates.crt ] || exit 0 ;; esac
+case $url in https:*) [ -n "${keeps_ca_bundle:-}" ] || [ -s /etc/ssl/certs/ca-certificates.crt ] || exit 0 ;; esac
 # refuse MESSAGE [STATUS]
 refuse() {
   case $1 in *'Permission denied'* | *'No space left'*) exit 0 ;; esac
