@@ -100,7 +100,9 @@ mod machines {
         pub(crate) mod rootless;
         pub(crate) mod saved_plan;
         pub(crate) mod script;
+        pub(crate) mod selinux;
         pub(crate) mod side_ports;
+        pub(crate) mod variants;
         pub(crate) mod ways_in;
     }
 
@@ -119,6 +121,7 @@ mod machines {
         pub(crate) mod lab;
         pub(crate) mod members;
         pub(crate) mod mirror;
+        pub(crate) mod password;
         pub(crate) mod pool;
         pub(crate) mod proxy;
         pub(crate) mod releases;
@@ -127,6 +130,8 @@ mod machines {
         pub(crate) mod slot;
         pub(crate) mod unit_log;
         pub(crate) mod user;
+        pub(crate) mod variant;
+        pub(crate) mod virtual_machine;
     }
 
     pub(crate) mod tui {

@@ -11,8 +11,8 @@ use super::{
     reconcile::{campaign, every_operation},
     support::{
         fixture::{
-            Fixture, bare, cluster, image, installed, nothing, rocky_stand_ins,
-            with_both_firewalls, with_puppet, with_ufw,
+            Fixture, bare, cluster, image, installed, nothing, rocky_stand_ins, variants,
+            with_both_firewalls, with_puppet, with_selinux, with_ufw,
         },
         lab::Lab,
         pool::Test,
@@ -41,6 +41,7 @@ pub(crate) fn tests() -> Vec<Test> {
     [
         reconcile(),
         import(),
+        node_variants(),
         plan_rules(),
         backup(),
         connect(),
@@ -319,6 +320,21 @@ fn setup() -> Vec<Test> {
         saved_plan::a_saved_plan_runs_only_on_unchanged_machines => installed(3).gate(),
         script::promise_1_the_exported_script_has_the_same_commands_and_makes_the_same_cluster => bare(3).gate(),
     }
+}
+
+fn node_variants() -> Vec<Test> {
+    use super::setup::variants::{TABLE, a_clusters_whole_life};
+    let mut tests = tests! { setup:
+        variants::one_of_each_makes_a_cluster => variants().gate(),
+        variants::what_cannot_work_is_refused_with_a_command_that_fixes_it => installed(3),
+        selinux::a_member_lives_without_a_denial_and_a_wrong_label_is_diagnosed => with_selinux().alone(),
+    };
+    tests.extend(TABLE.map(|(name, script, version)| Test {
+        name: format!("setup::variants::a_clusters_whole_life::{name}"),
+        fixture: variants(),
+        body: Box::new(move |lab| a_clusters_whole_life(lab, script, version)),
+    }));
+    tests
 }
 
 fn safety() -> Vec<Test> {

@@ -1,6 +1,6 @@
 //! A backup of a test cluster, with the keys that a restore has to bring back.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::scenario::{N1, Scenario};
 
@@ -23,6 +23,17 @@ impl Backup {
         let run = cluster.lab().quorate(&args);
         let json: Value = serde_json::from_str(&run.assert_exit(0).stdout).expect("JSON");
         cluster.assert_healthy(client);
+        Self::with_keys(cluster, json)
+    }
+
+    /// Backs up what a client has written earlier. With `--json`, quorate would ask for no password.
+    pub(crate) fn take_in_terminal(cluster: &Scenario<'_>) -> Self {
+        let run = cluster.lab().quorate(&["backup", cluster.save(), "--quiet", "--rehearse"]);
+        let path = run.assert_exit(0).stdout.lines().next().expect("a path");
+        Self::with_keys(cluster, json!({"backup": {"path": path, "revision": cluster.revision()}}))
+    }
+
+    fn with_keys(cluster: &Scenario<'_>, json: Value) -> Self {
         let revision = &json["backup"]["revision"];
         let keys = cluster.lab().run_on(N1, &format!("{READ_KEYS} --rev {revision}\n"));
         assert!(keys.lines().count() > 20, "{keys}");

@@ -63,6 +63,16 @@ pub(crate) fn rocky_stand_ins(machines: usize) -> Fixture {
     Fixture::new(Stage::Custom(Content::RockyStandIn), machines)
 }
 
+/// Three running machines that can become any of [`super::variant`].
+pub(crate) fn variants() -> Fixture {
+    Fixture::new(Stage::Custom(Content::Variants), 3).on(Release::Trixie)
+}
+
+/// Three running machines whose disks can boot as a [`super::virtual_machine`].
+pub(crate) fn with_selinux() -> Fixture {
+    Fixture::new(Stage::Custom(Content::DebianWithSelinux), 3)
+}
+
 /// Machines with etcd's packages but no cluster, as `reset` leaves them.
 pub(crate) fn installed(machines: usize) -> Fixture {
     Fixture::new(Stage::Installed, machines)

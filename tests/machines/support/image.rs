@@ -78,7 +78,9 @@ pub(crate) enum Content {
     DebianWithPuppet,
     DebianWithUfw,
     DebianWithBothFirewalls,
+    DebianWithSelinux,
     RockyStandIn,
+    Variants,
 }
 
 /// Creates a lab's folder with a link to the image, which is built first if necessary.
@@ -116,6 +118,16 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
             "firewalls",
             &install("ufw,firewalld,nftables,netbase", "systemctl disable firewalld"),
         ),
+        Content::DebianWithSelinux => derive(
+            "selinux",
+            &install(
+                "linux-image-cloud-amd64,initramfs-tools,udev,selinux-policy-default,auditd",
+                "",
+            ),
+        ),
+        Content::Variants => {
+            derive("variants", &install("rust-coreutils,sudo-rs,needrestart,tzdata", ""))
+        }
         Content::RockyStandIn => {
             derive("rocky", &install("firewalld,nftables,netbase,gawk,curl", BECOME_ROCKY))
         }

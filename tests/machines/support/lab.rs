@@ -7,6 +7,7 @@ use std::{
     net::{IpAddr, TcpStream},
     path::{Path, PathBuf},
     process::{Command, Output, Stdio},
+    sync::OnceLock,
     thread,
     time::{Duration, Instant},
 };
@@ -16,6 +17,7 @@ use tempfile::TempDir;
 
 use super::{
     fixture::Fixture,
+    password,
     run::{RunOutput, UpProcess},
 };
 
@@ -49,6 +51,7 @@ pub(crate) struct Lab {
     network: u8,
     fixture: Fixture,
     state: TempDir,
+    sudo_password: OnceLock<&'static str>,
 }
 
 impl Drop for Lab {
@@ -60,7 +63,13 @@ impl Drop for Lab {
 impl Lab {
     /// Creates no machines yet.
     pub(super) fn new(dir: PathBuf, network: u8, fixture: Fixture) -> Self {
-        Self { dir, network, fixture, state: TempDir::new().expect("a directory for the state") }
+        let state = TempDir::new().expect("a directory for the state");
+        Self { dir, network, fixture, state, sudo_password: OnceLock::new() }
+    }
+
+    /// From now on, [`Self::quorate`] has a terminal for this password.
+    pub(crate) fn answer_sudo_with(&self, password: &'static str) {
+        self.sudo_password.set(password).expect("one password");
     }
 
     pub(super) fn fixture(&self) -> Fixture {
@@ -162,7 +171,10 @@ impl Lab {
     /// Runs quorate to completion, without a terminal.
     pub(crate) fn quorate(&self, args: &[&str]) -> RunOutput {
         let started_at = Instant::now();
-        let output = self.program(args).output().expect("quorate starts");
+        let output = match self.sudo_password.get() {
+            Some(password) => password::output(&self.program(args), password),
+            None => self.program(args).output().expect("quorate starts"),
+        };
         RunOutput::new(&output, started_at.elapsed())
     }
 
@@ -211,7 +223,7 @@ impl Lab {
             .args(["-o", &format!("UserKnownHostsFile={dir}/known_hosts")])
             .args(["-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=5"])
             // The default, sntrup761, takes several times the CPU time of the rest of a login.
-            .args(["-o", "KexAlgorithms=curve25519-sha256"])
+            .args(["-o", "KexAlgorithms=curve25519-sha256,ecdh-sha2-nistp256"])
             // A machine may be stopped, or lose its address, at any moment.
             .args(["-o", "ServerAliveInterval=5", "-o", "LogLevel=ERROR"])
             .arg(format!("root@{}", self.address(node)))
@@ -252,9 +264,14 @@ impl Lab {
         });
     }
 
+    /// Where the machine's disk is mounted.
+    pub(super) fn root(&self, node: &str) -> PathBuf {
+        self.dir().join("machines").join(node).join("root")
+    }
+
     /// The process ID of the machine's systemd on this computer.
     fn init_pid(&self, node: &str) -> String {
-        let root = self.dir().join("machines").join(node).join("root");
+        let root = self.root(node);
         let find = "pgrep -P \"$(pgrep -f \"^systemd-nspawn .*-D $0 \")\"";
         let output = Command::new("sh").args(["-c", find]).arg(root).output().expect("pgrep");
         String::from_utf8_lossy(&output.stdout).trim().to_owned()
