@@ -3,6 +3,7 @@
 mod args;
 mod commands;
 mod error;
+mod help;
 mod logging;
 mod machines;
 mod output;
@@ -12,7 +13,7 @@ mod tests;
 
 use std::io::{self, Write as _};
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use color_eyre::eyre::Result;
 
 pub use self::error::exit_code_for;
@@ -33,7 +34,7 @@ use crate::{
 /// Turns bare machines into a highly available, TLS-secured etcd cluster, and shows every step.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, propagate_version = true, max_term_width = 100)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = help::EXAMPLES)]
 pub struct Cli {
     #[command(flatten)]
     global: GlobalArgs,
@@ -41,47 +42,33 @@ pub struct Cli {
     command: Option<Command>,
 }
 
-const EXAMPLES: &str = "\
-Examples:
-  quorate                       start the wizard, which guides you all the way
-  quorate practice              create five practice machines here, and a cluster on them
-  quorate plan icc-etcd/        show what `up` would do, without connecting to any machine
-  quorate up icc-etcd/          set up the cluster
-  quorate check icc-etcd        check the cluster; changes nothing
-
-Exit codes:
-  0    done
-  1    not finished, or the cluster has a problem
-  2    mistake in the command line or the cluster file
-  3    stopped before the first change
-  4    the cluster is up, but needs attention
-  130  stopped by you";
-
 const NO_TERMINAL_MESSAGE: &str = "\
 Without a command, quorate starts the wizard, but the wizard needs a terminal. Here, use a command
 such as `quorate up FILE`.";
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Set up the cluster; run it again to continue
+    /// Set up the cluster, or change and repair it to match its file
     Up(up::UpArgs),
     /// Show what `up` would do, and the cluster you will get
     Plan(plan::PlanArgs),
-    /// Write the cluster file of a cluster that is already running; changes no machine
+    /// Write the file of a running cluster; changes no machine
     Import(import::ImportArgs),
-    /// Move the data of an imported cluster without TLS to a cluster with TLS; all members stop
+    /// Move an imported cluster to TLS; all members stop
     EnableTls(enable_tls::EnableTlsArgs),
     /// Check every step on every machine; changes nothing
     Check(check::CheckArgs),
-    /// Show whether clients can write, and how many members can still fail; needs no login
+    /// Show whether clients can write, and how many members can fail
     Status(status::StatusArgs),
     /// Check every member, and print the member table
     Members(Target),
-    /// Restart all members, one at a time; with three or more, writes continue
+    /// Restart all members, one at a time
+    ///
+    /// With three or more members, writes continue.
     Restart(Target),
     /// Bring a member back on a new machine
     Replace(up::ReplaceArgs),
-    /// Continue with the newest data that is left, after most members have lost theirs
+    /// Continue with the newest data after most disks are lost
     Recover(up::RecoverArgs),
     /// Save a verified snapshot on this computer, or list the backups
     Backup(backup::BackupArgs),
@@ -89,9 +76,11 @@ enum Command {
     Restore(restore::RestoreArgs),
     /// Free unused space in the database, one member at a time
     Defrag(up::DefragArgs),
-    /// End the cluster: stop etcd everywhere, and move its data and files aside
+    /// End the cluster: stop etcd, and move its data and files aside
     Reset(reset::ResetArgs),
-    /// Open a shell on a node; `--plain` first prints what is left to do there
+    /// Open a shell on a node
+    ///
+    /// `--plain` first prints what is left to do there.
     Shell(shell::ShellArgs),
     /// Create practice machines on this computer, and a cluster on them
     Practice(practice::PracticeArgs),
@@ -101,19 +90,19 @@ enum Command {
     /// Create or check certificates
     #[command(subcommand)]
     Certs(certs::CertsCommand),
-    /// Give an application its certificate and settings, and test them on every member
+    /// Give an application its certificate and settings, and test them
     ///
     /// Run it again to renew the certificate in its last 30 days, or after the members have changed.
     Connect(connect::ConnectArgs),
     /// The same as `connect kubernetes --offline`
     Kubernetes(connect::KubernetesArgs),
-    /// Save a run as a recording, web page, picture, video or transcript
+    /// Save a run as a web page, picture, video or transcript
     Export(export::ExportArgs),
     /// Replay a run; connects to no machine
     Replay(replay::ReplayArgs),
     /// Replay a recorded example; needs no machines, network or root
     Demo(replay::PlaybackArgs),
-    /// Write a report about a run, to hand in or to attach to a ticket; or verify reports
+    /// Write a report about a lab or a run, or verify reports
     Report(report::ReportArgs),
     /// Explain a problem that quorate found
     Explain(explain::ExplainArgs),
@@ -121,6 +110,14 @@ enum Command {
     Completions(completions::CompletionsArgs),
     /// Print the manual page
     Man,
+}
+
+/// Parses this process's arguments. Exits after printing the help, the version or a mistake.
+#[must_use]
+pub fn parse() -> Cli {
+    let mut command = help::with_groups(Cli::command());
+    let matches = command.get_matches_mut();
+    Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.format(&mut command).exit())
 }
 
 /// Runs the parsed command and returns its exit code.
@@ -188,7 +185,7 @@ fn run_without_command(global: &GlobalArgs) -> Result<Exit> {
         let options = Options { dir, course, ..Options::default() };
         return Ok(interactive::wizard::open(&options, chosen.as_ref(), false)?);
     }
-    let help = Cli::command().render_help();
+    let help = help::with_groups(Cli::command()).render_help();
     writeln!(io::stderr(), "{NO_TERMINAL_MESSAGE}\n\n{help}")?;
     Ok(Exit::Usage)
 }

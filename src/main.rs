@@ -3,8 +3,7 @@
 
 use std::process::ExitCode;
 
-use clap::Parser;
-use quorate::cli::{self, Cli};
+use quorate::cli;
 
 fn main() -> ExitCode {
     // The first call into OpenSSL decides whether it frees its locks at exit, which crashes any
@@ -13,7 +12,7 @@ fn main() -> ExitCode {
     if let Err(error) = color_eyre::install() {
         eprintln!("quorate: {error}");
     }
-    match cli::run(Cli::parse()) {
+    match cli::run(cli::parse()) {
         Ok(exit) => exit.into(),
         Err(error) => {
             eprintln!("quorate: {error:#}");
