@@ -8,6 +8,9 @@ rehearse() {
     return 1
   fi
   ctl=${1}ctl
+  # RHEL 8 lacks the option. An older uutils runs etcd as a child of env, so both get it.
+  dies_with_parent=$(setpriv --pdeathsig KILL echo --pdeathsig=KILL 2>/dev/null)
+  set -- "$(command -v setpriv)" ${dies_with_parent:+"$dies_with_parent"} "$@"
   while IFS= read -r variable; do set -- "$variable" "$@"; done
   # With the default timing, etcd would wait up to a second before it elects itself.
   case $* in
@@ -20,11 +23,9 @@ rehearse() {
   url=http://127.0.0.1:2379
   # shellcheck disable=SC2016 # the inner shell expands them
   output=$(cd "$scratch" && unshare --net sh -c '
-    url=$1
-    shift
+    url=$1 dies_with_parent=$2
+    shift 2
     ip link set lo up
-    # RHEL 8 lacks the option.
-    dies_with_parent=$(setpriv --pdeathsig KILL echo --pdeathsig KILL 2>/dev/null)
     setpriv --reuid etcd --regid etcd --init-groups $dies_with_parent env -i "$@" &
     end=$(($(date +%s) + 60))
     until grep -q ":094B 00000000:0000 0A" /proc/net/tcp &&
@@ -34,7 +35,7 @@ rehearse() {
       sleep 0.02
     done
     kill -KILL $!
-    wait' "$ctl" $url "$@" --data-dir data --listen-client-urls $url --advertise-client-urls $url \
+    wait' "$ctl" $url "$dies_with_parent" "$@" --data-dir data --listen-client-urls $url --advertise-client-urls $url \
     --listen-peer-urls http://127.0.0.1:2380 2>&1) && return
   reason=$(echo "$output" | fatal)
   case $reason in *'no space left'*)

@@ -51,6 +51,10 @@ pub(crate) fn a_clusters_whole_life(lab: &Lab, variant: &str, version: Option<&'
     backup.assert_restored(&cluster);
     assert_backs_up_and_passes_check(&cluster);
 
+    cluster.on(&[N2, N3], "systemctl stop etcd && rm -r /srv/etcd/data/member\n");
+    cluster.run(&["recover"]).assert_exit(0);
+    backup.assert_restored(&cluster);
+
     cluster.run(&["reset", "--packages", "--confirm", "practice"]).assert_exit(0);
     let left = "pgrep -x etcd; ls -d /opt/etcd /srv/etcd/data/member /usr/local/*bin/* \
         /var/lib/quorate-node/backup.sh /etc/systemd/system/quorate* 2>/dev/null || :\n";
