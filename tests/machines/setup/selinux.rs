@@ -20,6 +20,7 @@ pub(crate) fn a_member_lives_without_a_denial_and_a_wrong_label_is_diagnosed(lab
     // Debian's policy denies a few things to Debian's own services.
     machine.reboot();
     let without_etcd = denials(lab);
+    println!("denied before the setup: {without_etcd:?}");
 
     let mut cluster = Scenario::file_only(lab, 3);
     (cluster.version, cluster.backup) = (Some(PREVIOUS), Some("schedule = 'yearly'".to_owned()));

@@ -8,9 +8,10 @@ sed -i '/^Before=/a Wants=sys-subsystem-net-devices-host0.device\nAfter=sys-subs
   root/etc/systemd/system/practice-address.service
 sed -i 's/^SELINUX=.*/SELINUX=enforcing/' root/etc/selinux/config
 # Under emulation, labeling at the first boot would take minutes.
+rm -f root/.autorelabel
 unshare --mount sh -ec 'mount -t proc proc root/proc; mount --bind root root/mnt
   chroot root setfiles -m -F -r /mnt /etc/selinux/default/contexts/files/file_contexts /mnt'
-mke2fs -q -t ext4 -d root disk 8G
+mke2fs -q -t ext4 -d root disk 8G >/dev/null
 mv root/boot/vmlinuz-* kernel
 mv root/boot/initrd.img-* initrd
 rm -r root
