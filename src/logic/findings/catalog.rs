@@ -1,6 +1,9 @@
 //! The catalog of known findings, parsed once from the embedded TOML files.
 
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::{
+    collections::BTreeMap,
+    sync::{LazyLock, OnceLock},
+};
 
 use serde::Deserialize;
 
@@ -107,26 +110,27 @@ const FILES: &[&str] = &[
     include_str!("../../../assets/findings/refusal.toml"),
 ];
 
-static ENTRIES: LazyLock<Vec<Explanation>> = LazyLock::new(|| {
-    // The files are embedded, and a test checks that each one parses.
-    let entries = FILES
-        .iter()
-        .flat_map(|text| toml::from_str::<CatalogFile>(text).unwrap_or_default().finding);
-    #[cfg(test)]
-    let entries = entries.map(tests::reword_if_requested);
-    entries.collect()
-});
+/// Parses a file on first use. A healthy run needs few of them.
+fn file_entries(index: usize) -> &'static [Explanation] {
+    static PARSED: [OnceLock<Vec<Explanation>>; FILES.len()] = [const { OnceLock::new() }; _];
+    PARSED[index].get_or_init(|| {
+        // The files are embedded, and a test checks that each one parses.
+        let entries = toml::from_str::<CatalogFile>(FILES[index]).unwrap_or_default().finding;
+        #[cfg(test)]
+        let entries = entries.into_iter().map(tests::reword_if_requested).collect();
+        entries
+    })
+}
 
 /// Returns all entries, the most specific first.
-#[must_use]
-pub fn entries() -> &'static [Explanation] {
-    &ENTRIES
+pub fn entries() -> impl Iterator<Item = &'static Explanation> {
+    (0..FILES.len()).flat_map(file_entries)
 }
 
 /// Returns all finding IDs, sorted.
 #[must_use]
 pub fn ids() -> Vec<&'static str> {
-    let mut ids: Vec<_> = entries().iter().map(|entry| entry.id.as_str()).collect();
+    let mut ids: Vec<_> = entries().map(|entry| entry.id.as_str()).collect();
     ids.sort_unstable();
     ids
 }
@@ -149,7 +153,14 @@ pub fn explain(id: &str) -> Option<Explanation> {
 }
 
 fn entry(id: &str) -> Option<&'static Explanation> {
-    entries().iter().find(|entry| entry.id == id)
+    static FILE_OF_ID: LazyLock<BTreeMap<&str, usize>> = LazyLock::new(|| {
+        let ids = |text: &'static str| text.lines().filter_map(|line| line.strip_prefix("id = "));
+        let files = FILES.iter().enumerate();
+        files
+            .flat_map(|(index, text)| ids(text).map(move |id| (id.trim_matches('"'), index)))
+            .collect()
+    });
+    file_entries(*FILE_OF_ID.get(id)?).iter().find(|entry| entry.id == id)
 }
 
 /// Whether the entry `id` has the tag. An ID from a newer version has none.
@@ -225,7 +236,7 @@ pub(crate) mod tests {
 
     /// Every entry and variant, with a value for each placeholder.
     pub(crate) fn every_diagnosis(node: &MemberName) -> Vec<Diagnosis> {
-        let keys = entries().iter().flat_map(|entry| {
+        let keys = entries().flat_map(|entry| {
             let variants = entry.variants.keys().map(|name| format!("{}/{name}", entry.id));
             variants.chain([entry.id.clone()])
         });

@@ -19,7 +19,7 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     let mut found: Vec<(usize, Diagnosis)> = Vec::new();
     for line in lines {
         let text = message(line);
-        let first = entries().iter().enumerate().find_map(|(rank, entry)| {
+        let first = entries().enumerate().find_map(|(rank, entry)| {
             let captures = entry.patterns.iter().find_map(|p| pattern::find(p, &text))?;
             let is_exempt = entry.unless.iter().any(|exception| text.contains(exception));
             (!is_exempt).then(|| (rank, finding(node, entry, captures, &text)))
@@ -59,7 +59,7 @@ const SAFE_CAPTURES: [&str; 12] = [
 #[must_use]
 pub fn scan_terminal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     let redact = |found: &Diagnosis| {
-        let entry = entries().iter().find(|entry| entry.id == found.id())?;
+        let entry = entries().find(|entry| entry.id == found.id())?;
         let line = found.evidence.first()?;
         let mut captures = entry.patterns.iter().find_map(|p| pattern::find(p, line))?;
         captures.retain(|(_, value)| SAFE_CAPTURES.contains(&value.as_str()));

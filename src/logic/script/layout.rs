@@ -83,8 +83,9 @@ pub const PROFILE_HEADER: &str = "# etcdctl asks the etcd on this machine";
 #[must_use]
 pub fn profile_is_managed() -> String {
     format!(
-        "profile_is_managed() {{ head -n 1 {PROFILE} 2>/dev/null | grep -q -e {} -e {}; }}\n",
-        quote(&format!("^{LEGACY_PROFILE_HEADER}")),
-        quote(&format!("^{PROFILE_HEADER}"))
+        "profile_is_managed() {{\n  read -r profile_header 2>/dev/null <{PROFILE} &&\n    \
+         case $profile_header in {}* | {}*) ;; *) false ;; esac\n}}\n",
+        quote(LEGACY_PROFILE_HEADER),
+        quote(PROFILE_HEADER)
     )
 }

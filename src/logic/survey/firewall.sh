@@ -7,6 +7,7 @@
 #   rule PLACE SOURCE PORTS                       one of quorate's rules
 #   filter PLACE ORDER allow|deny SOURCE PORTS    a rule that can decide before one of quorate's
 read_firewall() {
+  { command -v firewall-cmd || command -v ufw; } >/dev/null || return 0
   device=$(ip -o address show to "$1" 2>/dev/null | awk '{ print $2; exit }')
   ! command -v firewall-cmd >/dev/null || read_firewalld || return
   ! command -v ufw >/dev/null || read_ufw "$1"

@@ -3,7 +3,7 @@ is_etcd() {
   case ${exe##*/} in etcdctl* | etcdutl*) return 1 ;; etcd*) ;; *) return 1 ;; esac
 }
 
-shares_network() { [ "$(readlink "/proc/$1/ns/net")" = "$(readlink /proc/self/ns/net)" ]; }
+shares_network() { [ "/proc/$1/ns/net" -ef /proc/self/ns/net ]; }
 
 # Corrects $main if a script or a container runtime has started etcd, or if it has other ports. An
 # etcd counts if it has the cluster's data directory; without a cluster file, any etcd does.
@@ -60,7 +60,7 @@ describe_process() {
   fi
   case $own in /*) ;; *) own=$(realpath -ms "$(readlink "/proc/$main/cwd")/$own") ;; esac
   echo "process-data $own"
-  wal=$(setting wal-dir ETCD_WAL_DIR)
+  case $started$config in *wal-dir* | *WAL_DIR*) wal=$(setting wal-dir ETCD_WAL_DIR) ;; *) wal= ;; esac
   case $wal in '' | /*) ;; *) wal=$(realpath -ms "$(readlink "/proc/$main/cwd")/$wal") ;; esac
   [ -z "$wal" ] || echo "process-wal $wal"
   shares_network "$main" || echo 'process-network private'

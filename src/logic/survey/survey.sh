@@ -50,7 +50,8 @@ if [ "$state" != active ] || [ -n "$firewall$has_other_source" ] || ! profile_is
 fi
 ( . /etc/os-release; echo "os ${ID:-unknown} ${VERSION_ID:-0} ${VERSION_CODENAME:-unknown}" )
 [ -d /run/systemd/system ] || echo "missing systemd"
-systemctl --version | { read -r _ version _ && echo "systemd $version"; }
+# A member that quorate has started has passed this check.
+{ [ "$state" = active ] && profile_is_managed; } || systemctl --version | { read -r _ version _ && echo "systemd $version"; }
 for tool in $tools; do command -v "$tool" >/dev/null || echo "missing $tool"; done
 line=$(uname -nm)
 echo "hostname ${line% *}"

@@ -10,7 +10,6 @@ pub const ALWAYS: &[&str] = &[
     "getent",
     "grep",
     "mountpoint",
-    "runuser",
     "sed",
     "setpriv",
     "sha256sum",
@@ -29,7 +28,7 @@ pub fn package(tool: &str) -> &str {
     match tool {
         "awk" => "gawk",
         "find" | "xargs" => "findutils",
-        "findmnt" | "flock" | "mountpoint" | "runuser" | "setpriv" => "util-linux",
+        "findmnt" | "flock" | "mountpoint" | "setpriv" => "util-linux",
         "getent" => "glibc-common",
         "groupadd" | "useradd" => "shadow-utils",
         "sha256sum" => "coreutils",

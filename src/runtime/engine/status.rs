@@ -216,7 +216,7 @@ impl StatusReader {
         let may_run = |member: &MemberStatus| {
             member.reach != Reach::Unreachable && !member.fails_with(NoAnswerKind::NotListening)
         };
-        let outputs = self.read_all(status, &strain::script(), wait, may_run);
+        let outputs = self.read_all(status, &strain::script(None), wait, may_run);
         let nodes = self.cluster.members.iter().zip(&status.members).filter_map(|(member, own)| {
             Some((member, own, NodeStrain::parse(outputs.get(&member.name)?)?))
         });

@@ -51,7 +51,7 @@ const CLOCK_TICK: Duration = Duration::from_millis(10);
 
 /// Prints etcd's unit state and uptime. The uptime is the difference between the start times of
 /// etcd and of a new process, both in clock ticks. systemd is not asked while `active_pid` runs.
-pub(super) fn uptime_script(active_pid: Option<u32>) -> Script {
+fn uptime_script(active_pid: Option<u32>) -> Script {
     Script::builder().args(active_pid).include(include_str!("verify/uptime.sh")).build()
 }
 
@@ -81,8 +81,8 @@ pub struct NodeConnection<'a> {
     pub host: &'a mut Box<dyn Host>,
     /// Opens a replacement connection. A tunnel that hangs blocks the connection it was opened on.
     pub reconnect: &'a dyn Fn() -> Option<Box<dyn Host>>,
-    /// The script that prints the uptime of etcd on this node.
-    pub uptime: Script,
+    /// The etcd that was last seen active on this node.
+    pub active_pid: Option<u32>,
 }
 
 impl Verifier {
@@ -145,9 +145,11 @@ impl Verifier {
                         self.check_paths(&mut node, hash.as_ref(), cancel, measurement, emit)?;
                     measurement.peer_hash = hash.as_ref().map(|h| h.member.clone()).zip(fetched);
                 }
-                let (elapsed, strain) = (started_at.elapsed(), strain::script());
+                let elapsed = started_at.elapsed();
+                let (unit, strain) =
+                    (uptime_script(node.active_pid), strain::script(node.active_pid));
                 let has_answered = !matches!(outcome, QueryOutcome::NoResponse);
-                let scripts = [(has_answered, &node.uptime), (self.is_check, &strain)];
+                let scripts = [(has_answered, &unit), (self.is_check, &strain)];
                 let scripts = scripts.iter().filter(|(is_due, _)| *is_due);
                 let scripts: Vec<_> = scripts.map(|(_, script)| script.text.as_str()).collect();
                 let mut outputs = run_all(node.host.as_mut(), &scripts)?;

@@ -578,13 +578,13 @@ impl Worker {
             }
         }
         let surveyed_pid = self.probes.as_ref().and_then(ProbeCache::active_pid);
-        let uptime = verify::uptime_script(self.foreign_pid.or(surveyed_pid));
+        let active_pid = self.foreign_pid.or(surveyed_pid);
         let (Some(verifier), Some(host)) = (&self.verifier, &mut self.host) else {
             return Err(not_connected());
         };
         let version = self.version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
-        let node = verify::NodeConnection { host, reconnect: &connect, uptime };
+        let node = verify::NodeConnection { host, reconnect: &connect, active_pid };
         let mut measurement = Measurement::default();
         let result = verifier.run_check(
             check,

@@ -17,7 +17,8 @@ for file in "$program" /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kuber
 done
 for file in '' /member/wal /member/snap /member/snap/db; do describe "$data$file"; done
 
-as_etcd() { setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups -- "$@"; }
+# The shell's own test asks the kernel, while that of uutils reads only the mode.
+as_etcd() { setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups sh -c '"$@"' sh "$@"; }
 # inspect PATH: prints "problem KIND PATH PLACE" for each thing that keeps PATH from being used.
 inspect() {
   case $1 in "$program") access=-x ;; "$data" | "$data"/*) access=-w ;; *) access=-r ;; esac

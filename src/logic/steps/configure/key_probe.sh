@@ -1,5 +1,5 @@
 # shellcheck disable=SC2016 # the inner shell expands them
-closed=$(runuser -u etcd -- sh -c '[ -x /etc/etcd ] || { echo /etc/etcd; exit; }
+closed=$(setpriv --reuid etcd --regid etcd --init-groups sh -c '[ -x /etc/etcd ] || { echo /etc/etcd; exit; }
 for f; do [ -r "$f" ] || { echo "$f"; exit; }; done' sh "$@") || exit 1
 [ -z "$closed" ] || closed="$closed $(stat -c '%U:%G %a' "$closed" 2>&1)"
 case $closed in

@@ -37,8 +37,8 @@ const MAX_QUOTED_CHARS: usize = 200;
 
 /// Returns the script whose output [`NodeStrain::parse`] reads.
 #[must_use]
-pub fn script() -> Script {
-    Script::new(include_str!("strain.sh"))
+pub fn script(active_pid: Option<u32>) -> Script {
+    Script::builder().args(active_pid).include(include_str!("strain.sh")).build()
 }
 
 /// What a member's metrics have counted since etcd started.

@@ -1,16 +1,27 @@
 # Prints the signs of strain that etcd's log and the kernel have seen in the last five minutes. Read-only.
-pid=$(systemctl show etcd -p MainPID --value)
+# The argument, if any, is the process ID of an etcd that was just seen active.
+pid=${1:-none}
+[ -e "/proc/$pid/exe" ] || pid=$(systemctl show etcd -p MainPID --value)
 [ "${pid:-0}" != 0 ] || pid=$(grep -lsx etcd /proc/[0-9]*/comm | cut -d / -f 3 | head -n 1)
 [ -n "$pid" ] || exit 0
-awk '{ sub(/.*\) /, ""); start[NR] = $20 }
-  END { if (NR == 2) print "uptime", int((start[2] - start[1]) / 100) }' "/proc/$pid/stat" /proc/self/stat
 # The share of time in which etcd has waited, from the kernel's pressure stall information.
-group=$(sed -n 's|^0::/\(..*\)|\1|p' "/proc/$pid/cgroup")
+group=
+while read -r line; do case $line in 0::/?*) group=${line#0::/} ;; esac; done <"/proc/$pid/cgroup"
 for resource in ${group:+cpu io}; do
-  cat "/sys/fs/cgroup/$group/$resource.pressure" "/sys/fs/cgroup/unified/$group/$resource.pressure" 2>/dev/null |
-    sed -n "s/^some /$resource /p"
+  for root in /sys/fs/cgroup /sys/fs/cgroup/unified; do
+    read -r _ line <"$root/$group/$resource.pressure" && echo "$resource $line"
+  done 2>/dev/null
 done
 now=$(date +%s)
 timeout 2 journalctl --boot "_PID=$pid" --since "@$((now - 300))" --quiet --no-pager --no-hostname -o short-unix |
-  grep -E 'slow fdatasync|sync duration of|heartbeat on time|i/o timeout|Client.Timeout' | tail -n 100 | cut -c -1000 |
-  awk -v now="$now" '{ age = now - int($1); sub(/^[^ ]* [^ ]* /, ""); print "log", (age > 0 ? age : 0), $0 }'
+  awk -v now="$now" '
+    FILENAME ~ /stat$/ { sub(/.*\) /, ""); start[++starts] = $20; next }
+    /slow fdatasync|sync duration of|heartbeat on time|i\/o timeout|Client.Timeout/ {
+      age = now - int($1)
+      sub(/^[^ ]* [^ ]* /, "")
+      last[n++ % 100] = (age > 0 ? age : 0) " " substr($0, 1, 1000)
+    }
+    END {
+      if (starts == 2) print "uptime", int((start[2] - start[1]) / 100)
+      for (i = n > 100 ? n - 100 : 0; i < n; i++) print "log", last[i % 100]
+    }' "/proc/$pid/stat" /proc/self/stat -
