@@ -167,6 +167,19 @@ fn a_machine_without_apt_makes_the_wizard_choose_a_release() {
 }
 
 #[test]
+fn a_read_only_usr_makes_the_wizard_choose_a_release() {
+    use quorate::logic::survey::restrictions::PackageRestriction;
+    let mut model = etcd();
+    model.cx.etcd.form.set(VERSION_FIELD, PACKAGE);
+    let mut immutable = facts(0);
+    immutable.obstacles.restrictions.packages = Some(PackageRestriction::ReadOnlyUsr);
+    let (address, login) =
+        ("198.18.30.33".parse().expect("one"), logged_in(RootAccess::Sudo, 9, Some(immutable)));
+    update(&mut model, Msg::Done(JobResult::LoginFinished { address, login }));
+    assert_ne!(model.etcd.form.text(VERSION_FIELD), PACKAGE);
+}
+
+#[test]
 fn without_apt_no_key_chooses_the_package() {
     let mut model = etcd();
     for login in model.cx.nodes.logins.values_mut() {

@@ -32,6 +32,7 @@ pub(crate) fn a_clusters_whole_life(lab: &Lab, variant: &str, version: Option<&'
     (cluster.nodes, cluster.version) = (vec![N1, N2], version);
     cluster.backup = Some(SCHEDULE.to_owned());
     cluster.run(&["up"]).assert_exit(0);
+    assert_eq!(lab.run_on_all(DATABASE_PID), database);
     cluster.nodes.push(N3);
     cluster.run(&["up"]).assert_exit(0);
     assert_backs_up_and_passes_check(&cluster);

@@ -33,6 +33,7 @@ chmod 4110 /usr/bin/sudo
 
 echo 'UMASK 077' >>/etc/login.defs
 echo 'session optional pam_umask.so umask=077' | tee -a /etc/pam.d/common-session*
+# shellcheck disable=SC2016 # the login shell expands it
 echo 'umask 077; [ -n "${TMOUT:-}" ] || readonly TMOUT=600; export TMOUT' | tee -a /etc/profile /etc/bash.bashrc
 printf '%s\n' '* hard maxlogins 10' '* hard core 0' >/etc/security/limits.d/hardened.conf
 
