@@ -1,9 +1,11 @@
 # How etcd was started, and how it ended. Sets $pid and $log.
-property() { systemctl show etcd -p "$1" --value; }
-systemctl show etcd -p LoadState,ActiveState,SubState,Result,FreezerState | sed 's/^/unit /'
+# One answer from systemd: in a restart loop, several would describe different starts.
+properties=$(systemctl show etcd)
+read -r now _ </proc/uptime
+property() { printf '%s\n' "$properties" | sed -n "s/^$1=//p"; }
+printf '%s\n' "$properties" | sed -En 's/^(LoadState|ActiveState|SubState|Result|FreezerState)=/unit &/p'
 pid=$(property MainPID) id=$(property InvocationID) restarts=$(property NRestarts)
 ended=$(property InactiveEnterTimestampMonotonic)
-read -r now _ </proc/uptime
 [ "${ended:-0}" = 0 ] || echo "ended $((${now%.*} - ended / 1000000))"
 if has_no_data "$data"; then echo 'data none'; elif [ ! -d "$data/member/wal" ]; then echo 'data no-log'; fi
 [ "$pid" = 0 ] || sed -n 's/^State:[[:space:]]*/process /p' "/proc/$pid/status"
