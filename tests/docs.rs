@@ -25,7 +25,7 @@ use quorate::{
     logic::training::course::Course,
     runtime::{history::narration::Narration, practice},
 };
-use support::commands::{Needs, blocks, documents, lines, root, text};
+use support::commands::{Needs, blocks, documents, lines, references, root, text};
 use tempfile::TempDir;
 
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
@@ -68,7 +68,7 @@ fn run(dir: &TempDir, line: &str) -> String {
 #[test]
 fn every_command_that_needs_no_machine_runs() {
     let mut ran = 0;
-    for document in documents() {
+    for document in references() {
         for block in blocks(&document, "sh") {
             let lines = lines(&block);
             if lines.iter().all(|line| line.needs != Needs::Nothing) {
@@ -89,7 +89,7 @@ fn every_command_that_needs_no_machine_runs() {
 fn every_other_command_is_understood() {
     let manifest = text("Cargo.toml");
     let mut seen = 0;
-    for block in documents().iter().flat_map(|document| blocks(document, "sh")) {
+    for block in references().iter().flat_map(|document| blocks(document, "sh")) {
         for line in lines(&block) {
             match line.words.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
                 // It is run, above.
@@ -153,7 +153,7 @@ fn every_command_in_the_table_is_understood() {
 
 #[test]
 fn every_toml_file_in_the_documents_is_read() {
-    let found = documents().into_iter().flat_map(|document| blocks(&document, "toml"));
+    let found = references().into_iter().flat_map(|document| blocks(&document, "toml"));
     let course_file = |text: &str| {
         let markers = [
             ("[required]", "course.toml"),
@@ -213,31 +213,37 @@ fn every_link_leads_somewhere() {
         }
     }
     assert!(seen > 20, "only {seen} links were found");
-    let readme = text("README.md");
-    for document in documents().iter().filter(|d| *d != "README.md") {
-        // Pages for developers are linked from the two introductions for them.
-        let known = readme.contains(&format!("({document})"))
-            || text("ARCHITECTURE.md").contains(&format!("({document})"));
-        assert!(known, "nothing leads to {document}");
+    let contents = text("docs/README.md");
+    for document in documents().iter().filter(|name| !name.ends_with("README.md")) {
+        let link = document.strip_prefix("docs/").map_or(format!("../{document}"), str::to_owned);
+        assert!(contents.contains(&format!("({link})")), "docs/README.md lacks {document}");
     }
 }
 
-/// A figure is measured once, and kept in docs/performance.md with its method.
 #[test]
-fn figures_are_the_same_everywhere() {
-    let performance = text("docs/performance.md");
-    let mut seen = 0;
-    for line in text("README.md").lines().filter(|line| line.starts_with("| ")) {
-        let figure = line.trim_end_matches(" |").rsplit("| ").next().unwrap();
-        if figure.ends_with(" s") {
-            let (what, _) = line.trim_start_matches("| ").split_once([',', '|']).unwrap();
-            let row = |row: &str| row.contains(what.trim()) && row.contains(figure);
-            assert!(performance.lines().any(row), "{line}");
-            seen += 1;
-        }
+fn the_readme_the_handout_and_each_versions_changes_stay_short() {
+    // Rows of a terminal with 120 columns.
+    let rows =
+        |text: &str| text.lines().map(|l| l.chars().count().div_ceil(120).max(1)).sum::<usize>();
+    assert!(rows(&text("README.md")) <= 2 * 40);
+    assert!(rows(&text("docs/handout.md")) <= 50);
+    for version in text("CHANGELOG.md").split("\n## ") {
+        assert!(version.lines().count() <= 40, "{version}");
     }
-    assert!(seen >= 3, "only {seen} figures were found");
+}
 
+#[test]
+fn a_walkthrough_draws_every_picture_and_the_manual_shows_it() {
+    let script = text("tests/machines/tui/walkthroughs.rs");
+    let manual: String = documents().iter().map(|document| text(document)).collect();
+    for file in fs::read_dir(root().join("assets/manual")).unwrap() {
+        let name = file.unwrap().file_name().into_string().unwrap();
+        assert!(script.contains(&name) && manual.contains(&format!("/{name})")), "{name}");
+    }
+}
+
+#[test]
+fn defaults_and_exit_codes_are_those_of_the_program() {
     let machines = text("docs/practice-machines.md");
     let subnet = practice::DEFAULT_SUBNET.to_string();
     let first = format!("{}.32", subnet.strip_suffix(".0").unwrap());
@@ -665,8 +671,7 @@ fn every_file_that_is_named_is_there() {
 /// A promise is what a test shows; nothing else is one.
 #[test]
 fn every_promise_has_a_test_named_after_it() {
-    let map = text("ARCHITECTURE.md");
-    let promises = map.split("\n## ").find_map(|part| part.strip_prefix("Promises\n")).unwrap();
+    let promises = text("docs/promises.md");
     let numbers: Vec<&str> = promises
         .lines()
         .filter_map(|line| line.split_once(". **").map(|(number, _)| number))

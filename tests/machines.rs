@@ -124,6 +124,7 @@ mod machines {
         pub(crate) mod password;
         pub(crate) mod pool;
         pub(crate) mod proxy;
+        pub(crate) mod reader;
         pub(crate) mod releases;
         pub(crate) mod run;
         pub(crate) mod scenario;
@@ -153,6 +154,7 @@ mod machines {
         pub(crate) mod replay;
         pub(crate) mod review;
         pub(crate) mod student;
+        pub(crate) mod walkthroughs;
         pub(crate) mod wizard;
     }
 }

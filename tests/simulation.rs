@@ -147,7 +147,7 @@ fn rare_histories_end_well() {
     assert_histories_pass(&[], Ending::Up, 4716..4717);
 }
 
-/// Each shows one of the limits in `docs/existing-clusters.md`.
+/// Each shows one of the limits in `docs/repair.md`.
 #[test]
 fn at_the_documented_limits_the_cluster_stays_down_but_loses_no_write() {
     // The second is a first setup that loses a machine and gets another CA. In the others, a disk is

@@ -16,9 +16,8 @@ pub(crate) fn coverage_test() -> Trial {
 /// `tests/docs.rs` checks that each promise has a test. If none of them needs machines, all are in
 /// the gate anyway.
 fn every_promise_has_a_test_in_the_gate() {
-    let (architecture, tests) = (text("ARCHITECTURE.md"), suite::tests());
-    let promises = architecture.split("\n## ").find_map(|part| part.strip_prefix("Promises\n"));
-    let lines = promises.expect("the promises").lines();
+    let (promises, tests) = (text("docs/promises.md"), suite::tests());
+    let lines = promises.lines();
     let numbers: Vec<_> = lines.filter_map(|line| Some(line.split_once(". **")?.0)).collect();
     assert!(numbers.len() >= 10, "{numbers:?}");
     for number in numbers {

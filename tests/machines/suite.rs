@@ -216,6 +216,10 @@ fn backup() -> Vec<Test> {
 
 fn tui() -> Vec<Test> {
     tests! { tui:
+        walkthroughs::a_student_does_the_first_lab => image(),
+        walkthroughs::a_teacher_changes_tests_and_marks_a_course => image(),
+        walkthroughs::an_operator_goes_from_three_servers_to_an_application => bare(3),
+        walkthroughs::a_presenter_records_replays_and_exports_a_talk => image(),
         by_hand::the_setup_of_one_node_is_done_by_typing_what_the_screen_shows => bare(5),
         by_hand::f3_and_enter_complete_every_step_and_repair_every_fault => bare(5),
         by_hand::in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt => bare(5),
@@ -293,7 +297,7 @@ fn setup() -> Vec<Test> {
         // `scripts/test` runs this one by its name.
         bootstrap::up_then_practice_ends_with_the_table => image().gate(),
         bootstrap::up_then_practice_ends_with_the_table => image().on(Trixie),
-        bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye),
+        bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye).gate(),
         rootless::a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster => nothing().gate(),
         rootless::every_exercise_that_is_offered_works_without_root => nothing(),
         rootless::a_rejoin_and_a_restore_are_done_by_hand_without_root => nothing(),

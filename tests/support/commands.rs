@@ -20,6 +20,14 @@ pub(crate) fn documents() -> Vec<String> {
     documents
 }
 
+/// All pages but the walk-throughs, whose commands build on each other.
+/// `tests/machines/tui/walkthroughs.rs` follows those.
+pub(crate) fn references() -> Vec<String> {
+    let walkthroughs =
+        ["first-lab", "teach", "first-cluster", "talk"].map(|name| format!("docs/{name}.md"));
+    documents().into_iter().filter(|page| !walkthroughs.contains(page)).collect()
+}
+
 pub(crate) fn text(document: &str) -> String {
     fs::read_to_string(root().join(document)).unwrap()
 }

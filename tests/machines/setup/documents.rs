@@ -2,14 +2,14 @@
 
 use crate::{
     machines::support::lab::Lab,
-    support::commands::{Needs, blocks, documents, lines},
+    support::commands::{Needs, blocks, lines, references},
 };
 
 /// On these machines instead of the ones in the text, and without questions.
 pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
     let (file, mut number, mut ran) = (lab.file(), String::new(), 0);
     let backup = lab.quorate(&["backup", &file, "--quiet"]);
-    for block in documents().iter().flat_map(|document| blocks(document, "sh")) {
+    for block in references().iter().flat_map(|document| blocks(document, "sh")) {
         // A plan is reviewed before there is a cluster.
         if block.contains("--plan ") {
             lab.reset(false);

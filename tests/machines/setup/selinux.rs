@@ -8,7 +8,8 @@ use crate::machines::support::{
 };
 
 /// The audit log's denials, except for one that Debian's own agetty gets at each boot.
-const DENIALS: &str = r#"grep -E 'avc: +denied|SELINUX_ERR' /var/log/audit/audit.log | grep -v 'comm="agetty"' || :"#;
+const DENIALS: &str =
+    r#"grep -E 'avc: +denied|SELINUX_ERR' /var/log/audit/audit.log | grep -v 'comm="agetty"' || :"#;
 
 pub(crate) fn a_member_lives_without_a_denial_and_a_wrong_label_is_diagnosed(lab: &Lab) {
     let mut machine = VirtualMachine::replace(lab, N1);
@@ -25,7 +26,10 @@ pub(crate) fn a_member_lives_without_a_denial_and_a_wrong_label_is_diagnosed(lab
     assert_eq!(lab.run_on(N1, DENIALS), "");
 
     // In Debian's policy, systemd may run any file. Another service's label confines etcd to that one's rights.
-    lab.run_on(N1, "chcon -t memcached_exec_t /opt/etcd/current/etcd && ! systemctl restart etcd\n");
+    lab.run_on(
+        N1,
+        "chcon -t memcached_exec_t /opt/etcd/current/etcd && ! systemctl restart etcd\n",
+    );
     assert_ne!(lab.run_on(N1, DENIALS), "");
     let check = cluster.run(&["check"]);
     check.assert_exit(1).assert_prints("SELinux denies etcd").assert_prints("memcached_t");

@@ -1,0 +1,166 @@
+//! The manual's walk-throughs, with the commands and files of their pages.
+
+use std::{fs, os::unix::fs::symlink};
+
+use super::by_hand::F3;
+use crate::machines::support::{
+    image::{self, Content},
+    lab::Lab,
+    reader::{Reader, save_picture},
+    releases::{VERSION, releases},
+};
+
+const DOWN: &str = "\x1b[B";
+const RIGHT: &str = "\x1b[C";
+const LEFT: &str = "\x1b[D";
+const ESC: &str = "\x1b";
+const IS_UP: &str = "Your cluster is up.";
+
+/// `name` is `None` if the command has it.
+fn build_machines(reader: &mut Reader, name: Option<&str>) {
+    reader.start();
+    reader.wait_for("Enter practice");
+    reader.choose(DOWN, "Practice on this computer");
+    reader.choose(DOWN, "Build them");
+    if let Some(name) = name {
+        reader.answer("Your name", &format!("{name}\r"));
+    }
+    reader.answer("Ready. Press Enter", "\r");
+    reader.wait_for("Enter guided");
+}
+
+fn stop_the_leader(reader: &mut Reader) {
+    reader.wait_for(IS_UP);
+    reader.choose(RIGHT, "Drill");
+    reader.answer("The leader stops.", "1");
+    reader.answer("▸ Stop ", "\r");
+    reader.wait_for("took over, and writes work");
+}
+
+fn end_the_drill_and_quit(reader: &mut Reader) {
+    reader.session.press(ESC);
+    reader.wait_for(IS_UP);
+    reader.quit();
+}
+
+pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
+    let mut reader = Reader::open(lab, "docs/first-lab.md", 80);
+    // Its first step builds quorate, which `scripts/test-install` tests.
+    assert_eq!(reader.commands.drain(..3).next().as_deref(), Some("scripts/try"));
+    build_machines(&mut reader, Some("Ada Lovelace"));
+    reader.draw("lab-plan.svg", "in six steps");
+    reader.choose(RIGHT, "Guided, step by step");
+    reader.choose(DOWN, "Next: Certificates");
+    reader.draw("lab-predict.svg", "read the private key?");
+    reader.session.press("2");
+    reader.wait_for("▸ no ");
+    reader.choose(DOWN, "Do it by hand");
+    reader.wait_for(":~#");
+    for done in 0..4 {
+        if done == 2 {
+            reader.draw("lab-by-hand.svg", "2 of 4 done");
+        }
+        reader.answer(&format!("{done} of 4 done"), &format!("{F3}\r"));
+    }
+    reader.answer("All done", "\r");
+    reader.choose(DOWN, "Run all remaining steps");
+    reader.wait_for(IS_UP);
+    reader.draw("lab-cluster.svg", "0/s");
+    stop_the_leader(&mut reader);
+    reader.draw("lab-drill.svg", "took over");
+    end_the_drill_and_quit(&mut reader);
+    reader.finish();
+    let report = fs::read_to_string(reader.path("report.md")).expect("a report");
+    assert!(report.contains("| student | Ada Lovelace |") && !lab.dir().exists(), "{report}");
+}
+
+pub(crate) fn a_teacher_changes_tests_and_marks_a_course(lab: &Lab) {
+    let mut reader = Reader::open(lab, "docs/teach.md", 100);
+    reader.run(1);
+    reader.write_toml("my-course/course.toml");
+    reader.run(1);
+    image::link(lab.release(), Content::Debian, lab.dir());
+    build_machines(&mut reader, None);
+    reader.choose(LEFT, "Run all steps");
+    reader.wait_for(IS_UP);
+    reader.choose(RIGHT, "Exercises");
+    reader.draw("teach-course.svg", "Operations 101");
+    reader.quit();
+    reader.run(3);
+    reader.clear();
+    reader.run(1);
+    reader.draw("teach-marks.svg", "Ada Lovelace");
+    reader.finish();
+    assert!(fs::read_to_string(reader.path("marks.csv")).expect("marks").contains("Ada Lovelace"));
+}
+
+pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
+    let mut reader = Reader::open(lab, "docs/first-cluster.md", 80);
+    fs::create_dir(reader.path(".ssh")).expect("a folder");
+    fs::copy(lab.dir().join("id_ed25519"), reader.path(".ssh/id_ed25519")).expect("a key");
+    symlink(releases().join(format!("v{VERSION}")), reader.path("releases")).expect("a link");
+    reader.start();
+    reader.choose(DOWN, "Set up your own servers");
+    let list: String = lab.nodes().iter().map(|n| format!("{n} {}\n", lab.address(n))).collect();
+    reader.answer("paste a list", &format!("\x1b[200~{list}\x1b[201~"));
+    reader.session.wait_until("three keys", 1, |screen| screen.matches("! new").count() == 3);
+    reader.draw("cluster-nodes.svg", "▸ Continue");
+    reader.choose(DOWN, "Continue");
+    for node in lab.nodes() {
+        reader.answer(&format!("{node} showed this key"), "\r");
+        reader.choose(DOWN, "Accept this key");
+    }
+    for page in ["Logged in to all three", "▸ Certificates"] {
+        reader.wait_for(page);
+        reader.choose(DOWN, "Continue");
+    }
+    reader.wait_for("▸ Name");
+    reader.session.choose(DOWN, "▸ Used for");
+    reader.session.choose(RIGHT, "[Patroni]");
+    reader.draw("cluster-settings.svg", "All three machines will run");
+    reader.choose(DOWN, "Release from");
+    reader.session.press("./releases\r");
+    reader.wait_for("./releases");
+    reader.choose(DOWN, "Continue");
+    reader.draw("cluster-review.svg", "▸ Run all steps");
+    reader.choose(RIGHT, "Run all steps");
+    reader.choose(DOWN, "Change them");
+    reader.draw("cluster-progress.svg", "▸ Start");
+    reader.wait_for(IS_UP);
+    reader.draw("cluster-result.svg", "0/s");
+    reader.quit();
+    reader.clear();
+    reader.run(1);
+    reader.draw("cluster-connect.svg", "all three members served a read");
+    reader.finish();
+}
+
+pub(crate) fn a_presenter_records_replays_and_exports_a_talk(lab: &Lab) {
+    let mut reader = Reader::open(lab, "docs/talk.md", 80);
+    build_machines(&mut reader, Some(""));
+    reader.choose(LEFT, "Run all steps");
+    stop_the_leader(&mut reader);
+    reader.session.press("mNew leader\r");
+    reader.wait_for("New leader");
+    end_the_drill_and_quit(&mut reader);
+    reader.run(1);
+    reader.write_toml("talk.toml");
+    reader.start();
+    let bar = |screen: &str| screen.lines().find(|row| row.contains("× paused")).map(str::to_owned);
+    loop {
+        reader.wait_for("× paused");
+        let stop = bar(&reader.session.text());
+        if stop.as_ref().is_some_and(|bar| bar.contains("All at once")) {
+            break;
+        }
+        reader.session.press(" ");
+        reader.session.wait_until("the next frame", 1, |screen| bar(screen) != stop);
+    }
+    reader.wait_for("▸ Start");
+    reader.draw("talk-replay.svg", "No member is ready");
+    reader.quit();
+    reader.finish();
+    let slide = fs::read_to_string(reader.path("leader.svg")).expect("a picture");
+    assert!(slide.contains("The leader is gone"), "{slide}");
+    save_picture("talk-slide.svg", &slide);
+}
