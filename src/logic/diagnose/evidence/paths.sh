@@ -43,7 +43,9 @@ inspect() {
   done
   [ -z "$denied" ] || echo "problem denied $1 $denied"
 }
+# etcd's JSON log also names its own source files.
 printf '%s\n' "$log" "$errors" | grep -iE 'denied|not permitted|read-only|no space|no such file|many levels' |
+  sed -E 's/"(caller|stacktrace)":"[^"]*//g' |
   grep -oE '/[A-Za-z0-9_.+@/-]+' | awk '!seen[$0]++' | head -n 12 | while read -r path; do inspect "$path"; done
 
 # Another process that has locked the database.
