@@ -67,7 +67,9 @@ pub(super) fn open_channel(session: &SshSession) -> Result<Channel, HostError> {
     for doublings in 0..10 {
         match try_open_channel(session) {
             Err(HostError::SessionLimit) => {
-                std::thread::sleep(Duration::from_millis(4 << doublings));
+                if session.cancel.sleep(Duration::from_millis(4 << doublings)) {
+                    return Err(HostError::Cancelled);
+                }
             }
             result => return result,
         }
