@@ -343,7 +343,7 @@ fn node_variants() -> Vec<Test> {
 
 fn safety() -> Vec<Test> {
     tests! { safety:
-        power_cut::promise_5_every_file_survives_a_power_cut_after_each_kind_of_run => bare(3),
+        power_cut::promise_5_every_file_survives_a_power_cut_after_each_kind_of_run => bare(3).alone(),
         crash::promise_5_files_appear_whole_killed_after_the_first_certificate => cluster(3).gate(),
         crash::killed_during_packages => cluster(3),
         crash::killed_after_packages => cluster(3),

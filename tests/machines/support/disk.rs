@@ -85,6 +85,9 @@ impl<'a> Disks<'a> {
     }
 
     /// Drops whatever the machines have not synced, switches them off, and boots them again.
+    ///
+    /// The test must run alone. A machine that boots meanwhile copies the computer's mounts, and
+    /// could keep the disks attached.
     pub(crate) fn cut_power(&self) {
         for disk in &self.all {
             run("xfs_io", &["-x", "-c", "shutdown"], &[&disk.root.mount]);
