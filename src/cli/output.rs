@@ -8,12 +8,18 @@ use indicatif::{ProgressBar, ProgressStyle};
 use super::args::GlobalArgs;
 use crate::{event::RunState, runtime::backup::Progress, ui::screen::widgets::member_table};
 
-/// The table that fits the terminal. A pipe or a file gets that of `etcdctl`, for scripts.
-pub(crate) fn terminal_table(state: &RunState) -> String {
+/// The columns of standard output. A pipe or a file has no limit.
+pub(crate) fn terminal_width() -> usize {
     let size = io::stdout().is_terminal().then(crossterm::terminal::size).and_then(Result::ok);
     // A serial line reports a width of zero.
-    let columns = size.map(|(columns, _)| usize::from(columns)).filter(|columns| *columns > 0);
-    member_table::lines(state, columns.unwrap_or(usize::MAX)).join("\n")
+    size.map(|(columns, _)| usize::from(columns))
+        .filter(|columns| *columns > 0)
+        .unwrap_or(usize::MAX)
+}
+
+/// The table that fits the terminal. A pipe or a file gets that of `etcdctl`, for scripts.
+pub(crate) fn terminal_table(state: &RunState) -> String {
+    member_table::lines(state, terminal_width()).join("\n")
 }
 
 pub(crate) fn print_note(global: &GlobalArgs, text: &str) -> io::Result<()> {

@@ -17,7 +17,11 @@ use crate::{
         submissions::{self, Submission},
     },
     base::sanitize,
-    cli::{args::GlobalArgs, error::usage_error, output::print_note},
+    cli::{
+        args::GlobalArgs,
+        error::usage_error,
+        output::{print_note, terminal_width},
+    },
     event::words::count,
     ui::export::{
         report::{
@@ -141,7 +145,7 @@ fn verify_reports(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
         let lines = rows.iter().map(|row| Ok(serde_json::to_string(row)? + "\n"));
         lines.collect::<Result<String>>()?.into_bytes()
     } else {
-        marks::table(&rows).into_bytes()
+        marks::table(&rows, terminal_width()).into_bytes()
     };
     io::stdout().write_all(&output)?;
     Ok(if rows.iter().any(Row::is_suspect) { Exit::Incomplete } else { Exit::Success })

@@ -18,6 +18,7 @@ use crate::support::{
     session::{FRAME_END, Session},
 };
 
+const COLUMNS: u16 = 80;
 const ROWS: u16 = 24;
 /// Long enough to build machines.
 const TIMEOUT_FACTOR: u32 = 9;
@@ -30,13 +31,12 @@ pub(crate) struct Reader {
     /// The page's commands that have not been typed yet.
     pub(crate) commands: VecDeque<String>,
     prompts: usize,
-    columns: u16,
     home: TempDir,
 }
 
 impl Reader {
     /// The page's `quorate` is the program under test, with this lab as its practice machines.
-    pub(crate) fn open(lab: &Lab, page: &'static str, columns: u16) -> Self {
+    pub(crate) fn open(lab: &Lab, page: &'static str) -> Self {
         let home = TempDir::new().expect("a home");
         let bin = home.path().join("bin");
         let script = format!(
@@ -57,10 +57,10 @@ impl Reader {
             ("PS1", format!("{EXIT_MARK}$?\x07$ ")),
         ];
         let mut session =
-            Session::start_with_env(Path::new("dash"), &[], (columns, ROWS), &environment);
+            Session::start_with_env(Path::new("dash"), &[], (COLUMNS, ROWS), &environment);
         session.wait_for_raw(EXIT_MARK, 1);
         let commands = blocks(page, "sh").concat().lines().map(str::to_owned).collect();
-        Self { session, page, commands, prompts: 1, columns, home }
+        Self { session, page, commands, prompts: 1, home }
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -136,7 +136,7 @@ impl Reader {
     fn screen(&self) -> vt100::Parser {
         let raw = self.session.raw_text();
         let frame_end = raw.rfind(FRAME_END).filter(|at| Some(*at) > raw.rfind(EXIT_MARK));
-        let mut parser = vt100::Parser::new(ROWS, self.columns, 0);
+        let mut parser = vt100::Parser::new(ROWS, COLUMNS, 0);
         parser.process(&raw.as_bytes()[..frame_end.unwrap_or(raw.len())]);
         parser
     }
@@ -148,7 +148,7 @@ impl Reader {
         let parser = self.screen();
         let screen = parser.screen();
         let rows = if screen.alternate_screen() { ROWS } else { screen.cursor_position().0 };
-        let mut buffer = Buffer::empty(Rect::new(0, 0, self.columns, rows));
+        let mut buffer = Buffer::empty(Rect::new(0, 0, COLUMNS, rows));
         let terminal = PseudoTerminal::new(screen).cursor(Cursor::default().visibility(false));
         terminal.render(buffer.area, &mut buffer);
         save_picture(name, &svg::still(&buffer, "quorate"));

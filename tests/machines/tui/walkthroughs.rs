@@ -44,7 +44,7 @@ fn end_the_drill_and_quit(reader: &mut Reader) {
 }
 
 pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
-    let mut reader = Reader::open(lab, "docs/first-lab.md", 80);
+    let mut reader = Reader::open(lab, "docs/first-lab.md");
     // Its first step builds quorate, which `scripts/test-install` tests.
     assert_eq!(reader.commands.drain(..3).next().as_deref(), Some("scripts/try"));
     build_machines(&mut reader, Some("Ada Lovelace"));
@@ -75,7 +75,7 @@ pub(crate) fn a_student_does_the_first_lab(lab: &Lab) {
 }
 
 pub(crate) fn a_teacher_changes_tests_and_marks_a_course(lab: &Lab) {
-    let mut reader = Reader::open(lab, "docs/teach.md", 100);
+    let mut reader = Reader::open(lab, "docs/teach.md");
     reader.run(1);
     reader.write_toml("my-course/course.toml");
     reader.run(1);
@@ -95,7 +95,7 @@ pub(crate) fn a_teacher_changes_tests_and_marks_a_course(lab: &Lab) {
 }
 
 pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
-    let mut reader = Reader::open(lab, "docs/first-cluster.md", 80);
+    let mut reader = Reader::open(lab, "docs/first-cluster.md");
     fs::create_dir(reader.path(".ssh")).expect("a folder");
     fs::copy(lab.dir().join("id_ed25519"), reader.path(".ssh/id_ed25519")).expect("a key");
     symlink(releases().join(format!("v{VERSION}")), reader.path("releases")).expect("a link");
@@ -136,7 +136,7 @@ pub(crate) fn an_operator_goes_from_three_servers_to_an_application(lab: &Lab) {
 }
 
 pub(crate) fn a_presenter_records_replays_and_exports_a_talk(lab: &Lab) {
-    let mut reader = Reader::open(lab, "docs/talk.md", 80);
+    let mut reader = Reader::open(lab, "docs/talk.md");
     build_machines(&mut reader, Some(""));
     reader.choose(LEFT, "Run all steps");
     stop_the_leader(&mut reader);

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, fmt::Write};
 
+use textwrap::{Options, WordSplitter};
 use unicode_width::UnicodeWidthStr;
 
 use super::{Relation, Row};
@@ -9,12 +10,15 @@ use crate::event::words::count;
 
 const COLUMNS: [&str; 9] =
     ["", "student", "by hand", "help", "predictions", "exercises", "missing", "unanswered", "file"];
+const LIMITS: &str =
+    "? Cannot be checked: who was at the keyboard, help from elsewhere, and the answers.";
 const UNKNOWN: &str = "?";
 /// A longer name shifts only its own row.
 const MAX_COLUMN_WIDTH: usize = 30;
 
+/// If a row would be wider than `max_width`, each file's name goes below its row.
 #[must_use]
-pub fn table(rows: &[Row]) -> String {
+pub fn table(rows: &[Row], max_width: usize) -> String {
     let cells: Vec<_> = rows.iter().map(cells).collect();
     let mut widths = COLUMNS.map(UnicodeWidthStr::width);
     for row in &cells {
@@ -22,26 +26,42 @@ pub fn table(rows: &[Row]) -> String {
             *width = cell.width().min(MAX_COLUMN_WIDTH).max(*width);
         }
     }
-    let line = |cells: &[String; 9]| {
+    let line = |cells: &[String]| {
         let pad = |(cell, width): (&String, usize)| {
             format!("{cell}{}  ", " ".repeat(width.saturating_sub(cell.width())))
         };
         format!("{}\n", cells.iter().zip(widths).map(pad).collect::<String>().trim_end())
     };
+    let fits = cells.iter().all(|cells| line(cells).trim_end().width() <= max_width);
+    let shown = COLUMNS.len() - usize::from(!fits);
     let courses: BTreeSet<_> = rows.iter().filter_map(course).collect();
-    let mut out = line(&COLUMNS.map(str::to_owned));
+    let mut out = line(&COLUMNS.map(str::to_owned)[..shown]);
     for (row, cells) in rows.iter().zip(&cells) {
-        out.push_str(&line(cells));
+        out.push_str(&line(&cells[..shown]));
+        let file = (!fits).then(|| format!("file: {}", row.file));
         let course = course(row).filter(|_| courses.len() > 1).map(|own| format!("course: {own}"));
-        for remark in remarks(row).into_iter().chain(course) {
-            let _ = writeln!(out, "     {remark}");
+        for remark in file.into_iter().chain(remarks(row)).chain(course) {
+            out.push_str(&paragraph("     ", &remark, max_width));
         }
     }
-    let _ = write!(out, "\n{}", conclusion(rows));
-    if let Some(course) = courses.first().filter(|_| courses.len() == 1) {
-        let _ = writeln!(out, "Course: {course}.");
+    out.push('\n');
+    let course =
+        courses.first().filter(|_| courses.len() == 1).map(|own| format!("Course: {own}."));
+    for text in [Some(conclusion(rows)), course, Some(LIMITS.to_owned())].into_iter().flatten() {
+        out.push_str(&paragraph("", &text, max_width));
     }
-    out + "? Cannot be checked: who was at the keyboard, help from elsewhere, and the answers.\n"
+    out
+}
+
+/// Wraps only at spaces, so that a path can be copied.
+fn paragraph(indent: &str, text: &str, max_width: usize) -> String {
+    let hanging = format!("{indent}  ");
+    let options = Options::new(max_width)
+        .initial_indent(indent)
+        .subsequent_indent(&hanging)
+        .word_splitter(WordSplitter::NoHyphenation)
+        .break_words(false);
+    textwrap::fill(text, options) + "\n"
 }
 
 fn course(row: &Row) -> Option<String> {
@@ -96,5 +116,23 @@ fn conclusion(rows: &[Row]) -> String {
             let _ = write!(out, " {label}: {related}.");
         }
     }
-    out + "\n"
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_narrow_terminal_gets_the_file_below_its_row() {
+        let rows = [Row {
+            student: Some("Ada Lovelace".to_owned()),
+            missing: Some(vec!["Certificates by hand".to_owned(); 5]),
+            ..Row::unreadable("class/ada-lovelace.md", "it was edited")
+        }];
+        let (narrow, wide) = (table(&rows, 80), table(&rows, usize::MAX));
+        assert!(narrow.lines().all(|line| line.width() <= 80), "{narrow}");
+        assert_eq!(narrow.lines().nth(2), Some("     file: class/ada-lovelace.md"));
+        assert!(wide.lines().nth(1).unwrap().ends_with("  class/ada-lovelace.md"), "{wide}");
+    }
 }
