@@ -332,7 +332,7 @@ fn nothing_is_built_before_the_question() {
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("Build practice machines?"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Enter);
-    assert!(ui_text(&model).contains("Enter go on without a name"), "{}", ui_text(&model));
+    assert!(ui_text(&model).contains("Enter continue without a name"), "{}", ui_text(&model));
     "Ada|".chars().for_each(|letter| key(&mut model, KeyCode::Char(letter)));
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     super::save_pictures("welcome-name", &model);

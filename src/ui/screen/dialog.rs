@@ -359,7 +359,7 @@ impl Dialog {
         let label =
             match self {
                 Self::Input { kind: DialogKind::Student, input, .. } => {
-                    if input.0.value().is_empty() { "go on without a name" } else { "continue" }
+                    if input.0.value().is_empty() { "continue without a name" } else { "continue" }
                 }
                 // Hide the hint for Enter while the input is empty.
                 _ if input.is_some_and(|input| input.0.value().is_empty()) => "",

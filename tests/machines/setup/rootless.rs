@@ -113,7 +113,7 @@ fn set_up_cluster(session: &mut Session) {
     session.press("\r");
     session.wait_for("Build practice machines?");
     session.press("\r");
-    session.wait_for("Enter go on without a name");
+    session.wait_for("Enter continue without a name");
     session.press("\r");
     session.wait_longer("Enter continue", BUILDING);
     session.press("\r");

@@ -18,7 +18,7 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     session.press("\r");
     session.wait_for("Build practice machines?");
     session.press("\r");
-    session.wait_for("Enter go on without a name");
+    session.wait_for("Enter continue without a name");
     session.press("\r");
     session.wait_for("Building the machines");
     session.wait_longer("Enter continue", BUILDING);
