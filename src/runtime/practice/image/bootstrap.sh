@@ -1,7 +1,7 @@
 #!/bin/sh
 # Makes the Debian that practice machines start from: `bootstrap.sh ROOT CODENAME`, as root. Also
 # fetches etcd and openssl for the machines' own package source, so that later no network is needed.
-# The program runs this text; .ci/try runs the file while the program is still being compiled.
+# The program runs this text; scripts/try runs the file while the program is still being compiled.
 set -eu
 root=$1 release=$2
 repo=srv/quorate/repo
