@@ -115,7 +115,7 @@ fn set_up_cluster(session: &mut Session) {
     session.press("\r");
     session.wait_for("Enter continue without a name");
     session.press("\r");
-    session.wait_longer("Enter continue", BUILDING);
+    session.wait_longer("Ready. Press Enter", BUILDING);
     session.press("\r");
     session.wait_longer("Enter guided", 3);
     session.choose(LEFT, "Enter run all");

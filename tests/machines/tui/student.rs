@@ -40,7 +40,7 @@ fn build_machines(lab: &Lab, state: &TempDir) -> Session {
     session.press("\r");
     session.wait_for("Your name");
     session.press("Zoë O'Neil\r");
-    session.wait_longer("Enter continue", BUILD_TIMEOUT_FACTOR);
+    session.wait_longer("Ready. Press Enter", BUILD_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");

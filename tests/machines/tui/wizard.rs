@@ -21,7 +21,7 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     session.wait_for("Enter continue without a name");
     session.press("\r");
     session.wait_for("Building the machines");
-    session.wait_longer("Enter continue", BUILDING);
+    session.wait_longer("Ready. Press Enter", BUILDING);
     session.press("\r");
     session.wait_longer("Enter guided", 3);
     assert!(session.text().contains("READY  no changes yet"), "{}", session.text());
