@@ -106,7 +106,7 @@ pub(crate) fn enable_etcd(facts: &Facts) -> Task {
 /// Settings overridden by another environment file are skipped, since no restart would change them.
 pub(crate) fn probe_started(node: &NodeContext<'_>) -> ScriptBuilder {
     let overridden: Vec<_> =
-        node.facts.obstacles.overridden.iter().map(|set| set.key.clone()).collect();
+        node.facts.lasting_overrides().iter().map(|set| set.key.clone()).collect();
     let ca_files: &[_] =
         if node.inputs.etcd.client_ca.is_some() { &[CA, CLIENT_CA] } else { &[CA] };
     let probe = env_file::compare_function(node, &overridden)

@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
-use super::{NodeContext, NodeFiles, NodeInputs, SurveyedNode, configure::env_file, install};
+use super::{
+    NodeContext, NodeFiles, NodeInputs, SurveyedNode, configure::env_file, install, start,
+};
 use crate::{
     cluster::{Cluster, Etcd, file::tests::lab},
-    logic::survey::{Facts, facts::Data},
+    logic::survey::{Facts, facts::Data, process::Process},
 };
 
 /// The cluster that the samples were recorded from.
@@ -30,6 +32,22 @@ fn a_running_member_matches_only_its_own_cluster() {
     assert!(matches!(inputs.foreign_data(&lab(), &facts), Some(Data::Member(..))));
     // A changed token matters only if the node has no data.
     assert!(env_file::differs(&lab(), member, &Facts { data: None, ..facts.clone() }, &inputs));
+}
+
+#[test]
+fn a_takeover_proves_the_settings_that_the_old_unit_had_in_its_own_file() {
+    let files = &NodeFiles::placeholder("/lab/key.pem".into(), Arc::default());
+    let (cluster, inputs) = (&lab(), &NodeInputs::default());
+    let compares_name = |facts: &Facts| {
+        let node = NodeContext { cluster, member: &cluster.members[0], files, facts, inputs };
+        String::from(start::probe_started(&node)).contains("ETCD_NAME=icc-etcd-1")
+    };
+    let mut facts = Facts::parse(include_str!("../survey/samples/survey-running.txt"), 0).unwrap();
+    facts.obstacles.parse_line("override", &["/etc/etcd.env", "ETCD_NAME=etcd1"]);
+    assert!(!compares_name(&facts));
+    facts.process =
+        Some(Process { executable: "/usr/local/bin/etcd".to_owned(), ..Process::default() });
+    assert!(compares_name(&facts));
 }
 
 #[test]

@@ -23,7 +23,7 @@ use crate::{
         plan::{Access, CertificateState, TlsProgress, Trust},
         script::layout,
         survey::{
-            obstacles::{LocalUnit, Obstacles},
+            obstacles::{LocalUnit, Obstacles, Override},
             records::{FileVersion, InstalledSchedule, ReplacedValue, RestoreRecord, TimerState},
             response::DataHash,
             route::Route,
@@ -494,6 +494,12 @@ impl Facts {
             || self.process.as_ref().is_some_and(|process| {
                 process.is_foreign() || !self.was_set_up() && has_other_tls(process)
             })
+    }
+
+    /// The settings that would still override `/etc/default/etcd` after a run. Someone else's unit
+    /// has none, because a takeover replaces it as a whole.
+    pub(crate) fn lasting_overrides(&self) -> &[Override] {
+        if self.is_foreign() { &[] } else { &self.obstacles.overridden }
     }
 
     /// Whether the node's certificate is known to be valid, and to match its key.

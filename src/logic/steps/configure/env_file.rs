@@ -494,6 +494,16 @@ mod tests {
     }
 
     #[test]
+    fn nothing_differs_if_another_file_overrides_every_setting() {
+        let node = Node::new("");
+        let all = settings(&node.cluster, &node.cluster.members[0]);
+        let all: Vec<_> = all.into_iter().map(|(key, _)| key.to_owned()).collect();
+        let compare = String::from(compare_function(&node.context(), &all));
+        let result = node.run(&format!("{compare}echo ETCD_NAME=other | compare_settings 'is: '"));
+        assert_eq!(result, (0, String::new()));
+    }
+
+    #[test]
     fn user_settings_are_preserved_and_not_compared() {
         let own = "# Package's words.\nETCD_QUOTA_BACKEND_BYTES=8589934592\n\
                    ETCD_NAME='old' \\\n  still\nETCD_LISTEN_METRICS_URLS=\"http://a\"\n";

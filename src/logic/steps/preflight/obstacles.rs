@@ -96,9 +96,7 @@ fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis
             client_address::apply(address, key, value);
         }
     }
-    // Someone else's unit does not read `/etc/default/etcd`, and is replaced as a whole.
-    let is_managed = !node.facts.is_foreign();
-    node.facts.obstacles.overridden.iter().filter(move |_| is_managed).filter_map(move |setting| {
+    node.facts.lasting_overrides().iter().filter_map(move |setting| {
         let (_, planned) =
             wanted.iter().find(|(key, value)| *key == setting.key && *value != setting.value)?;
         let Override { path, key, value } = setting;

@@ -23,7 +23,7 @@ compare_settings() {
       for (i = 1; i <= count; i++) value = value "," items[i]
       return value
     }
-    NR == FNR { keys[++n] = $1; want[$1] = $0; next }
+    NR == FNR { if (NF) keys[++n] = $1; want[$1] = $0; next }
     { has[$1] = $0 }
     /^ETCD_(FORCE_NEW_CLUSTER=true|(CONFIG_FILE|DISCOVERY|DISCOVERY_SRV)=.)/ ||
     /^ETCD_.*=/ && index(removed, " " $1 " ") {
