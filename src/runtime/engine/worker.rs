@@ -482,7 +482,9 @@ impl Worker {
                 inspect::FATAL,
             ));
             if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {
-                output.extend(answers.iter().flat_map(output_lines));
+                // Only the last lines are shown. If the command has succeeded, the probe has the reason.
+                let at = if change.status == 0 { 0 } else { output.len() };
+                output.splice(at..at, answers.iter().flat_map(output_lines));
             }
         }
         // A failed start is explained once all nodes can be compared.

@@ -17,7 +17,7 @@ use crate::{
 
 const REPAIRABLE: &str = "no-answer/repairable";
 
-/// The cause in the output of a failed start, which ends with etcd's log.
+/// The cause in the output of a failed start, which includes etcd's log.
 fn cause_of_failed_start(node: &NodeState) -> Option<Diagnosis> {
     let (.., tail) = failed_task(node).filter(|_| failed_to_start(node))?;
     unit::cause_in_log(&node.plan.name, &tail.iter().map(String::as_str).collect::<Vec<_>>())
