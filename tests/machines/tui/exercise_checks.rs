@@ -111,7 +111,9 @@ pub(crate) fn a_tutorials_check_names_a_wrong_way_and_passes_after_the_right_one
     let run = |script: &str| lab.try_run_on(NODE, &format!("{{\n:\n{script}\n}} </dev/null\n"));
     let enter = |command: &str| {
         let command = placeholders.fill(&command.replace("{sign}", SIGN));
-        run(&format!("cd; bash -lc {} >/dev/null 2>&1", quote(&command)));
+        run(&format!("cd; bash -o pipefail -lc {} >/dev/null 2>&1", quote(&command)))
+            .status
+            .success()
     };
     for tutorial in Course::built_in().exercises.iter().filter(|own| own.is_tutorial()) {
         let setup = tutorial.setup_script(&cluster, member, || Err(())).expect("a script");
@@ -131,16 +133,13 @@ pub(crate) fn a_tutorials_check_names_a_wrong_way_and_passes_after_the_right_one
                 enter(undo);
             }
             let command = tutorial.steps[index].command.as_ref().expect("a command");
-            if command.contains("member promote") {
-                // etcd refuses until the learner has caught up.
-                wait_until(&step, || {
-                    enter(command);
-                    check().0
-                });
+            if command.starts_with("etcdctl member ") {
+                // etcd refuses a change while its members are still settling after the last one.
+                wait_until(command, || enter(command) || check().0);
             } else {
                 enter(command);
-                wait_until(&step, || check().0);
             }
+            wait_until(&step, || check().0);
         }
         let cleanup = tutorial.cleanup_script(&cluster, member);
         assert!(cleanup.is_none_or(|script| run(&script.text).status.success()));
