@@ -207,8 +207,8 @@ pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     session.press("install -D -m 644 -t /etc/etcd *.pem; chmod 600 /etc/etcd/*key.pem\r");
     session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
-    run_step(&mut session, "Install");
     session.wait_longer("As you predicted", STEP_TIMEOUT_FACTOR);
+    run_step(&mut session, "Install");
     run_step(&mut session, "Configure");
     // This leaves the older build's starter files.
     open_shell(&mut session);
