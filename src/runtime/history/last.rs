@@ -1,7 +1,7 @@
 //! Reads a cluster's most recent run from its logs.
 
 use std::{
-    fs::{self, File},
+    fs::File,
     io::{BufRead, BufReader},
     path::{Path, PathBuf},
 };
@@ -24,12 +24,7 @@ pub fn open_exercise(cluster: &ClusterName) -> Option<String> {
 
 /// Oldest first.
 fn logs(cluster: &ClusterName) -> Option<Vec<PathBuf>> {
-    let dir = state_dir().ok()?.join("runs").join(cluster.as_str());
-    let files = fs::read_dir(dir).ok()?.flatten().map(|file| file.path());
-    // Names start with a timestamp. Another log from the same second gets the suffix `-2`.
-    let mut logs: Vec<_> = files.filter(|f| f.extension().is_some_and(|e| e == "ndjson")).collect();
-    logs.sort_by_key(|log| log.file_stem().map(ToOwned::to_owned));
-    Some(logs)
+    Some(runs::logs_in(&state_dir().ok()?.join("runs").join(cluster.as_str())))
 }
 
 /// Folds a log into a state, stopping at the first unreadable line.
@@ -46,6 +41,8 @@ fn replay(log: &Path) -> Option<RunView> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

@@ -2,7 +2,12 @@
 //!
 //! All runs of one visit to the screen share a log and its clock, such as a fault and its repair.
 
-use std::{ffi::OsStr, fs, path::Path, time::Duration};
+use std::{
+    ffi::OsStr,
+    fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use jiff::Timestamp;
 
@@ -78,16 +83,21 @@ pub fn split(events: &[Record]) -> Vec<Run> {
     runs
 }
 
+/// The run logs in a folder, oldest first.
+pub(super) fn logs_in(dir: &Path) -> Vec<PathBuf> {
+    let files = fs::read_dir(dir).into_iter().flatten().flatten().map(|file| file.path());
+    let mut logs: Vec<_> =
+        files.filter(|file| file.extension() == Some(OsStr::new("ndjson"))).collect();
+    // Names start with a timestamp. Another log from the same second gets the suffix `-2`.
+    logs.sort_by(|a, b| a.file_stem().cmp(&b.file_stem()));
+    logs
+}
+
 /// Reads the runs of `log` and of the older logs beside it, newest first. Skips unreadable logs.
 pub fn newest_first(log: &Path) -> impl Iterator<Item = Run> + use<> {
-    let files = log.parent().and_then(|dir| fs::read_dir(dir).ok()).into_iter().flatten();
-    let mut logs: Vec<_> = files.flatten().map(|file| file.path()).collect();
-    // Names start with a timestamp. Another log from the same second gets the suffix `-2`.
-    logs.retain(|other| {
-        other.extension() == Some(OsStr::new("ndjson")) && other.file_stem() <= log.file_stem()
-    });
-    logs.sort_by(|a, b| b.file_stem().cmp(&a.file_stem()));
-    logs.into_iter().filter_map(|log| RunLogReader::open(&log).ok()).flat_map(|reader| {
+    let mut logs = log.parent().map(logs_in).unwrap_or_default();
+    logs.retain(|other| other.file_stem() <= log.file_stem());
+    logs.into_iter().rev().filter_map(|log| RunLogReader::open(&log).ok()).flat_map(|reader| {
         let events: Vec<_> = reader.events(0).map_while(Result::ok).collect();
         split(&events).into_iter().rev()
     })
