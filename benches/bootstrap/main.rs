@@ -2,7 +2,7 @@
 //!
 //! Run `cargo bench --bench bootstrap` as root. The methods take turns on the same machines, from
 //! "packages installed, nothing configured" to a cluster that passes `quorate check`. The output is
-//! the README's table. `ROUNDS` (9) sets the number of rounds, and `QUORATE` overrides the binary.
+//! for docs/performance.md. `ROUNDS` (9) sets the number of rounds, and `QUORATE` overrides the binary.
 //! With `-- --assert`, it fails if a limit is exceeded.
 #![expect(clippy::print_stdout, reason = "the results go to stdout")]
 #![expect(clippy::print_stderr, reason = "progress goes to stderr")]
