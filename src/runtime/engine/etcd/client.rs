@@ -510,6 +510,9 @@ fn no_json_error() -> RequestError {
 /// on another port (`listen-client-http-urls`).
 fn read_metrics(connection: &mut EtcdConnection<'_>) -> Metrics {
     let Ok(text) = connection.receive_text() else { return Metrics::default() };
+    // Each value below scans the text, most of which is about gRPC and Go.
+    let is_used = |line: &&str| line.starts_with("etcd_") || line.starts_with("process_");
+    let text: String = text.split_inclusive('\n').filter(is_used).collect();
     Metrics {
         fsync: verify::fsync_p99(&text),
         quota_bytes: verify::quota(&text),
