@@ -80,6 +80,24 @@ fn postgres_start_time(lab: &Lab) -> String {
     lab.run_on(SPARE, &format!("{PSQL} -c 'select pg_postmaster_start_time()'\n"))
 }
 
+/// Excuses only the limit in docs/connect.md, which `systemctl restart etcd` has too: a member stops
+/// in the middle of a keep-alive, and Patroni does not retry it.
+fn assert_not_demoted(lab: &Lab, started: &str, change: &str) {
+    const CUT_OFF: &str = "transport: missing content-type field";
+    if postgres_start_time(lab) == started {
+        return;
+    }
+    let journal = lab.run_on(SPARE, &format!("journalctl -u {UNIT} -o cat\n"));
+    // PostgreSQL's own lines can come in between.
+    let lines: Vec<_> = journal.lines().filter(|line| !line.contains(" UTC [")).collect();
+    let demotions: Vec<_> =
+        lines.windows(3).filter(|lines| lines[2].contains("Demoting self")).collect();
+    assert!(
+        !demotions.is_empty() && demotions.iter().all(|lines| lines[0].contains(CUT_OFF)),
+        "PostgreSQL was demoted by {change}:\n{journal}"
+    );
+}
+
 pub(crate) fn it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_a_restore(
     lab: &Lab,
 ) {
@@ -93,7 +111,7 @@ pub(crate) fn it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_
         cluster.run(&[command]).assert_exit(0);
         await_leader_with(&cluster, 10 + index);
         assert_eq!(lock(lab), held, "after {command} to {version:?}");
-        assert_eq!(postgres_start_time(lab), started, "PostgreSQL was demoted");
+        assert_not_demoted(lab, &started, command);
     }
     cluster.assert_version(VERSION);
 
@@ -134,7 +152,7 @@ pub(crate) fn it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement
         megabytes += 1;
         await_leader_with(cluster, megabytes);
         assert_eq!(lock(lab), held, "after {after}");
-        assert_eq!(postgres_start_time(lab), started, "PostgreSQL was demoted by {after}");
+        assert_not_demoted(lab, &started, after);
     };
 
     // Patroni would not notice the move of all members if it talked to the one that moves last.
