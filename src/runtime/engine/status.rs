@@ -75,8 +75,8 @@ pub struct StatusReader {
     quiet_polls: AtomicUsize,
 }
 
-/// What changes only when etcd restarts. Asking for it again would double a poll's TLS handshakes,
-/// which are most of its cost.
+/// What changes only when etcd restarts. Asking for it again would cost each poll a round trip, and
+/// etcd's 100 KiB of metrics.
 #[derive(Clone, Copy)]
 struct Constants {
     version: EtcdVersion,

@@ -250,7 +250,7 @@ impl Verifier {
     }
 
     fn client<'a>(&'a self, version: EtcdVersion, host: &'a mut dyn Host) -> EtcdClient<'a> {
-        EtcdClient { host, member: &self.member, version, identity: &self.identity }
+        EtcdClient { host, member: &self.member, version: Some(version), identity: &self.identity }
     }
 
     fn report_outcome(

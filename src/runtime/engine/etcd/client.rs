@@ -44,6 +44,8 @@ use crate::{
 
 /// The timeout for connecting, and for each response.
 const TIMEOUT: Duration = Duration::from_secs(5);
+/// Chooses the gateway's path for a member that has named no valid version.
+const ASSUMED_VERSION: EtcdVersion = EtcdVersion::new(3, 5, 0);
 
 /// Queries a member's status and member list through its node's SSH connection, and tries a
 /// linearizable read. Authenticates with a certificate from `vault`.
@@ -58,7 +60,7 @@ pub(crate) fn query_member(
 ) -> Result<RunningEtcd, RequestError> {
     let identity = identity_for(vault, &member.name)?;
     with_certificate_fallback(identity, |identity| {
-        EtcdClient { host, member, version, identity }.query(Extras::default())
+        EtcdClient { host, member, version: Some(version), identity }.query(Extras::default())
     })
     .map(|details| {
         let access = if details.is_read_denied() {
@@ -79,8 +81,8 @@ pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdenti
         .map_err(|reason| RequestError::Unusable(format!("the certificate here: {reason}")))
 }
 
-/// Queries a member. Without the `version` from an earlier answer, asks for it on a connection of
-/// its own, and also reads its metrics. For `write_path`, see [`Extras`].
+/// Queries a member. Without the `version` from an earlier answer, asks for it first, and also
+/// reads its metrics. For `write_path`, see [`Extras`].
 ///
 /// # Errors
 /// See [`query_member`].
@@ -92,17 +94,7 @@ pub(crate) fn query_as_client(
     write_path: bool,
 ) -> Result<(MemberSeen, Readings, Metrics), RequestError> {
     with_certificate_fallback(identity, |identity| {
-        let assumed = version.unwrap_or(EtcdVersion::new(3, 5, 0));
-        let mut client = EtcdClient { host, member, version: assumed, identity };
-        if version.is_none() {
-            match client.open(Port::Client).and_then(|mut open| open.call(&get("/version"))) {
-                Ok(VersionResponse { server, .. }) => {
-                    client.version = server.parse().unwrap_or(assumed);
-                }
-                Err(RequestError::NoCa) => {}
-                Err(error) => return Err(error),
-            }
-        }
+        let mut client = EtcdClient { host, member, version, identity };
         match client.query(Extras { metrics: version.is_none(), write_path }) {
             Ok(MemberDetails { observation, status, read_us, metrics, .. }) => {
                 let revision = Some(status.header.revision).filter(|revision| *revision != 0);
@@ -115,6 +107,7 @@ pub(crate) fn query_as_client(
             {
                 Err(error)
             }
+            Err(error) if client.version.is_none() => Err(error),
             Err(error) => {
                 let seen = client.query_learner().ok_or(error)?;
                 Ok((seen, Readings::default(), Metrics::default()))
@@ -242,13 +235,18 @@ impl MemberDetails {
 pub(crate) struct EtcdClient<'a> {
     pub(crate) host: &'a mut dyn Host,
     pub(crate) member: &'a Member,
-    pub(crate) version: EtcdVersion,
+    /// If this is `None`, a query asks the member for it.
+    pub(crate) version: Option<EtcdVersion>,
     pub(crate) identity: &'a TlsIdentity,
 }
 
 impl EtcdClient<'_> {
     fn open(&mut self, port: Port) -> Result<EtcdConnection<'_>, RequestError> {
         self.identity.open(self.host, self.member, port, TIMEOUT)
+    }
+
+    fn request(&self, query: &Query<'_>) -> Request {
+        post(query.request(self.version.unwrap_or(ASSUMED_VERSION)))
     }
 
     /// Queries the member's status, member list and alarms.
@@ -284,6 +282,8 @@ impl EtcdClient<'_> {
     /// Only `etcdctl` gets the user and password.
     fn query_once(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
         match self.query_gateway(extras) {
+            // Even without its gateway, etcd serves `/version`.
+            Err(error) if self.version.is_none() && error != RequestError::NoCa => Err(error),
             Ok(details) if details.is_read_denied() && self.host.has_etcd_login() => {
                 self.query_without_gateway(extras)
             }
@@ -324,7 +324,7 @@ impl EtcdClient<'_> {
 
     /// A learner has the member list only on its peer port, which refuses a client's address.
     fn query_learner(&mut self) -> Option<MemberSeen> {
-        let (started_at, request) = (Instant::now(), post(Query::Status.request(self.version)));
+        let (started_at, request) = (Instant::now(), self.request(&Query::Status));
         let status: StatusResponse = self.open(Port::Client).ok()?.call(&request).ok()?;
         let seen = status.observation(&self.member.name, status.list_of_learner()?)?;
         Some(MemberSeen { took_us: elapsed_micros(started_at), ..seen })
@@ -335,8 +335,8 @@ impl EtcdClient<'_> {
         &mut self,
         question: &Query<'_>,
     ) -> Result<T, RequestError> {
-        let request = question.request(self.version);
-        match self.open(Port::Client).and_then(|mut connection| connection.call(&post(request))) {
+        let request = self.request(question);
+        match self.open(Port::Client).and_then(|mut connection| connection.call(&request)) {
             Err(error)
                 if error.is_gateway_unavailable()
                     || self.needs_old_certificate(&error)
@@ -351,8 +351,17 @@ impl EtcdClient<'_> {
 
     /// Pipelines the requests on one connection, and reconnects only if the read times out.
     fn query_gateway(&mut self, extras: Extras) -> Result<MemberDetails, RequestError> {
-        let (started_at, member, version) = (Instant::now(), self.member, self.version);
-        let mut connection = self.open(Port::Client)?;
+        let (mut started_at, member) = (Instant::now(), self.member);
+        let mut connection = self.identity.open(self.host, member, Port::Client, TIMEOUT)?;
+        let version = if let Some(known) = self.version {
+            known
+        } else {
+            let asked_at = Instant::now();
+            let VersionResponse { server, .. } = connection.call(&get("/version"))?;
+            // The latency is that of a handshake and one request, whether or not the version was known.
+            started_at += asked_at.elapsed();
+            *self.version.insert(server.parse().unwrap_or(ASSUMED_VERSION))
+        };
         let status: StatusResponse = connection.call(&post(Query::Status.request(version)))?;
         let took_us = elapsed_micros(started_at);
         // The list comes after the read, so that it is at least as new.
