@@ -41,10 +41,10 @@ describe_process() {
   while read -r line; do
     case $line in */system.slice/*.service) echo "process-unit ${line##*/}"; break ;; esac
   done <"/proc/$main/cgroup"
-  started=$(
-    sed -z -e 1d -e 's/\n/ /g; s/^/process-arg /' "/proc/$main/cmdline" | tr '\0' '\n'
-    sed -z -n 's/\n/ /g; s/^ETCD_/process-env &/p' "/proc/$main/environ" | tr '\0' '\n'
-  )
+  started=$({
+    sed -z -e 1d -e 's/\n/ /g; s/^/process-arg /' "/proc/$main/cmdline"
+    sed -z -n 's/\n/ /g; s/^ETCD_/process-env &/p' "/proc/$main/environ"
+  } | tr '\0' '\n')
   echo "$started"
   config=
   case $started in *config-file* | *CONFIG_FILE=?*)

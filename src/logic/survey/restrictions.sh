@@ -16,8 +16,9 @@ survey_restrictions() {
   [ -w $dir ] || echo "readonly_release $dir"
   # No file on a noexec mount passes the test -x. The last line is the mount on top.
   if [ ! -x /opt/etcd/current/etcd ]; then
-    top=$(findmnt -rno TARGET,VFS-OPTIONS -T $dir | tail -n 1)
-    case $top in *,noexec*) echo "noexec_release ${top% *}" ;; esac
+    target='' options=''
+    for word in $(findmnt -rno TARGET,VFS-OPTIONS -T $dir); do target=$options options=$word; done
+    case $options in *,noexec*) echo "noexec_release $target" ;; esac
   fi
   # A link has the mode 777.
   case $(stat --printf %a /opt /opt/etcd 2>/dev/null) in

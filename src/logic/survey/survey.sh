@@ -26,12 +26,15 @@ for f in ${files#*/etc/default/etcd}; do
 done
 firewall=$(read_firewall "$own_address")
 echo "$firewall"
-has_other_source=
-for to in $peers; do
-  from=$(ip route get "$to" 2>/dev/null)
-  case $from in *' src '*) from=${from#* src } from=${from%% *} ;; *) continue ;; esac
-  echo "source $to $from"
-  [ "$from" = "$own_address" ] || has_other_source=yes
+has_other_source= previous= to=
+# One process prints "PEER [via GATEWAY] dev DEVICE src SOURCE" for each peer that has a route.
+for word in $(printf 'route get %s\n' $peers | ip -force -batch - 2>/dev/null); do
+  case $previous in
+    src) echo "source $to $word"; [ "$word" = "$own_address" ] || has_other_source=yes ;;
+    via) ;;
+    *) case " $peers " in *" $word "*) to=$word ;; esac ;;
+  esac
+  previous=$word
 done
 # Open connections outlive a firewall's rules, so only new ones show whether a member can restart. etcd logs
 # them as errors, so a running member tests them only if there is a reason to doubt.
@@ -170,7 +173,7 @@ profile_is_managed && echo "ours /etc/profile.d/etcdctl.sh"
 [ -x /opt/etcd/current/etcd ] && echo "upstream $(readlink /opt/etcd/current)"
 for f in /usr/local/bin/etcd /usr/local/bin/etcdctl /usr/local/bin/etcdutl; do
   # quorate's own files here are links, and a script.
-  [ -L $f ] || [ ! -f $f ] || [ "$(head -c 2 $f)" = '#!' ] || echo "program $f"
+  [ -L $f ] || [ ! -f $f ] || { read -r line <$f; [ "${line#'#!'}" != "$line" ]; } || echo "program $f"
 done
 # An etcd.service here wins over the package's, and cannot be masked.
 unit=/etc/systemd/system/etcd.service
