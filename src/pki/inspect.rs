@@ -30,6 +30,7 @@ pub enum BadBundle {
 }
 
 /// A member's parsed CA certificates, certificate chain and key.
+#[derive(Clone)]
 pub struct Bundle {
     roots: Vec<X509>,
     leaf: X509,

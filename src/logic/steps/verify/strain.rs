@@ -55,11 +55,14 @@ impl StrainMetrics {
     #[must_use]
     pub fn parse(metrics: &str) -> Self {
         const ROUND_TRIPS: &str = "etcd_network_peer_round_trip_time_seconds";
-        let counts = metrics.lines().filter_map(|line| line.strip_prefix(ROUND_TRIPS));
+        // Each peer's histogram is a scan of these lines.
+        let round_trips: String =
+            metrics.split_inclusive('\n').filter(|line| line.starts_with(ROUND_TRIPS)).collect();
+        let counts = round_trips.lines().filter_map(|line| line.strip_prefix(ROUND_TRIPS));
         let peers =
             counts.filter_map(|line| Some(line.strip_prefix("_count{To=\"")?.split_once('"')?.0));
         let is_slow = |peer: &&str| {
-            let times = Histogram::parse(metrics, ROUND_TRIPS, &format!("To=\"{peer}\","));
+            let times = Histogram::parse(&round_trips, ROUND_TRIPS, &format!("To=\"{peer}\","));
             times.total() >= MIN_ROUND_TRIPS
                 && times.above(SLOW_ROUND_TRIP_SECS) * 2.0 > times.total()
         };

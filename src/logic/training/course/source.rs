@@ -3,7 +3,7 @@
 use serde::de::DeserializeOwned;
 use toml::{
     Spanned,
-    de::{DeTable, DeValue},
+    de::{DeTable, DeValue, Deserializer},
 };
 
 use super::{CourseError, CourseFiles, Location};
@@ -29,7 +29,8 @@ impl<'a> TomlFile<'a> {
     }
 
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, CourseError> {
-        toml::from_str(self.text).map_err(|error| {
+        let root = Spanned::new(0..0, self.root.clone());
+        T::deserialize(Deserializer::from(root)).map_err(|error| {
             let problem = error.message().replace("expected usize", "expected a whole number");
             self.at(error.span().map_or(0, |span| span.start)).error(problem)
         })

@@ -25,11 +25,21 @@ const DATES: &str = "certificate-dates";
 pub(super) type MemberBundle<'a> = (&'a Member, Result<Bundle, BadBundle>);
 
 pub(super) fn bundles(config: &RunConfig) -> Vec<MemberBundle<'_>> {
-    let parsed = config.cluster.members.iter().filter_map(|member| {
+    let contents = |member: &Member| {
         let (files, key) = config.vault.tls(&member.name)?;
-        Some((member, Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key)))
-    });
-    parsed.collect()
+        Some((&files.ca, &files.cert, key.reveal()))
+    };
+    let mut parsed: Vec<MemberBundle<'_>> = Vec::new();
+    for member in &config.cluster.members {
+        let Some((files, key)) = config.vault.tls(&member.name) else { continue };
+        // Members usually share their files, and OpenSSL 3 takes milliseconds to parse them.
+        let bundle = match parsed.iter().find(|(other, _)| contents(other) == contents(member)) {
+            Some((_, shared)) => shared.clone(),
+            None => Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key),
+        };
+        parsed.push((member, bundle));
+    }
+    parsed
 }
 
 /// Checks each member's certificate against its node's clock, merging identical problems. The
