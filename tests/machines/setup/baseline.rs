@@ -7,9 +7,16 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::machines::support::lab::{self, Lab};
+use quorate::logic::steps::verify::strain::StrainMetrics;
 
-const ROUNDS: usize = 7;
+use crate::machines::support::{
+    client,
+    lab::{self, Lab, wait_until},
+};
+
+const ROUNDS: usize = 11;
+/// How often a round repeats a command that takes under a second, because such times vary by a fifth.
+const REPEATS: usize = 4;
 const MAX_RATIO: f64 = 1.1;
 
 pub(crate) fn program() -> Option<PathBuf> {
@@ -40,7 +47,7 @@ pub(crate) fn up_takes_at_most_a_tenth_longer(lab: &Lab) {
     for _ in 0..ROUNDS {
         for (index, program) in programs.iter().enumerate() {
             first[index].push(timed_up(lab, program));
-            repeated[index].push(timed_up(lab, program));
+            repeated[index].extend((0..REPEATS).map(|_| timed_up(lab, program)));
             lab.reset(false);
         }
     }
@@ -52,11 +59,28 @@ pub(crate) fn up_takes_at_most_a_tenth_longer(lab: &Lab) {
     assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
 }
 
+/// After an incident, such as a second election at boot, `status` logs in to look for its cause.
+/// The baseline does not, so the members restart until they have counted none.
+fn clear_incidents(lab: &Lab) {
+    wait_until("no member has counted an incident", || {
+        let now = jiff::Timestamp::now().as_second().unsigned_abs();
+        let has_incident =
+            |node| StrainMetrics::parse(&client::metrics(lab, node)).show_strain(now);
+        let strained: Vec<_> = lab.nodes().into_iter().filter(|node| has_incident(node)).collect();
+        for node in &strained {
+            println!("{node} has counted an incident, and restarts");
+            lab.run_on(node, "systemctl restart etcd\n");
+        }
+        strained.is_empty()
+    });
+}
+
 pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
     let programs = [program().expect("a baseline"), lab::program()];
     let ratios = ["check", "status"].map(|command| {
+        clear_incidents(lab);
         let mut times = [vec![], vec![]];
-        for _ in 0..6 * ROUNDS {
+        for _ in 0..REPEATS * ROUNDS {
             for (times, program) in times.iter_mut().zip(&programs) {
                 times.push(timed(lab, program, command));
             }

@@ -75,13 +75,7 @@ impl Client {
     }
 
     fn paced(members: &[String], prefix: &str, folders: &[&Path], pace: Pace) -> Self {
-        let file = |folder: &Path, name: &str| fs::read(folder.join(name)).expect("a file");
-        let ca: Vec<u8> = folders.iter().flat_map(|folder| file(folder, "ca.pem")).collect();
-        let tls = folders.iter().map(|folder| {
-            let key = Secret::new(file(folder, "kubernetes-key.pem"));
-            TlsClient::new(&ca, &file(folder, "kubernetes.pem"), &key).expect("a client")
-        });
-        let tls: Vec<_> = tls.collect();
+        let tls = tls_clients(folders);
         let address = |member: &String| member.parse().expect("an address");
         let members: Vec<IpAddr> = members.iter().map(address).collect();
         let count = Arc::default();
@@ -147,6 +141,26 @@ fn write(
     }
     writes.gap = writes.gap.max(last_success.elapsed());
     writes
+}
+
+/// One client for each folder's certificate. Each trusts the CAs of all folders.
+fn tls_clients(folders: &[&Path]) -> Vec<TlsClient> {
+    let file = |folder: &Path, name: &str| fs::read(folder.join(name)).expect("a file");
+    let ca: Vec<u8> = folders.iter().flat_map(|folder| file(folder, "ca.pem")).collect();
+    let clients = folders.iter().map(|folder| {
+        let key = Secret::new(file(folder, "kubernetes-key.pem"));
+        TlsClient::new(&ca, &file(folder, "kubernetes.pem"), &key).expect("a client")
+    });
+    clients.collect()
+}
+
+/// Reads a member's metrics from its client port.
+pub(crate) fn metrics(lab: &Lab, node: &str) -> String {
+    let member = lab.address(node).parse().expect("an address");
+    let connection = connect(&tls_clients(&[lab.dir()])[0], member, Duration::from_secs(5));
+    let request = Request { method: "GET", path: "/metrics".to_owned(), body: None };
+    let response = connection.expect("a connection").send(&request).expect("the metrics");
+    String::from_utf8_lossy(&response.body).into_owned()
 }
 
 fn connect(tls: &TlsClient, member: IpAddr, timeout: Duration) -> Option<Connection<TcpStream>> {
