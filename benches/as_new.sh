@@ -21,7 +21,7 @@ fi >/dev/null
 systemctl stop etcd
 systemctl disable -q etcd
 systemctl reset-failed etcd 2>/dev/null || :
-rm -rf /etc/etcd /var/lib/etcd /etc/profile.d/etcdctl.sh
+rm -rf /etc/etcd /var/lib/etcd /etc/profile.d/etcdctl.sh /usr/local/bin/etcdctl /etc/systemd/system/etcd.service.d
 install -d -o etcd -g etcd -m 0700 /var/lib/etcd
 cp /root/etcd.default /etc/default/etcd
 systemctl daemon-reload

@@ -7,19 +7,18 @@ set -eu
 dir=$1
 shift
 ca=$(cat "$dir/ca.pem") cert=$(cat "$dir/kubernetes.pem")
-cluster='' endpoints=''
+cluster=''
 for member in "$@"; do
   cluster="$cluster,${member%%=*}=https://${member#*=}:2380"
-  endpoints="$endpoints,https://${member#*=}:2379"
 done
 
 # The key goes in by cat, so that it is in no variable and no argument.
 work() {
-  name=${1%%=*} ip=${1#*=}
+  name=${1%%=*} ip=${1#*=} drop_in=/etc/systemd/system/etcd.service.d/10-quorate.conf
   cat <<EOF
 set -e
 umask 077
-install -d -m 0755 /etc/etcd
+install -d -m 0755 /etc/etcd ${drop_in%/*}
 cat >/etc/etcd/ca.pem <<'END'
 $ca
 END
@@ -51,16 +50,16 @@ ETCD_PEER_CLIENT_CERT_AUTH="true"
 ETCD_PEER_TRUSTED_CA_FILE="/etc/etcd/ca.pem"
 END
 cat >/etc/profile.d/etcdctl.sh <<'END'
-# etcdctl talks to the cluster practice with this; only root can read the key.
-if [ -r /etc/etcd/kubernetes-key.pem ]; then
-  export ETCDCTL_API=3
-  export ETCDCTL_ENDPOINTS='${endpoints#,}'
-  export ETCDCTL_CACERT=/etc/etcd/ca.pem
-  export ETCDCTL_CERT=/etc/etcd/kubernetes.pem
-  export ETCDCTL_KEY=/etc/etcd/kubernetes-key.pem
-fi
+$(<"$dir/helpers/$ip/etc/profile.d/etcdctl.sh")
 END
-chmod 0644 /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/default/etcd /etc/profile.d/etcdctl.sh
+cat >/usr/local/bin/etcdctl <<'END'
+$(<"$dir/helpers/$ip/usr/local/bin/etcdctl")
+END
+cat >$drop_in <<'END'
+$(<"$dir/helpers/$ip$drop_in")
+END
+chmod 0644 /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/default/etcd /etc/profile.d/etcdctl.sh $drop_in
+chmod 0755 /usr/local/bin/etcdctl
 chgrp etcd /etc/etcd/kubernetes-key.pem
 chmod 0640 /etc/etcd/kubernetes-key.pem
 systemctl daemon-reload

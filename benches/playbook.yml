@@ -5,7 +5,7 @@
   become: false
   vars:
     cluster: "{% for m in groups['members'] %}{{ m }}=https://{{ hostvars[m].ansible_host }}:2380{{ '' if loop.last else ',' }}{% endfor %}"
-    endpoints: "{% for m in groups['members'] %}https://{{ hostvars[m].ansible_host }}:2379{{ '' if loop.last else ',' }}{% endfor %}"
+    helpers: "{{ dir }}/helpers/{{ ansible_host }}"
   tasks:
     - name: Make /etc/etcd
       ansible.builtin.file: { path: /etc/etcd, state: directory, owner: root, group: root, mode: "0755" }
@@ -43,19 +43,13 @@
           ETCD_PEER_CLIENT_CERT_AUTH="true"
           ETCD_PEER_TRUSTED_CA_FILE="/etc/etcd/ca.pem"
     - name: Tell etcdctl where the cluster is
+      ansible.builtin.copy: { src: "{{ helpers }}/etc/profile.d/etcdctl.sh", dest: /etc/profile.d/, mode: "0644" }
+    - name: Wrap etcdctl
+      ansible.builtin.copy: { src: "{{ helpers }}/usr/local/bin/etcdctl", dest: /usr/local/bin/, mode: "0755" }
+    - name: Let etcd come back after a power cut
       ansible.builtin.copy:
-        dest: /etc/profile.d/etcdctl.sh
-        owner: root
-        group: root
+        src: "{{ helpers }}/etc/systemd/system/etcd.service.d/10-quorate.conf"
+        dest: /etc/systemd/system/etcd.service.d/
         mode: "0644"
-        content: |
-          # etcdctl talks to the cluster practice with this; only root can read the key.
-          if [ -r /etc/etcd/kubernetes-key.pem ]; then
-            export ETCDCTL_API=3
-            export ETCDCTL_ENDPOINTS='{{ endpoints }}'
-            export ETCDCTL_CACERT=/etc/etcd/ca.pem
-            export ETCDCTL_CERT=/etc/etcd/kubernetes.pem
-            export ETCDCTL_KEY=/etc/etcd/kubernetes-key.pem
-          fi
     - name: Enable and start etcd
       ansible.builtin.systemd_service: { name: etcd, enabled: true, state: started, daemon_reload: true }

@@ -58,6 +58,11 @@ impl Lab {
         self.members.iter().map(|(_, address)| address.as_str())
     }
 
+    /// Saves the helper files of the running cluster, which the opponents then install.
+    pub(super) fn save_helpers(&self) -> Result<()> {
+        run_checked(bench_script("save_helpers.sh").arg(self.dir()).args(self.addresses()))
+    }
+
     /// Resets the machines to "packages installed, nothing configured".
     pub(super) fn reset(&self) -> Result<()> {
         run_checked(bench_script("as_new.sh").arg(self.dir()).args(self.addresses()))

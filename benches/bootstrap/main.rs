@@ -27,6 +27,7 @@ fn main() -> Result<()> {
     let lab = Lab::new()?;
     let contest = Contest::new(&lab)?;
     let (peak_kib, _) = contest.peak_memory()?;
+    lab.save_helpers()?;
     let mut all: Vec<Measurement> = Vec::new();
     for round in 0..rounds {
         let mut order = Method::ALL;
