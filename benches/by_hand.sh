@@ -3,7 +3,7 @@
 # on machines that have the packages, one OpenSSH call per node, all at once, and no proof.
 #
 # by_hand.sh DIR NAME=IP...    DIR is the folder of the practice machines.
-set -eu
+set -euo pipefail
 dir=$1
 shift
 ca=$(cat "$dir/ca.pem") cert=$(cat "$dir/kubernetes.pem")
@@ -12,13 +12,33 @@ for member in "$@"; do
   cluster="$cluster,${member%%=*}=https://${member#*=}:2380"
 done
 
+# Prints the commands that write the files of save_helpers.sh. Without those, the result is the plain lab.
+write_helpers() {
+  [ -d "$1" ] || return 0
+  drop_in=/etc/systemd/system/etcd.service.d/10-quorate.conf
+  cat <<EOF
+install -d -m 0755 ${drop_in%/*}
+cat >/etc/profile.d/etcdctl.sh <<'END'
+$(<"$1/etc/profile.d/etcdctl.sh")
+END
+cat >/usr/local/bin/etcdctl <<'END'
+$(<"$1/usr/local/bin/etcdctl")
+END
+cat >$drop_in <<'END'
+$(<"$1$drop_in")
+END
+chmod 0644 /etc/profile.d/etcdctl.sh $drop_in
+chmod 0755 /usr/local/bin/etcdctl
+EOF
+}
+
 # The key goes in by cat, so that it is in no variable and no argument.
 work() {
-  name=${1%%=*} ip=${1#*=} drop_in=/etc/systemd/system/etcd.service.d/10-quorate.conf
+  name=${1%%=*} ip=${1#*=}
   cat <<EOF
 set -e
 umask 077
-install -d -m 0755 /etc/etcd ${drop_in%/*}
+install -d -m 0755 /etc/etcd
 cat >/etc/etcd/ca.pem <<'END'
 $ca
 END
@@ -49,17 +69,8 @@ ETCD_PEER_KEY_FILE="/etc/etcd/kubernetes-key.pem"
 ETCD_PEER_CLIENT_CERT_AUTH="true"
 ETCD_PEER_TRUSTED_CA_FILE="/etc/etcd/ca.pem"
 END
-cat >/etc/profile.d/etcdctl.sh <<'END'
-$(<"$dir/helpers/$ip/etc/profile.d/etcdctl.sh")
-END
-cat >/usr/local/bin/etcdctl <<'END'
-$(<"$dir/helpers/$ip/usr/local/bin/etcdctl")
-END
-cat >$drop_in <<'END'
-$(<"$dir/helpers/$ip$drop_in")
-END
-chmod 0644 /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/default/etcd /etc/profile.d/etcdctl.sh $drop_in
-chmod 0755 /usr/local/bin/etcdctl
+$(write_helpers "$dir/helpers/$ip")
+chmod 0644 /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/default/etcd
 chgrp etcd /etc/etcd/kubernetes-key.pem
 chmod 0640 /etc/etcd/kubernetes-key.pem
 systemctl daemon-reload

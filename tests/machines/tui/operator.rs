@@ -189,6 +189,12 @@ pub(crate) fn the_lab_built_by_hand_is_opened_from_welcome(lab: &Lab) {
     let built =
         Command::new("bash").arg(script).arg(lab.dir()).args(members).output().expect("bash");
     assert!(built.status.success(), "{built:?}");
+    // The client reads its writes back with these.
+    lab.run_on_all(
+        "echo export ETCDCTL_ENDPOINTS=https://localhost:2379 ETCDCTL_CACERT=/etc/etcd/ca.pem \
+         ETCDCTL_CERT=/etc/etcd/kubernetes.pem ETCDCTL_KEY=/etc/etcd/kubernetes-key.pem \
+         >/etc/profile.d/etcdctl.sh\n",
+    );
     let (client, before, home) = (cluster.client(), lab.fingerprints(), home(lab));
     let dir = home.path().join("lab");
 
