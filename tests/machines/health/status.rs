@@ -60,6 +60,8 @@ pub(crate) fn a_learner_and_a_restart_of_all_members_are_named(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     // On a busy computer, the starts can be too far apart to count as one.
     wait_until("all members have started together", || {
+        // With a plain restart, the leader is 7 s late: it first tries to hand over to a member that is down.
+        cluster.on(&cluster.nodes, "systemctl stop etcd\n");
         cluster.restart_all();
         cluster.await_serving(&cluster.nodes);
         let check = cluster.run(&["check"]);
