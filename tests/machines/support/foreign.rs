@@ -1,6 +1,13 @@
 //! Clusters that someone else has built, a client that writes to them, and their imported folders.
 
-use std::{fs, path::PathBuf, process::Command, thread, time::Instant};
+use std::{
+    fs,
+    panic::{self, AssertUnwindSafe},
+    path::PathBuf,
+    process::Command,
+    thread,
+    time::Instant,
+};
 
 use quorate::pki::{Authority, Subject};
 use tempfile::TempDir;
@@ -146,9 +153,18 @@ impl<'a> Foreign<'a> {
         self.lab.run_on(N1, &format!("/srv/dist/etcdctl {arguments}\n"))
     }
 
+    /// Prints etcdctl's last answer and the members' journals if the cluster does not become healthy.
     pub(crate) fn await_health(&self, flags: &str) {
         let script = format!("/srv/dist/etcdctl {flags} endpoint health\n");
-        wait_until("all members serve", || self.lab.try_run_on(N1, &script).status.success());
+        let probe = || self.lab.try_run_on(N1, &script);
+        let wait = || wait_until("all members serve", || probe().status.success());
+        if let Err(failure) = panic::catch_unwind(AssertUnwindSafe(wait)) {
+            println!("{}", String::from_utf8_lossy(&probe().stderr));
+            for (node, journal) in self.lab.run_on_all("journalctl -q -n 60 -u '*etcd*'\n") {
+                println!("{node}:\n{journal}");
+            }
+            panic::resume_unwind(failure);
+        }
     }
 
     /// Starts a client that writes until [`Self::assert_no_write_is_lost`].
