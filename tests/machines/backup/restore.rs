@@ -9,7 +9,7 @@ use crate::machines::support::{
     background::BackgroundRun,
     backup::{Backup, assert_watch_is_compacted},
     lab::{Lab, NODES, program, wait_until},
-    releases::{PREVIOUS, VERSION, releases},
+    releases::{PREVIOUS, VERSION, archive},
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
 };
@@ -271,8 +271,7 @@ pub(crate) fn every_obstacle_is_refused_before_a_member_stops(lab: &Lab) {
 }
 
 fn newer_snapshot(dir: &Path) -> Vec<u8> {
-    let arch = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
-    let archive = releases().join(format!("v{VERSION}/etcd-v{VERSION}-linux-{arch}.tar.gz"));
+    let archive = archive(VERSION);
     let script =
         format!("tar -xzf \"$1\" -C \"$2\" --strip-components 1; PATH=$2:$PATH\n{OTHER_SNAPSHOT}");
     let output = Command::new("sh").args(["-c", &script, "sh"]).args([&archive, dir]).output();

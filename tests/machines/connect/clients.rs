@@ -11,7 +11,7 @@ use crate::machines::support::{
     application::Files,
     firewall::Firewall,
     lab::{Lab, wait_until},
-    releases::{VERSION, releases},
+    releases::{VERSION, archive},
     scenario::{N1, N2, Scenario},
 };
 
@@ -19,14 +19,11 @@ use crate::machines::support::{
 pub(super) fn with_etcdctl(files: &Files<'_>, script: &str) -> Output {
     let dir = TempDir::new().expect("a directory");
     let script = format!(
-        "set -e; tar -xzf \"$1\"/etcd-*-linux-\"$(dpkg --print-architecture)\".tar.gz --strip-components 1\n\
+        "set -e; tar -xzf \"$1\" --strip-components 1\n\
          PATH=$PWD:$PATH; . \"$2\"/etcdctl.env\n{script}"
     );
     let mut shell = Command::new("sh");
-    shell
-        .args(["-c", &script, "sh"])
-        .arg(releases().join(format!("v{VERSION}")))
-        .arg(files.folder());
+    shell.args(["-c", &script, "sh"]).arg(archive(VERSION)).arg(files.folder());
     shell.current_dir(&dir).output().expect("a shell")
 }
 

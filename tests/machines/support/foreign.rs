@@ -15,7 +15,7 @@ use tempfile::TempDir;
 use super::{
     import::import_arguments,
     lab::{Lab, wait_until},
-    releases::{PREVIOUS, releases},
+    releases::{PREVIOUS, archive},
     run::RunOutput,
     scenario::{N1, advised_options},
 };
@@ -283,10 +283,7 @@ fn write_pair(file: &str, cert: &str, key: &str) -> String {
 
 /// Unpacks the programs of a release into `dir` on the node.
 pub(crate) fn unpack_release(lab: &Lab, node: &str, version: &str, dir: &str) {
-    let files = fs::read_dir(releases().join(format!("v{version}"))).expect("the release");
-    let mut paths = files.flatten().map(|file| file.path());
-    let archive = paths.find(|path| path.extension().is_some_and(|end| end == "gz"));
-    let archive = fs::File::open(archive.expect("an archive")).expect("an archive");
+    let archive = fs::File::open(archive(version)).expect("an archive");
     let unpack = format!(
         "mkdir -p {dir} && tar -xzC {dir} --strip-components=1 --wildcards '*/etcd' '*/etcd??l'"
     );

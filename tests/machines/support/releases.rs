@@ -17,6 +17,12 @@ pub(crate) fn releases() -> PathBuf {
     FOLDER.clone()
 }
 
+/// The release's archive for this computer. `scripts/test-release` adds other architectures to the folder.
+pub(crate) fn archive(version: &str) -> PathBuf {
+    let arch = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+    releases().join(format!("v{version}/etcd-v{version}-linux-{arch}.tar.gz"))
+}
+
 fn build() -> PathBuf {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR"));
     let prebuilt = std::env::var_os("QUORATE_RELEASES");
