@@ -4,9 +4,12 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::MemberName,
-    logic::steps::{
-        SurveyedNode,
-        verify::{data::Comparison, stall::Position},
+    logic::{
+        steps::{
+            SurveyedNode,
+            verify::{data::Comparison, stall::Position},
+        },
+        survey::facts::RunningEtcd,
     },
 };
 
@@ -18,11 +21,14 @@ pub(super) fn compare(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Compariso
         (cluster == existing?.id).then_some((name, node.facts.data_hash?))
     });
     let members = existing.and_then(|existing| existing.members.as_ref());
-    let positions = surveys.iter().filter_map(|(name, node)| {
-        let etcd = node.facts.running.as_ref()?;
-        Some((name, Position { index: etcd.index, revision: etcd.revision? }))
-    });
+    let positions = surveys
+        .iter()
+        .filter_map(|(name, node)| Some((name, position(node.facts.running.as_ref()?)?)));
     Comparison::new(hashes, members.map_or(surveys.len(), Vec::len)).with_positions(positions)
+}
+
+pub(super) fn position(etcd: &RunningEtcd) -> Option<Position> {
+    Some(Position { index: etcd.index, revision: etcd.revision? })
 }
 
 #[must_use]

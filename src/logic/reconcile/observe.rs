@@ -386,10 +386,12 @@ impl<'a> Observer<'a> {
         facts.data_hash.is_some() && divergence::outvoted(self.surveys).contains(&&member.name)
     }
 
-    /// Whether the member was asked after a write that the others had not seen when they were asked.
-    fn was_asked_last(self, facts: &Facts) -> bool {
-        facts.running.as_ref().is_some_and(|own| {
-            self.running().all(|other| other.id == own.id || other.index < own.index)
+    /// Whether the member was asked last, and the log entries in between explain any lead in revisions.
+    fn has_seen_only_later_writes(self, facts: &Facts) -> bool {
+        let Some(own) = &facts.running else { return false };
+        self.running().filter(|other| other.id != own.id).all(|other| {
+            let positions = divergence::position(own).zip(divergence::position(other));
+            other.index < own.index && !positions.is_some_and(|(own, other)| own.is_ahead_of(other))
         })
     }
 
@@ -549,7 +551,9 @@ impl<'a> Observer<'a> {
         Some(plan::Data {
             cluster,
             member: id,
-            revision: facts.revision().filter(|_| !(is_outvoted && self.was_asked_last(facts))),
+            revision: facts
+                .revision()
+                .filter(|_| !(is_outvoted && self.has_seen_only_later_writes(facts))),
             version: facts.inspection.data_version,
             unused: facts.never_written,
             has_v2_keys: facts.inspection.has_v2_keys,

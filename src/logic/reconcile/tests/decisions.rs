@@ -191,6 +191,11 @@ fn a_serving_member_is_replaced_only_if_it_is_named_and_a_quorum_has_other_data(
     assert_eq!(world.changes(), rejoin.map(|kind| (kind, vec![2])));
     world.etcd(2).revision = Some(8);
     assert_eq!(refusal(&mut world), Some(Reason::NewerData { node: 1, theirs: 8, ours: 7 }));
+    // It was asked one log entry later. That explains one more revision, but not two.
+    world.etcd(2).index += 1;
+    assert_eq!(refusal(&mut world), None);
+    world.etcd(2).revision = Some(9);
+    assert_eq!(refusal(&mut world), Some(Reason::NewerData { node: 1, theirs: 9, ours: 7 }));
 }
 
 #[test]

@@ -62,9 +62,8 @@ impl<'a> Comparison<'a> {
         let outvoted = self.outvoted();
         let (odd, quorum): (Vec<_>, Vec<_>) = positions.partition(|(n, _)| outvoted.contains(n));
         let (other, ours) = quorum.iter().max_by_key(|(_, at)| at.revision)?;
-        // A member that was asked later may just have seen one more write.
         let is_ahead = |at: &Position| {
-            at.revision > ours.revision && quorum.iter().any(|(_, theirs)| theirs.index >= at.index)
+            at.revision > ours.revision && quorum.iter().any(|(_, theirs)| at.is_ahead_of(*theirs))
         };
         let (node, theirs) = odd.iter().find(|(_, at)| is_ahead(at))?;
         let values: [(_, &dyn Display); 4] = [
@@ -133,7 +132,8 @@ mod tests {
 
     #[test]
     fn data_that_up_would_refuse_to_move_gets_other_advice() {
-        for (index, revision, is_newer) in [(100, 93, true), (100, 92, false), (101, 93, false)] {
+        let cases = [(100, 93, true), (100, 92, false), (101, 93, false), (101, 94, true)];
+        for (index, revision, is_newer) in cases {
             let position = |name: &MemberName| match name.as_str() {
                 "n3" => Some(Position { index, revision }),
                 _ => Some(Position { index: 100, revision: 92 }),

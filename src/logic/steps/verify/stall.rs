@@ -17,6 +17,15 @@ pub struct Position {
     pub revision: u64,
 }
 
+impl Position {
+    /// Whether this member has revisions that `other` cannot reach by applying the entries between
+    /// them. Members are asked at different times, but an entry adds at most one revision.
+    #[must_use]
+    pub fn is_ahead_of(self, other: Self) -> bool {
+        self.revision.saturating_sub(other.revision) > self.index.saturating_sub(other.index)
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stall {
     /// The member started with an empty log over an old database. etcd skips every entry up to the
