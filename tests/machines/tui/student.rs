@@ -28,6 +28,15 @@ fn predict(session: &mut Session, question: &str, (key, answer): (&str, &str)) {
     session.wait_for(&format!("▸ {answer} "));
 }
 
+/// Like `run_step`, but awaits the cluster's answer, which is not observed after the student has left.
+fn run_predicted_step(session: &mut Session, answer: &str, next: &str) {
+    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_longer(&format!("As you predicted: {answer}"), STEP_TIMEOUT_FACTOR);
+    session.wait_longer(&format!("▸ Next: {next}"), STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+}
+
 fn build_machines(lab: &Lab, state: &TempDir) -> Session {
     let (dir, subnet) = (lab.dir().display().to_string(), lab.subnet());
     let args = ["practice", "--dir", &dir, "--subnet", &subnet, "--machines", "3"];
@@ -122,11 +131,11 @@ fn begin_lab(lab: &Lab) -> Session {
     follow_checklist(&mut session, "icc-etcd-1", &inspector(lab));
     session.wait_longer("by you", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
-    run_step(&mut session, "Install");
+    run_predicted_step(&mut session, "no. The key is", "Install");
     predict(&mut session, "once it is installed?", ("2", "no"));
-    run_step(&mut session, "Configure");
+    run_predicted_step(&mut session, "no. systemd calls it", "Configure");
     predict(&mut session, "settings name?", ("3", "all"));
-    run_step(&mut session, "Start");
+    run_predicted_step(&mut session, "all. ETCD_INITIAL_CLUSTER", "Start");
     session
 }
 
