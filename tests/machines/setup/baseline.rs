@@ -60,16 +60,18 @@ pub(crate) fn up_takes_at_most_a_tenth_longer(lab: &Lab) {
 }
 
 /// After an incident, such as a second election at boot, `status` logs in to look for its cause.
-/// The baseline does not, so the members restart until they have counted none.
+/// The baseline does not, so the members restart until they have counted none. They stop together,
+/// because a leader that restarts alone causes an election, which the others count.
 fn clear_incidents(lab: &Lab) {
     wait_until("no member has counted an incident", || {
         let now = jiff::Timestamp::now().as_second().unsigned_abs();
         let has_incident =
             |node| StrainMetrics::parse(&client::metrics(lab, node)).show_strain(now);
         let strained: Vec<_> = lab.nodes().into_iter().filter(|node| has_incident(node)).collect();
-        for node in &strained {
-            println!("{node} has counted an incident, and restarts");
-            lab.run_on(node, "systemctl restart etcd\n");
+        if !strained.is_empty() {
+            println!("{strained:?} have counted an incident, so all members restart");
+            lab.run_on_all("systemctl stop etcd\n");
+            lab.run_on_all("systemctl start etcd\n");
         }
         strained.is_empty()
     });
