@@ -40,8 +40,16 @@ pub(super) fn start_guided(lab: &Lab, state: &Path, size: (u16, u16)) -> Session
 
 /// Runs the current step on the remaining nodes, and opens the lesson of step `next`.
 pub(super) fn run_step(session: &mut Session, next: &str) {
+    start_step(session);
+    open_next_step(session, next);
+}
+
+pub(super) fn start_step(session: &mut Session) {
     session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
     session.press("\r");
+}
+
+pub(super) fn open_next_step(session: &mut Session, next: &str) {
     session.wait_longer(&format!("▸ Next: {next}"), STEP_TIMEOUT_FACTOR);
     session.press("\r");
 }

@@ -5,7 +5,10 @@ use std::{fs, process::Command};
 use tempfile::TempDir;
 
 use super::{
-    by_hand::{F3, STEP_TIMEOUT_FACTOR, do_step, leave_shell, open_shell, run_step, start_guided},
+    by_hand::{
+        F3, STEP_TIMEOUT_FACTOR, do_step, leave_shell, open_next_step, open_shell, run_step,
+        start_guided, start_step,
+    },
     checklist::{ETCDCTL, follow_checklist},
     guided::{
         LOSE_DATA, backup_path, inspector, open, rejoin_by_hand, restore_by_hand, wait_for_step,
@@ -30,11 +33,9 @@ fn predict(session: &mut Session, question: &str, (key, answer): (&str, &str)) {
 
 /// Like `run_step`, but awaits the cluster's answer, which is not observed after the student has left.
 fn run_predicted_step(session: &mut Session, answer: &str, next: &str) {
-    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
+    start_step(session);
     session.wait_longer(&format!("As you predicted: {answer}"), STEP_TIMEOUT_FACTOR);
-    session.wait_longer(&format!("▸ Next: {next}"), STEP_TIMEOUT_FACTOR);
-    session.press("\r");
+    open_next_step(session, next);
 }
 
 fn build_machines(lab: &Lab, state: &TempDir) -> Session {
@@ -151,8 +152,7 @@ pub(crate) fn the_screen_and_the_report_count_the_work_of_all_visits(lab: &Lab) 
     follow_checklist(&mut session, "icc-etcd-1", &inspect);
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     leave_shell(&mut session);
-    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
+    start_step(&mut session);
     session.wait_longer("Done by you: 2 of 5 steps on icc-etcd-1, with", STEP_TIMEOUT_FACTOR);
     session.close();
 
@@ -233,8 +233,7 @@ pub(crate) fn a_lab_that_the_baseline_has_begun_continues(lab: &Lab) {
     do_step(lab, &mut session);
     run_step(&mut session, "Start");
     run_step(&mut session, "Verify");
-    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
+    start_step(&mut session);
     session.wait_longer("Done by you: 2 of 5 steps on icc-etcd-1", STEP_TIMEOUT_FACTOR);
     session.close();
     let file = lab.state().join("report.md").display().to_string();
