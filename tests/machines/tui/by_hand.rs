@@ -56,8 +56,7 @@ pub(super) fn open_next_step(session: &mut Session, next: &str) {
 
 /// Runs the last step, checks the result, and quits.
 pub(super) fn finish_run(mut session: Session) {
-    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
+    start_step(&mut session);
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     assert!(session.text().contains(" HEALTHY  checked"), "{}", session.text());
     session.press("q");

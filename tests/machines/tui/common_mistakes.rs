@@ -10,8 +10,8 @@ use quorate::{
 use tempfile::TempDir;
 
 use super::by_hand::{
-    F2, STEP_TIMEOUT_FACTOR, do_step, finish_run, open_shell, run_step, start_guided,
-    wait_for_prompt,
+    F2, STEP_TIMEOUT_FACTOR, do_step, finish_run, open_next_step, open_shell, run_step,
+    start_guided, wait_for_prompt,
 };
 use crate::{
     machines::support::lab::{Lab, wait_until},
@@ -163,7 +163,6 @@ pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &La
     session.press("\r");
     session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_longer("▸ Next: Verify", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
+    open_next_step(&mut session, "Verify");
     finish_run(session);
 }

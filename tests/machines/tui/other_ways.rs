@@ -4,7 +4,7 @@
 use std::fs;
 
 use super::{
-    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, run_step, start_guided},
+    by_hand::{DOWN, F2, STEP_TIMEOUT_FACTOR, run_step, start_guided, start_step},
     checklist::{ETCDCTL, shown_command},
     guided::{LOSE_DATA, backup_path, choose_guided, open, take, verify, wait_for_step},
 };
@@ -215,8 +215,7 @@ pub(crate) fn a_setup_accepts_other_ways_and_names_wrong_ones(lab: &Lab) {
         ("date | etcdctl put quorate/proof", DONE),
     ];
     by_hand(&mut session, &addresses, "Do it by hand on ", &attempts);
-    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
-    session.press("\r");
+    start_step(&mut session);
     session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     session.press("q");
     session.wait_for_exit();

@@ -83,8 +83,7 @@ pub(crate) fn the_cluster_answers_predictions_and_the_report_belongs_to_the_name
         ("Start", "how many ports", ("1", "one"), "it is two. etcd listens on 2379 and 2380"),
         ("Verify", "return it at once?", ("1", "yes"), "As you predicted: yes."),
     ] {
-        session.wait_longer(&format!("▸ Next: {step}"), STEP_TIMEOUT_FACTOR);
-        session.press("\r");
+        open_next_step(&mut session, step);
         predict(&mut session, question, answer);
         session.press("\r");
         session.wait_longer(verdict, STEP_TIMEOUT_FACTOR);
