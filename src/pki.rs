@@ -21,6 +21,7 @@ pub mod missing;
 pub mod parse;
 pub mod pem;
 pub mod request;
+pub(crate) mod root_user;
 #[expect(clippy::disallowed_methods, reason = "writes certificates and keys")]
 pub mod set;
 pub mod sort;

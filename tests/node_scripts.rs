@@ -23,7 +23,7 @@ use quorate::{
         render::{plan_text::Basis, puppet, shell_script},
         script::{LocalFile, Script, Task},
         steps::{
-            Assignment, NodeContext, NodeFiles, NodeInputs, Operation, SurveyedNode,
+            Assignment, NodeContext, NodeFiles, NodeInputs, Operation, RootUserFiles, SurveyedNode,
             backup::{
                 restore, save, schedule,
                 snapshot::{Snapshot, SnapshotContent},
@@ -42,7 +42,7 @@ use quorate::{
             self, Facts,
             facts::{Data, OtherDataDir},
             firewall::Firewall,
-            inspect, local_etcd,
+            gateway_user, inspect, local_etcd,
             obstacles::LocalUnit,
             process::Process,
             records::{FileVersion, RestoreRecord},
@@ -244,6 +244,11 @@ fn add_queries(scripts: &mut Scripts, node: &NodeContext<'_>) {
     scripts.add("inspect", [inspect::script(cluster, facts, etcd, Duration::from_secs(9), true)]);
     scripts.add("query", [local_etcd::query_remote(facts, etcd, &[member.address])]);
     scripts.add("query", [local_etcd::query_local(facts), survey::process::script()]);
+    let settings = [("ETCD_CERT_FILE".to_owned(), "/etc/etcd/a b.pem".to_owned())].into();
+    let certificates =
+        gateway_user::certificates_script(&Process { settings, ..Process::default() });
+    scripts
+        .add("gateway", certificates.into_iter().chain([gateway_user::roles_script(facts, "a b")]));
     let mut foreign = facts.clone();
     foreign.process = foreign.process.map(|process| Process {
         executable: "/usr/local/bin/etcd".to_owned(),
@@ -348,6 +353,10 @@ fn render_all() -> Scripts {
         let mut files = NodeFiles::placeholder("key.pem".into(), Arc::clone(&etcd));
         if etcd.source != Source::Upstream {
             files.archives = Arc::new([("amd64".to_owned(), local_file("etcd.tar.gz"))].into());
+        }
+        if etcd.client_ca.is_some() {
+            let (cert, key) = ("(root-user.pem)\n".to_owned(), local_file("root-user-key.pem"));
+            files.root_user = Some(RootUserFiles { cert, key });
         }
         let [fresh, running, busy] = &machines(cluster, &etcd, operation);
         let context = |surveyed| NodeContext::new(cluster, member, &files, surveyed);

@@ -4,6 +4,7 @@ pub mod client_expiry;
 pub mod folder_scan;
 pub mod new_ca;
 pub mod renewal;
+pub mod root_user;
 pub mod sorting;
 
 use std::{
@@ -35,6 +36,15 @@ use crate::{
 pub(crate) enum CertificateError {
     #[error("failed to issue the certificates: {0}{advice}", advice = issue_advice(.0))]
     Issue(BadAuthority),
+    #[error(
+        "failed to issue the certificate: {error}. Put it there, or ask whoever has it for a client \
+         certificate with the common name root, and save the pair as {} and {}",
+        paths[0].display(),
+        paths[1].display()
+    )]
+    NoKeyForRootUser { error: Box<BadAuthority>, paths: [PathBuf; 2] },
+    #[error("failed to write the certificate: {0}; nothing was changed")]
+    WriteRootUser(RenewalError),
     #[error("failed to renew the certificates: {0}; nothing was changed")]
     Renew(RenewalError),
     #[error("failed to read the certificates: {0}")]
@@ -50,7 +60,11 @@ pub(crate) enum CertificateError {
 impl CertificateError {
     pub(super) fn exit(&self) -> Exit {
         match self {
-            Self::Issue(_) | Self::Renew(_) | Self::Write(_) => Exit::Refused,
+            Self::Issue(_)
+            | Self::NoKeyForRootUser { .. }
+            | Self::WriteRootUser(_)
+            | Self::Renew(_)
+            | Self::Write(_) => Exit::Refused,
             Self::Read(_) | Self::Folder(_) | Self::TooManyRequests => Exit::Usage,
         }
     }

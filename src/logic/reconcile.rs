@@ -31,7 +31,7 @@ pub use self::{
     approval::Approval,
     describe::{costs, deferred, describe, summary},
     divergence::outvoted,
-    findings::{LocalNames, findings, reason},
+    findings::{findings, reason},
     observe::addresses_to_query,
     obstacle::clause as takeover_obstacle,
     preflight::{findings as preflight, ignored_settings, unmanageable},

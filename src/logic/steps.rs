@@ -29,7 +29,7 @@ pub use self::{
     context::NodeContext,
     existing::{ExistingCluster, Role},
     inputs::{NodeInputs, SurveyedNode},
-    node_files::{ClientFiles, NodeFiles},
+    node_files::{ClientFiles, NodeFiles, RootUserFiles},
     preflight::cross_node::check_across_nodes,
     request::{Consents, Operation, OperationKind, Request},
 };

@@ -5,6 +5,7 @@ mod data_dir;
 pub mod endpoint;
 pub mod facts;
 pub mod firewall;
+pub mod gateway_user;
 pub mod inspect;
 pub mod interface;
 pub mod journal;
@@ -39,6 +40,9 @@ pub(crate) const TLS_PROGRESS: &str = include_str!("survey/tls_progress.sh");
 
 /// Defines the shell function `await_crash`.
 const AWAIT_CRASH: &str = include_str!("survey/await_crash.sh");
+
+/// Defines the shell function `started_at`.
+const STARTED_AT: &str = include_str!("survey/started_at.sh");
 
 /// Builds the survey script for `member`. Its output parses into [`Facts`].
 #[must_use]

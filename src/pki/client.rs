@@ -46,18 +46,22 @@ impl Client {
     /// Where its certificate and key are on this computer: beside the CA.
     #[must_use]
     pub fn pair(self, cluster: &Cluster) -> [PathBuf; 2] {
-        let named = |name: &str| {
-            [".pem", "-key.pem"].map(|end| cluster.tls.ca.with_file_name(format!("{name}{end}")))
-        };
-        let [cert, key] = named(self.file());
-        let tls = &cluster.tls;
-        // A member may be called `backup`.
-        let taken = cluster
-            .members
-            .iter()
-            .any(|member| tls.cert_of(&member.name) == cert || tls.key_of(&member.name) == key);
-        if taken { named(&format!("{}-client", self.file())) } else { [cert, key] }
+        pair_beside_ca(cluster, self.file())
     }
+}
+
+pub(super) fn pair_beside_ca(cluster: &Cluster, file: &str) -> [PathBuf; 2] {
+    let named = |name: &str| {
+        [".pem", "-key.pem"].map(|end| cluster.tls.ca.with_file_name(format!("{name}{end}")))
+    };
+    let [cert, key] = named(file);
+    let tls = &cluster.tls;
+    // A member may be called `backup`.
+    let taken = cluster
+        .members
+        .iter()
+        .any(|member| tls.cert_of(&member.name) == cert || tls.key_of(&member.name) == key);
+    if taken { named(&format!("{file}-client")) } else { [cert, key] }
 }
 
 /// Returns the members' CA and a client pair for an API server, under kubeadm's file names.

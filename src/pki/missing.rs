@@ -16,7 +16,7 @@ use super::{
     describe,
     extra_names::NamesOf,
     files::read,
-    pem,
+    pem, root_user,
     set::{CA_DAYS, subject},
 };
 use crate::cluster::{Cluster, Member};
@@ -60,6 +60,7 @@ struct Place {
 enum Owner<'a> {
     Members(&'a str, Vec<&'a Member>),
     Client(Client),
+    RootUser,
 }
 
 impl Owner<'_> {
@@ -89,6 +90,7 @@ impl Owner<'_> {
             Self::Client(client) => {
                 ca.issue_client(common_name.unwrap_or(client.common_name()), now_unix, days)
             }
+            Self::RootUser => ca.issue_client(root_user::NAME, now_unix, days),
         }
     }
 }
@@ -158,6 +160,10 @@ impl<'a> Wanted<'a> {
             let (there, missing): (Vec<_>, Vec<_>) = pairs
                 .iter()
                 .map(|(owner, place)| (owner, names(place)))
+                // The root user's pair is optional, so it is only ever renewed here.
+                .filter(|(owner, [cert, _])| {
+                    !matches!(owner, Owner::RootUser) || old.0.contains_key(&self.folder.join(cert))
+                })
                 .partition(|(_, names)| names.iter().all(has));
             if missing.is_empty() {
                 continue;
@@ -235,6 +241,7 @@ impl<'a> Wanted<'a> {
             let paths = client.pair(cluster);
             pair(Owner::Client(client), paths, client.file())
         });
+        let root_user = pair(Owner::RootUser, root_user::pair(cluster), root_user::FILE);
         let ca = |path: &Path, standard: &str| Place {
             paths: [path.to_owned(), key_beside(path)],
             standard: standard.to_owned(),
@@ -245,12 +252,13 @@ impl<'a> Wanted<'a> {
         match self.client_ca {
             Some(path) => {
                 let title = format!("{:.50} client CA", cluster.name);
-                let apart = Signed { title, ca: ca(path, "client-ca"), pairs: clients.into() };
-                return vec![own, apart];
+                let pairs = clients.into_iter().chain([root_user]).collect();
+                return vec![own, Signed { title, ca: ca(path, "client-ca"), pairs }];
             }
             None if tls.per_member() => own.pairs.extend(clients),
             None => {}
         }
+        own.pairs.push(root_user);
         vec![own]
     }
 

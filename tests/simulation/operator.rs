@@ -8,9 +8,7 @@ use quorate::{
         connect::standing::Standing,
         findings::Diagnosis,
         plan::{Action, Change, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
-        reconcile::{
-            self, Advice, Approval, Assessment, Inputs, KnownCluster, LocalNames, assignments,
-        },
+        reconcile::{self, Advice, Approval, Assessment, Inputs, KnownCluster, assignments},
         record::change::PlannedChange,
         spec::FirewallPolicy,
         steps::{Assignment, Operation, Request, SurveyedNode},
@@ -196,10 +194,9 @@ impl Operator {
             return advice.command();
         };
         let View { surveys, assessment } = self.assess(world, cluster);
-        let (inputs, local) =
-            (self.inputs(world, cluster, digest), LocalNames { users: &[], lock: None });
+        let inputs = self.inputs(world, cluster, digest);
         advice
-            .adapt(reconcile::reason(inputs, &assessment, &surveys, reason, local))
+            .adapt(reconcile::reason(inputs, &assessment, &surveys, reason, None))
             .finding()
             .remedy
     }

@@ -9,7 +9,7 @@ use crate::{
         findings::{Diagnosis, found},
         script::quote,
     },
-    pki::{Bundle, client::Client, credentials::read_pair, files, inspect::SOON},
+    pki::{Bundle, client::Client, credentials::read_pair, files, inspect::SOON, root_user},
     runtime::history::connections,
 };
 
@@ -17,22 +17,34 @@ pub(crate) struct ClientCertificate {
     /// Unique in the cluster.
     pub label: String,
     pub end_unix: i64,
-    /// The command that renews it. `None`: it is renewed with the members' certificates.
-    command: Option<String>,
+    renewed_by: RenewedBy,
+}
+
+enum RenewedBy {
+    /// This `quorate connect` command.
+    Connect(String),
+    /// `certs renew`, with the members' certificates.
+    Renew,
+    /// `certs issue --root-user`, which needs only the key of the clients' CA.
+    IssueRootUser,
 }
 
 /// Lists the certificates of `quorate connect`, and those that `certs issue` has put beside the CA.
 pub(crate) fn list(loaded: &LoadedCluster) -> io::Result<Vec<ClientCertificate>> {
     let connected = connections::read(&loaded.file)?.into_iter().filter_map(|known| {
         let (label, command) = (known.client.label(), known.client.command(&loaded.argument()));
-        Some(ClientCertificate { label, end_unix: known.expires_unix?, command: Some(command) })
+        let renewed_by = RenewedBy::Connect(command);
+        Some(ClientCertificate { label, end_unix: known.expires_unix?, renewed_by })
     });
-    let beside_ca = Client::ALL.into_iter().filter_map(|client| {
-        let pair = read_pair(&client.pair(&loaded.cluster))?;
+    let cluster = &loaded.cluster;
+    let clients = Client::ALL.map(|client| (client.file(), client.pair(cluster), RenewedBy::Renew));
+    let root = (root_user::FILE, root_user::pair(cluster), RenewedBy::IssueRootUser);
+    let beside_ca = clients.into_iter().chain([root]).filter_map(|(label, paths, renewed_by)| {
+        let pair = read_pair(&paths)?;
         let ca =
             files::read(loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca)).ok()?;
         let end_unix = Bundle::read(&ca, &pair.cert_pem, &pair.key_pem).ok()?.ends()?;
-        Some(ClientCertificate { label: client.file().to_owned(), end_unix, command: None })
+        Some(ClientCertificate { label: label.to_owned(), end_unix, renewed_by })
     });
     Ok(connected.chain(beside_ca).collect())
 }
@@ -50,14 +62,19 @@ pub(crate) fn warnings(
             return vec![found("client-certificate-expiring/unknown", None, &[("reason", &error)])];
         }
     };
-    let warning = |ClientCertificate { label, end_unix, command }| {
+    let argument = loaded.argument();
+    let cluster = quote(&argument);
+    let warning = |ClientCertificate { label, end_unix, renewed_by }| {
         let expiry = Some(Expiry { end_unix, now_unix }).filter(|expiry| expiry.is_within(SOON))?;
-        let (key, command) = match command {
-            Some(command) => ("client-certificate-expiring", command),
-            None if members_are_due => return None,
-            None => (
+        let (key, command) = match renewed_by {
+            RenewedBy::Connect(command) => ("client-certificate-expiring", command),
+            _ if members_are_due => return None,
+            RenewedBy::Renew => {
+                ("client-certificate-expiring/beside-ca", format!("quorate certs renew {cluster}"))
+            }
+            RenewedBy::IssueRootUser => (
                 "client-certificate-expiring/beside-ca",
-                format!("quorate certs renew {}", quote(&loaded.argument())),
+                format!("quorate certs issue {cluster} --root-user && quorate up {cluster}"),
             ),
         };
         Some(found(key, None, &[("client", &label), ("expiry", &expiry), ("command", &command)]))

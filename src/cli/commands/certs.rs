@@ -15,7 +15,7 @@ use self::table::print_checks;
 use crate::{
     app::{
         Exit, applications,
-        certificates::{self, IssuedFiles, renewal},
+        certificates::{self, IssuedFiles, renewal, root_user},
         cluster_file::LoadedCluster,
     },
     cli::args::{GlobalArgs, Target},
@@ -41,6 +41,10 @@ pub(crate) enum CertsCommand {
         /// Create a new CA, even if the cluster has one
         #[arg(long)]
         new_ca: bool,
+        /// Create only root-user.pem, beside the CA: the nodes need it once etcd's authentication is on.
+        /// One that is unusable or expires soon is renamed
+        #[arg(long, conflicts_with_all = ["into", "new_ca"])]
+        root_user: bool,
     },
     /// Replace a cluster's certificates with new ones from its CA; the old ones are renamed
     Renew {
@@ -83,7 +87,19 @@ pub(crate) enum CertsCommand {
 
 pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit> {
     match command {
-        CertsCommand::Issue { target, into, days, new_ca } => {
+        CertsCommand::Issue { target, days, root_user: true, .. } => {
+            let loaded = target.find()?;
+            let written = root_user::issue(&loaded, *days)?;
+            print_paths(&written)?;
+            if !global.quiet {
+                if written.is_empty() {
+                    writeln!(io::stderr(), "quorate: the root user already has a valid pair")?;
+                }
+                print_next_step(target, &loaded)?;
+            }
+            Ok(Exit::Success)
+        }
+        CertsCommand::Issue { target, into, days, new_ca, root_user: false } => {
             issue(global, target, into, *days, *new_ca)
         }
         CertsCommand::Renew { target, days, new_ca } => {
@@ -92,9 +108,7 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
             print_paths(&certificates::renew(&loaded, days, *new_ca)?)?;
             if !global.quiet {
                 print_applications_first(&loaded)?;
-                let message =
-                    format!("to copy them to the nodes: quorate up {}", target.argument(&loaded));
-                writeln!(io::stderr(), "quorate: {message}")?;
+                print_next_step(target, &loaded)?;
             }
             Ok(Exit::Success)
         }
@@ -138,6 +152,11 @@ fn issue(
         print_applications_first(&loaded)?;
     }
     Ok(Exit::Success)
+}
+
+fn print_next_step(target: &Target, loaded: &LoadedCluster) -> io::Result<()> {
+    let cluster = target.argument(loaded);
+    writeln!(io::stderr(), "quorate: to copy them to the nodes: quorate up {cluster}")
 }
 
 /// Names the applications that a new CA would lock out. `status` reports an unreadable list.

@@ -1,6 +1,6 @@
 //! The result of connecting a client, and its wording for the command and the screen.
 
-use std::path::PathBuf;
+use std::{collections::BTreeSet, path::PathBuf};
 
 use super::{
     Client, Connection, Expiry,
@@ -10,7 +10,7 @@ use super::{
 use crate::{
     cluster::{EtcdVersion, MemberName, kubeadm},
     event::words::all,
-    logic::{script::quote, spec::Application},
+    logic::{script::quote, spec::Application, survey::gateway_user::delete_commands},
 };
 
 /// What has happened to the client's certificate.
@@ -33,7 +33,7 @@ pub struct Certificate {
 }
 
 /// What etcd's authentication asks of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Authentication {
     /// Nothing that the test has shown.
     Off,
@@ -41,6 +41,11 @@ pub enum Authentication {
     NeedsUser,
     /// It is on, but without `client-cert-auth`, etcd takes no user from a certificate.
     IgnoresCertificate,
+    /// The certificate alone opens keys, because the JSON gateway lends it the roles of a user.
+    /// `None`: that user's name is not known here, or it cannot be deleted.
+    BorrowsRoles { user: Option<String> },
+    /// The certificate alone opens keys, because etcd checks no permissions in a nested transaction.
+    SkipsChecks,
 }
 
 /// A member's answer to a request with the client's certificate.
@@ -113,7 +118,8 @@ impl Outcome {
     pub fn notes(&self) -> Vec<(Level, String)> {
         let done = self.proof_note().into_iter().map(|note| (Level::Done, note));
         let problems = self.version_problem().into_iter().chain(self.shared_keys_problem());
-        let problems = problems.chain(self.login_problem()).map(|note| (Level::Problem, note));
+        let problems = problems.chain(self.login_problem()).chain(self.gateway_problem());
+        let problems = problems.map(|note| (Level::Problem, note));
         let remarks = self.remarks.iter().map(|r| r.note(&self.connection, &self.cluster));
         let advice = self.advice().into_iter().map(|note| (Level::Advice, note));
         let notes = [self.certificate_note()].into_iter().chain(done).chain(problems);
@@ -154,17 +160,46 @@ impl Outcome {
         (Level::Done, note)
     }
 
-    fn has(&self, authentication: Authentication) -> bool {
-        let mut answers = self.proof.iter().flat_map(|proof| &proof.answers);
-        answers.any(|answer| answer.authentication == authentication)
+    fn authentications(&self) -> impl Iterator<Item = &Authentication> {
+        self.proof.iter().flat_map(|proof| &proof.answers).map(|answer| &answer.authentication)
+    }
+
+    fn has(&self, authentication: &Authentication) -> bool {
+        self.authentications().any(|own| own == authentication)
     }
 
     fn needs_user(&self) -> bool {
-        self.has(Authentication::NeedsUser)
+        let takes_users = |own: &Authentication| {
+            !matches!(own, Authentication::Off | Authentication::IgnoresCertificate)
+        };
+        self.client().api() != Api::Metrics && self.authentications().any(takes_users)
+    }
+
+    fn gateway_problem(&self) -> Option<String> {
+        let users = self.authentications().filter_map(|authentication| match authentication {
+            Authentication::BorrowsRoles { user } => Some(user.as_deref()),
+            _ => None,
+        });
+        let users: BTreeSet<_> = users.collect();
+        let cluster = quote(&self.cluster);
+        let remedy = if users.first()?.is_none() {
+            format!("For the steps that stop this: quorate check {cluster}")
+        } else {
+            format!(
+                "Run `quorate certs issue {cluster} --root-user`, and then `quorate up {cluster}`. \
+                 Give every application a user of its own. Pause and restart a Patroni older than \
+                 {OLDEST_PATRONI_WITH_USERS}, so that it logs in. Then run this on a node: {}",
+                delete_commands(users.into_iter().flatten())
+            )
+        };
+        Some(format!(
+            "This certificate opens keys without a password: etcd's JSON gateway lends it the roles \
+             of the nodes' user. {remedy}"
+        ))
     }
 
     fn login_problem(&self) -> Option<String> {
-        self.has(Authentication::IgnoresCertificate).then(|| {
+        self.has(&Authentication::IgnoresCertificate).then(|| {
             let (client, on) = (self.client(), "ETCD_CLIENT_CERT_AUTH");
             let remedy = if client.kind == Application::Etcdctl {
                 "Set ETCDCTL_USER to a user and its password.".to_owned()
@@ -186,7 +221,7 @@ impl Outcome {
         let members = all(self.proof.as_ref()?.answers.len(), "member");
         let served = match self.client().api() {
             Api::Metrics => "served metrics",
-            _ if self.needs_user() || self.has(Authentication::IgnoresCertificate) => "answered",
+            _ if self.needs_user() || self.has(&Authentication::IgnoresCertificate) => "answered",
             Api::Grpc | Api::Gateway => "served a read",
         };
         let how = if self.certificate.is_some() { "With this" } else { "Without a" };
@@ -252,6 +287,14 @@ impl Outcome {
                      newer. An older one can lose its leader lock when its token expires."
                 ));
             }
+        }
+        if self.has(&Authentication::SkipsChecks) {
+            advice.push(
+                "This etcd checks no permissions inside nested transactions (CVE-2026-33343), so the \
+                 certificate alone opens every key. etcd has fixed that in 3.4.42, 3.5.28 \
+                 and 3.6.9. To upgrade, set `version` in [etcd] of the cluster file."
+                    .to_owned(),
+            );
         }
         let has_kubernetes = self.earlier.iter().any(|other| other.client.kind.is_kubernetes());
         if client.api() == Api::Gateway && !self.compacts && !has_kubernetes {

@@ -95,6 +95,7 @@ struct CatalogFile {
 /// Log lines are matched in this order, so specific entries come before general ones.
 const FILES: &[&str] = &[
     include_str!("../../../assets/findings/applications.toml"),
+    include_str!("../../../assets/findings/authentication.toml"),
     include_str!("../../../assets/findings/backup.toml"),
     include_str!("../../../assets/findings/etcd.toml"),
     include_str!("../../../assets/findings/tls.toml"),

@@ -10,7 +10,7 @@ use super::{
     firewall,
     next::next,
     observed::{
-        CertificateState, Data, InitialState, InstallSource, MemberEntry, MemberLocation,
+        Access, CertificateState, Data, InitialState, InstallSource, MemberEntry, MemberLocation,
         MemberReport, Node, NodeIndex, Observed, Scope, Settings, Space, TlsProgress, Trust, Unit,
     },
     reason::Reason,
@@ -241,9 +241,24 @@ impl Forecast<'_> {
                         }
                     }
                     self.change_membership(action, *index);
+                    if action == Action::WriteCertificates {
+                        self.install_root_user(*index);
+                    }
                 }
             }
         }
+    }
+
+    /// etcd denies nothing once every node has the root user's certificate.
+    fn install_root_user(&mut self, index: NodeIndex) {
+        if matches!(self.change.ca_stage, CaStage::AcceptBoth | CaStage::Keep) {
+            return;
+        }
+        let Observed { access, lacking_root_user, .. } = &mut self.observed;
+        if *lacking_root_user == [index] && *access == Some(Access::Denied) {
+            *access = Some(Access::Granted);
+        }
+        lacking_root_user.retain(|other| *other != index);
     }
 
     fn change_membership(&mut self, action: Action, index: NodeIndex) {

@@ -34,6 +34,8 @@ pub struct Observed {
     pub corrupt: bool,
     /// `None` if no member answered a consistent read.
     pub access: Option<Access>,
+    /// The running members whose nodes lack the certificate for etcd's user root that the folder has.
+    pub lacking_root_user: Vec<NodeIndex>,
     pub space: Space,
     /// In the order of the cluster file. `None`: not reached, or its data disk is not mounted.
     pub nodes: Vec<Option<Node>>,

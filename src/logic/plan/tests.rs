@@ -73,6 +73,7 @@ fn healthy() -> Observed {
         downgrade: None,
         corrupt: false,
         access: Some(Access::Open),
+        lacking_root_user: Vec::new(),
         space: Space::Enough,
         unmounted: None,
         restore: None,

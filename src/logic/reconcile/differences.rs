@@ -18,9 +18,14 @@ use crate::{
     },
 };
 
-/// The tasks for the files of a separate client CA.
-const CLIENT_FILES: [&str; 3] =
-    [task_name::CLIENT_CA, task_name::CLIENT_CERT, task_name::CLIENT_KEY];
+/// The tasks for the files of a separate client CA, and of the root user.
+const CLIENT_FILES: [&str; 5] = [
+    task_name::CLIENT_CA,
+    task_name::CLIENT_CERT,
+    task_name::CLIENT_KEY,
+    task_name::ROOT_USER_CERT,
+    task_name::ROOT_USER_KEY,
+];
 /// The tasks that a takeover leaves to the repair after it.
 const AFTER_TAKEOVER: [&str; 5] = [
     task_name::PACKAGE_AWAY,

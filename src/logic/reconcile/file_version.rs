@@ -36,6 +36,7 @@ impl FileVersion {
             lines.extend(files.client_address.map(|address| format!("clients {address}")));
             lines.extend([files.ca.clone(), files.cert.clone()]);
             lines.extend(files.client.iter().flat_map(|c| [c.ca.clone(), c.cert.clone()]));
+            lines.extend(files.root_user.iter().map(|root_user| root_user.cert.clone()));
             lines.extend(files.etcd.version.map(|version| version.to_string()));
             lines.extend(files.etcd.variables().map(|(key, value)| format!("{key}={value}")));
             if let Some(BackupPolicy { schedule, keep, dir, after }) = &files.etcd.backup {

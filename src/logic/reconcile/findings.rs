@@ -105,37 +105,19 @@ fn old_programs(surveys: &Surveys) -> Option<Diagnosis> {
     (!paths.is_empty()).then(|| found("old-programs", None, &[("paths", &paths.join(" "))]))
 }
 
-/// Local user names and paths that appear in remedies.
-#[derive(Clone, Copy, Debug)]
-pub struct LocalNames<'a> {
-    /// The common names in the certificates with which the nodes connect to etcd.
-    pub users: &'a [String],
-    pub lock: Option<&'a Path>,
-}
-
-/// Converts the planner's reason for stopping into a finding.
+/// Converts the planner's reason for stopping into a finding. `lock` is the path of `cluster.lock`.
 #[must_use]
 pub fn reason(
     inputs: Inputs<'_>,
     assessment: &Assessment,
     surveys: &Surveys,
     reason: Reason,
-    local: LocalNames<'_>,
+    lock: Option<&Path>,
 ) -> Diagnosis {
     let (cluster, existing) = (inputs.cluster, assessment.existing.as_deref());
     let name = &cluster.name;
     let node = |index: NodeIndex| surveys.get_key_value(&cluster.members.get(index)?.name);
     let special = || match reason {
-        Reason::AccessDenied => {
-            let users: BTreeSet<_> = local.users.iter().map(|user| quote(user)).collect();
-            let grant = |user| {
-                format!(
-                    "etcdctl user add {user} --no-password; etcdctl user grant-role {user} root"
-                )
-            };
-            let commands = users.iter().map(grant).collect::<Vec<_>>().join("; ");
-            Some(found("access-denied", None, &[("commands", &commands), ("name", name)]))
-        }
         Reason::ConfirmCluster(_) => Some(unknown_cluster(cluster, existing?)),
         Reason::DuplicateMember { .. } => duplicate_member(cluster, existing?),
         Reason::IncompatibleVersion(has) => {
@@ -201,7 +183,7 @@ pub fn reason(
             Some(found(
                 "known-cluster",
                 None,
-                &[("members", &members.join(", ")), ("file", &local.lock?.display())],
+                &[("members", &members.join(", ")), ("file", &lock?.display())],
             ))
         }),
         _ => None,

@@ -65,6 +65,8 @@ impl<'a> Observer<'a> {
             downgrade: self.running().find_map(|etcd| etcd.downgrade),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),
             access: self.running().filter(|etcd| etcd.quorum).map(|etcd| etcd.access).max(),
+            lacking_root_user: self
+                .indexes(|member| self.facts(member).is_some_and(lacks_root_user)),
             space: self.space(),
             nodes: members.iter().map(|member| self.node(member, kept_trust.is_some())).collect(),
             reports: self.reports(),
@@ -626,6 +628,11 @@ fn parse_quota(quota: Option<&str>) -> u64 {
 
 fn matches_selector(known: &KnownMember, word: &str) -> bool {
     known.name == word || known.id.to_string() == word || known.peer_urls.iter().any(|u| u == word)
+}
+
+fn lacks_root_user(facts: &Facts) -> bool {
+    let mut drift = facts.drift.iter().flat_map(BTreeMap::keys);
+    facts.running.is_some() && drift.any(|task| task.name == task_name::ROOT_USER_CERT)
 }
 
 fn lacks_disk(facts: &Facts) -> bool {

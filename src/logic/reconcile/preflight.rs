@@ -43,12 +43,12 @@ fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
     node.inputs.etcd.backup.as_ref()?;
     let process = node.facts.process.as_ref()?;
     node.facts.running.as_ref().filter(|etcd| etcd.access > Access::Granted)?;
-    let key = if process.is_on("ETCD_CLIENT_CERT_AUTH") {
-        "backup-login/certificate"
-    } else {
-        "backup-login"
+    let key = match (process.is_on("ETCD_CLIENT_CERT_AUTH"), &node.files.root_user) {
+        (true, Some(_)) => return None,
+        (true, None) => "backup-login/certificate",
+        (false, _) => "backup-login",
     };
-    let finding = found(key, None, &[]);
+    let finding = found(key, None, &[("name", &node.cluster.name)]);
     Some(if node.facts.backup_timer.is_some() { finding.look() } else { finding })
 }
 

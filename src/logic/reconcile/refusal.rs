@@ -31,7 +31,7 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
         Reason::NotMounted(node) => of("not-mounted", node_name(node), &[("dir", &UNKNOWN)]),
         Reason::Damaged(node) => of("damaged-data", node_name(node), &[]),
         Reason::Corrupt => plain("corrupt-alarm"),
-        Reason::AccessDenied => with("access-denied", &[("commands", &UNKNOWN)]),
+        Reason::AccessDenied => plain("access-denied"),
         Reason::QuorumHasData => plain("quorum-has-data"),
         Reason::UnknownRevision(node) => about("unknown-revision", node, &[]),
         Reason::NoMemberInFile => plain("no-member-in-file"),

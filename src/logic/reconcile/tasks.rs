@@ -8,7 +8,7 @@ use crate::{
         plan::{Action, CaStage, Change, ChangeKind},
         script::{
             Task,
-            layout::{CA, CERT, CLIENT_CA, KEY},
+            layout::{CA, CERT, CLIENT_CA, KEY, ROOT_USER_CERT},
             task_name,
         },
         steps::{
@@ -21,7 +21,6 @@ use crate::{
             install::{self, tarball},
             recover, start,
         },
-        survey::Facts,
     },
 };
 
@@ -90,7 +89,7 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
         Action::WriteCaFiles | Action::WriteCertificates => {
             let tasks = certificates::tasks(node).into_iter();
             tasks
-                .filter(|task| certificate_action(task, assignment, node.facts) == Some(action))
+                .filter(|task| certificate_action(task, assignment, node) == Some(action))
                 .collect()
         }
         Action::Download => {
@@ -173,7 +172,12 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
 }
 
 /// The action that runs a task of the step Certificates. `None`: the file stays, at least until the switch.
-fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Option<Action> {
+fn certificate_action(
+    task: &Task,
+    assignment: &Assignment,
+    node: &NodeContext<'_>,
+) -> Option<Action> {
+    let facts = node.facts;
     if assignment.ca_stage == CaStage::Keep {
         return None;
     }
@@ -182,6 +186,10 @@ fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Op
         task_name::CLIENT_CA => CLIENT_CA,
         task_name::CERTIFICATE => CERT,
         task_name::KEY => KEY,
+        // The pair is from the members' CA, so it changes when their certificates do.
+        task_name::ROOT_USER_CERT | task_name::ROOT_USER_KEY if node.files.client.is_none() => {
+            ROOT_USER_CERT
+        }
         task_name::DIRECTORY if assignment.actions.contains(&Action::WriteCaFiles) => {
             return Some(Action::WriteCaFiles);
         }
@@ -193,7 +201,9 @@ fn certificate_action(task: &Task, assignment: &Assignment, facts: &Facts) -> Op
         // Without a CA file, the node could not even ask the other members.
         CA | CLIENT_CA if facts.has_file(path) => Some(Action::WriteCaFiles),
         // Peers do not accept certificates from the new CA yet.
-        CERT | KEY if assignment.ca_stage == CaStage::AcceptBoth && is_usable => None,
+        CERT | KEY | ROOT_USER_CERT if assignment.ca_stage == CaStage::AcceptBoth && is_usable => {
+            None
+        }
         _ => Some(Action::WriteCertificates),
     }
 }

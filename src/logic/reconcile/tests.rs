@@ -236,8 +236,7 @@ impl World {
             Reason::ConfirmCluster(_) => changes,
             _ => true,
         });
-        let local = LocalNames { users: &[], lock: None };
-        found.extend(refusal.map(|why| reason(inputs, &assessment, &self.surveys, why, local)));
+        found.extend(refusal.map(|why| reason(inputs, &assessment, &self.surveys, why, None)));
         let told = |finding: &crate::logic::findings::Diagnosis| {
             let mark = if finding.severity == Severity::Stop { "!" } else { "" };
             let node = finding.node.as_ref().map(|node| format!(" {node}")).unwrap_or_default();

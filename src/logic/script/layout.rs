@@ -16,10 +16,21 @@ pub const KEY: &str = "/etc/etcd/kubernetes-key.pem";
 /// The clients' CA certificate, if they have their own CA.
 pub const CLIENT_CA: &str = "/etc/etcd/client-ca.pem";
 
-/// The certificate and key with which a node connects to the client port.
+/// The certificate of etcd's user root, if the cluster has one.
+pub const ROOT_USER_CERT: &str = "/etc/etcd/root-user.pem";
+
+pub const ROOT_USER_KEY: &str = "/etc/etcd/root-user-key.pem";
+
+/// The certificate and key that etcd's JSON gateway presents to its own member.
 #[must_use]
-pub fn client_pair(etcd: &Etcd) -> [&'static str; 2] {
+pub fn gateway_pair(etcd: &Etcd) -> [&'static str; 2] {
     if etcd.client_ca.is_some() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] }
+}
+
+/// The certificate and key with which etcdctl on a node connects to the client port.
+#[must_use]
+pub fn client_pair(etcd: &Etcd, has_root_user: bool) -> [&'static str; 2] {
+    if has_root_user { [ROOT_USER_CERT, ROOT_USER_KEY] } else { gateway_pair(etcd) }
 }
 
 /// Where the unit's `EnvironmentFile=` points (Debian's `etcd.service`).

@@ -14,6 +14,8 @@ pub const KEY: &str = "key";
 pub const CLIENT_CA: &str = "client-ca";
 pub const CLIENT_CERT: &str = "client-cert";
 pub const CLIENT_KEY: &str = "client-key";
+pub const ROOT_USER_CERT: &str = "root-user-cert";
+pub const ROOT_USER_KEY: &str = "root-user-key";
 pub const ROLL_BACK: &str = "roll-back";
 
 // Install, from packages.

@@ -14,7 +14,9 @@ use crate::{
     logic::{
         script::{
             LocalFile, Script, Task,
-            layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
+            layout::{
+                CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
+            },
             move_aside, task_name,
         },
         survey::Facts,
@@ -73,6 +75,19 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
             private_file(step, task_name::CLIENT_KEY, CLIENT_KEY, &client.key, node.facts),
         ]);
     }
+    if let Some(root_user) = &node.files.root_user {
+        tasks.extend([
+            private_file(step, task_name::ROOT_USER_KEY, ROOT_USER_KEY, &root_user.key, node.facts),
+            public_file(
+                step,
+                task_name::ROOT_USER_CERT,
+                "Copy root-user.pem",
+                ROOT_USER_CERT,
+                &root_user.cert,
+                node.facts,
+            ),
+        ]);
+    }
     tasks
 }
 
@@ -96,6 +111,12 @@ pub fn starters(node: &NodeContext<'_>) -> Vec<Task> {
             public(task_name::CLIENT_CA, CLIENT_CA, &client.ca),
             public(task_name::CLIENT_CERT, CLIENT_CERT, &client.cert),
             private(task_name::CLIENT_KEY, CLIENT_KEY, &client.key),
+        ]
+    }));
+    tasks.extend(files.root_user.iter().flat_map(|root_user| {
+        [
+            private(task_name::ROOT_USER_KEY, ROOT_USER_KEY, &root_user.key),
+            public(task_name::ROOT_USER_CERT, ROOT_USER_CERT, &root_user.cert),
         ]
     }));
     tasks

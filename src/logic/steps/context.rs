@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, path::Path};
 use crate::{
     cluster::{Cluster, ClusterId, EtcdVersion, Member, MemberName},
     logic::{
+        script::layout,
         steps::{NodeFiles, NodeInputs, Role, SurveyedNode},
         survey::{Facts, facts::Data},
     },
@@ -29,6 +30,12 @@ impl<'a> NodeContext<'a> {
         surveyed: &'a SurveyedNode,
     ) -> Self {
         Self { cluster, member, files, facts: &surveyed.facts, inputs: &surveyed.inputs }
+    }
+
+    /// The certificate and key that etcdctl uses once the node has all its files.
+    #[must_use]
+    pub fn client_pair(&self) -> [&'static str; 2] {
+        layout::client_pair(&self.inputs.etcd, self.files.root_user.is_some())
     }
 
     /// See [`NodeInputs::cluster_id`].

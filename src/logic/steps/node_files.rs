@@ -25,6 +25,15 @@ pub struct NodeFiles {
     pub archives: Arc<BTreeMap<String, LocalFile>>,
     /// Present if clients have a separate CA.
     pub client: Option<ClientFiles>,
+    /// Present if the cluster's folder has a certificate for etcd's user root.
+    pub root_user: Option<RootUserFiles>,
+}
+
+/// The pair with which a node's etcdctl and backups log in. etcd itself never presents it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RootUserFiles {
+    pub cert: String,
+    pub key: LocalFile,
 }
 
 /// The files that a node needs to connect to etcd when clients have a separate CA.
@@ -56,6 +65,13 @@ impl NodeFiles {
             client_address: None,
             archives: Arc::default(),
             client,
+            root_user: None,
         }
+    }
+
+    /// The certificate that etcd's JSON gateway presents to its own member.
+    #[must_use]
+    pub fn gateway_cert(&self) -> &str {
+        self.client.as_ref().map_or(&self.cert, |client| &client.cert)
     }
 }

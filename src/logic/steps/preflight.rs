@@ -17,7 +17,9 @@ use crate::{
     event::{observation::NodeSeen, words},
     logic::{
         findings::{self, Diagnosis, found},
-        script::layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
+        script::layout::{
+            self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
+        },
         steps::preflight::layout::MIN_FREE_KIB,
         survey::{
             facts::{Data, PortState},
@@ -311,6 +313,12 @@ pub(crate) fn expected_digests(node: &NodeContext<'_>) -> Vec<(&'static str, Dig
             (CLIENT_KEY, client.key.digest.clone()),
         ]);
     }
+    if let Some(root_user) = &node.files.root_user {
+        files.extend([
+            (ROOT_USER_CERT, Digest::of(root_user.cert.as_bytes())),
+            (ROOT_USER_KEY, root_user.key.digest.clone()),
+        ]);
+    }
     files
 }
 
@@ -360,12 +368,9 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
         (Some(_), Data::Member(_, cluster)) => format!("data of cluster {cluster}"),
         (Some(_), Data::Unknown) => "unknown data".to_owned(),
     }));
-    let clients = [CLIENT_CA, CLIENT_CERT, CLIENT_KEY];
-    let has_client_ca = node.inputs.etcd.client_ca.is_some();
-    let counts = |path: &&String| has_client_ca || !clients.contains(&path.as_str());
-    let files =
-        node.facts.files.keys().filter(counts).count() + usize::from(node.facts.has_settings());
-    let total = if has_client_ca { 8 } else { 5 };
+    let expected = expected_digests(node);
+    let in_place = expected.iter().filter(|(path, _)| node.facts.has_file(path)).count();
+    let (files, total) = (in_place + usize::from(node.facts.has_settings()), expected.len() + 1);
     present.extend((files > 0).then(|| format!("{files} of {total} files in place")));
     NodeSeen {
         node: node.member.name.clone(),

@@ -24,7 +24,8 @@ use crate::{
 /// restored.
 pub(crate) fn force_new_cluster(node: &NodeContext<'_>, assignment: &Assignment) -> Task {
     let (record, can_start) = (assignment.restore.as_ref(), !assignment.recovers_damaged_data);
-    let read = Query::Read.etcdctl(node.member.address, client_pair(&node.inputs.etcd));
+    let pair = client_pair(&node.inputs.etcd, node.facts.has_root_user());
+    let read = Query::Read.etcdctl(node.member.address, pair);
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
     let can_read = Script::builder().line(format!(
         "can_read() {{ {} 2>&1 | grep -q -e '^{{\"header\"'{denials}; }}",

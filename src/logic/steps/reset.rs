@@ -15,7 +15,10 @@ use crate::{
     logic::{
         script::{
             Script, Task,
-            layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, STATE_DIR},
+            layout::{
+                CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
+                STATE_DIR,
+            },
             move_aside, task_name,
         },
         steps::{Operation, switch::file_functions},
@@ -38,6 +41,8 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let files = [(task_name::KEY, KEY), (task_name::CERTIFICATE, CERT), (task_name::CA, CA)];
     tasks.extend(files.map(|(name, path)| move_file_aside(name, path)));
     let clients = [
+        (task_name::ROOT_USER_KEY, ROOT_USER_KEY),
+        (task_name::ROOT_USER_CERT, ROOT_USER_CERT),
         (task_name::CLIENT_KEY, CLIENT_KEY),
         (task_name::CLIENT_CERT, CLIENT_CERT),
         (task_name::CLIENT_CA, CLIENT_CA),

@@ -6,6 +6,7 @@
 
 pub mod data;
 mod findings;
+pub mod gateway;
 mod histogram;
 pub mod history;
 pub mod measurement;
@@ -70,6 +71,24 @@ pub fn member_list(version: EtcdVersion) -> ApiRequest {
 pub fn read(version: EtcdVersion) -> ApiRequest {
     let body = format!(r#"{{"key":"{}"}}"#, encode_block(KEY.as_bytes()));
     (format!("{}/kv/range", version.gateway()), body)
+}
+
+/// Like [`read`], inside a transaction within a transaction. Older releases check no permissions there.
+#[must_use]
+pub fn nested_read(version: EtcdVersion) -> ApiRequest {
+    let (_, range) = read(version);
+    let body =
+        format!(r#"{{"success":[{{"request_txn":{{"success":[{{"request_range":{range}}}]}}}}]}}"#);
+    (format!("{}/kv/txn", version.gateway()), body)
+}
+
+/// Requests the roles of a user.
+#[must_use]
+pub fn user(version: EtcdVersion, name: &str) -> ApiRequest {
+    (
+        format!("{}/auth/user/get", version.gateway()),
+        serde_json::json!({ "name": name }).to_string(),
+    )
 }
 
 /// Requests a write of `value` to the test key.

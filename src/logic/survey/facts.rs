@@ -23,6 +23,7 @@ use crate::{
         plan::{Access, CertificateState, TlsProgress, Trust},
         script::layout,
         survey::{
+            gateway_user::GatewayUser,
             obstacles::{LocalUnit, Obstacles, Override},
             records::{FileVersion, InstalledSchedule, ReplacedValue, RestoreRecord, TimerState},
             response::DataHash,
@@ -152,6 +153,9 @@ pub struct Facts {
     pub never_written: bool,
     /// The status reported by the node's etcd, if it responds.
     pub running: Option<RunningEtcd>,
+    /// The user in the certificate of etcd's JSON gateway, and then former ones that it may still be.
+    /// Fetched only if authentication is on, or the user is about to change.
+    pub gateway_users: Vec<GatewayUser>,
     /// Fetched only if the user has named a serving member whose data may be moved aside.
     pub data_hash: Option<DataHash>,
     /// The members that an etcd without a quorum lists on its peer port.
@@ -593,6 +597,12 @@ impl Facts {
     #[must_use]
     pub fn has_file(&self, path: &str) -> bool {
         if path == layout::ENV_FILE { self.has_settings() } else { self.files.contains_key(path) }
+    }
+
+    /// Whether the node has the certificate and key of etcd's user root.
+    #[must_use]
+    pub fn has_root_user(&self) -> bool {
+        self.has_file(layout::ROOT_USER_CERT) && self.has_file(layout::ROOT_USER_KEY)
     }
 
     /// Whether `/etc/default/etcd` sets anything.

@@ -4,12 +4,8 @@ pem() {
     base64 -w 3000 | sed "s/^/pem $1 /"
 }
 
-# etcd reads its CA file only when it starts. The start is known in ticks after the boot.
-ca_changed() {
-  start=$(awk '/^btime / { boot = $2 }
-    FILENAME != "/proc/stat" { sub(/.*\) /, ""); print boot + 1 + int($20 / 100) }' /proc/stat "/proc/$1/stat")
-  [ "$(stat -c %Y "$2")" -le "$start" ] || echo 'ca changed'
-}
+# etcd reads its CA file only when it starts.
+ca_changed() { [ "$(stat -c %Y "$2")" -le "$(started_at "$1")" ] || echo 'ca changed'; }
 
 # stopped_data DIR SECONDS: only while etcd is stopped, as it locks its database.
 stopped_data() {

@@ -14,7 +14,7 @@ use crate::{
         plan::Access,
         script::{
             LOGGED_IN, Script, ScriptBuilder,
-            layout::{self, CA, client_pair},
+            layout::{self, CA, ROOT_USER_CERT, ROOT_USER_KEY, client_pair},
             quote,
         },
         survey::{
@@ -35,7 +35,7 @@ const PAIRS: [[&str; 2]; 3] = [
 ];
 
 /// Sets `$etcdctl`, and defines `process_ctl`, which uses the URL and certificates of the node's
-/// process.
+/// process. The root user's certificate comes first, if the node has one.
 pub(crate) fn process_ctl(facts: &Facts) -> ScriptBuilder {
     let process = facts.process.as_ref();
     let beside = process.map(|process| format!("{}/etcdctl", process.program_dir()));
@@ -53,7 +53,9 @@ pub(crate) fn process_ctl(facts: &Facts) -> ScriptBuilder {
         .var("network", private.map(|p| format!("/proc/{}/ns/net", p.pid)).unwrap_or_default())
         .include(LOGGED_IN)
         .include(include_str!("process_ctl.sh"));
-    pairs.fold(functions, ScriptBuilder::line)
+    let root_user = (facts.has_root_user() && !facts.is_foreign())
+        .then(|| format!("use_pair {ROOT_USER_CERT} {ROOT_USER_KEY}"));
+    root_user.into_iter().chain(pairs).fold(functions, ScriptBuilder::line)
 }
 
 fn script(facts: &Facts, calls: &str) -> Script {
@@ -79,7 +81,7 @@ fn local_url(facts: &Facts) -> String {
 /// tunnel to an unresponsive host would block the connection.
 #[must_use]
 pub fn query_remote(facts: &Facts, etcd: &Etcd, addresses: &[Address]) -> Script {
-    let [cert, key] = client_pair(etcd);
+    let [cert, key] = client_pair(etcd, facts.has_root_user());
     let ask = |address: &Address| {
         format!(
             "connect {address} {CLIENT_PORT} >/dev/null && ask {address} remote_ctl --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",

@@ -160,7 +160,8 @@ if [ $# -gt 0 ]; then
   [ "$state" != activating ] || await_crash
 fi
 set -- /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
-  /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem /etc/profile.d/etcdctl.sh
+  /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem \
+  /etc/etcd/root-user.pem /etc/etcd/root-user-key.pem /etc/profile.d/etcdctl.sh
 sha256sum "$@" 2>/dev/null | while read -r sum name; do echo "file $sum $name"; done
 stat -c 'mode %a %n' "$@" 2>/dev/null
 survey_restrictions

@@ -27,7 +27,7 @@ pub enum BackupError {
     Node(NodeError),
     #[error(
         "etcd's authentication denies the snapshot on {0}; set ETCDCTL_USER and ETCDCTL_PASSWORD \
-         to a user with the role root, or grant that role to the common name of the node's certificate"
+         to a user with the role root, or run `quorate certs issue --root-user` and then `quorate up`"
     )]
     Denied(MemberName),
     #[error(transparent)]

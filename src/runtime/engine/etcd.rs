@@ -4,6 +4,7 @@ pub(super) mod client;
 pub(super) mod connection;
 pub(crate) mod discover;
 mod error;
+pub(super) mod gateway_user;
 pub mod identity;
 pub mod quorum_monitor;
 

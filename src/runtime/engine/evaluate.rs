@@ -1,6 +1,7 @@
 //! Evaluates the whole cluster: before the first change, and at the end of the run.
 
 mod certificates;
+mod root_user;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,7 +26,6 @@ use crate::{
     },
     runtime::engine::{
         config::RunConfig,
-        observe::tls,
         scheduler::progress::{RunProgress, WriteCheck},
     },
 };
@@ -68,12 +68,14 @@ impl Overview {
     /// Converts the planner's reason for stopping into a finding.
     #[must_use]
     pub fn explain(&self, config: &RunConfig, reason: Reason) -> Diagnosis {
-        let users = config.vault.node_files().values().filter_map(tls::client_name);
-        let users: Vec<_> = users.collect();
         let lock = config.lock.as_ref().map(|lock| lock.path());
-        let local = reconcile::LocalNames { users: &users, lock: lock.as_deref() };
-        let mut finding =
-            reconcile::reason(self.inputs(config), &self.assessment, &self.surveys, reason, local);
+        let mut finding = reconcile::reason(
+            self.inputs(config),
+            &self.assessment,
+            &self.surveys,
+            reason,
+            lock.as_deref(),
+        );
         if reason == Reason::NotReviewed {
             let changes = reconcile::describe(&config.cluster, &self.surveys, &self.plan);
             finding.evidence.extend(changes.first().map(|next| format!("needed now: {next}")));
@@ -180,6 +182,7 @@ pub fn before_run(
         found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
         found.extend(reconcile::preflight(nodes()));
         found.extend(certificates::check(config, &bundles, surveys));
+        found.extend(root_user::finding(config, surveys));
         found.extend(steps::install::tarball::findings(cluster, files, surveys));
         found.extend(steps::check_across_nodes(cluster, surveys));
     }
@@ -350,6 +353,7 @@ pub fn after_run(
     }
     if verified && config.intent != Intent::Members {
         found.extend(application_findings(config, run));
+        found.extend(verify::gateway::finding(&config.cluster, facts()));
     }
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();

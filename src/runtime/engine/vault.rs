@@ -20,9 +20,9 @@ use crate::{
         connect::standing::Standing,
         script::{LocalFile, Script},
         spec::{ExtraName, Spec},
-        steps::{ClientFiles, NodeFiles},
+        steps::{ClientFiles, NodeFiles, RootUserFiles},
     },
-    pki::{client::Client, extra_names, files, pem::normalize},
+    pki::{client::Client, extra_names, files, pem::normalize, root_user},
     runtime::ssh::https::TlsClient,
 };
 
@@ -116,6 +116,7 @@ impl Vault {
         }
         let ca = read_pem_string(read, "tls.ca", &cluster.tls.ca)?;
         let client = vault.read_client_files(read, cluster, etcd)?;
+        let root_user = vault.read_root_user_files(read, cluster)?;
         for member in &cluster.members {
             let cert = read_pem_string(read, "tls.cert", &cluster.tls.cert_of(&member.name))?;
             let path = cluster.tls.key_of(&member.name);
@@ -128,6 +129,7 @@ impl Vault {
                 client_address: spec.client_addresses.get(&member.name).copied(),
                 archives: Arc::clone(&archives),
                 client: client.clone(),
+                root_user: root_user.clone(),
             };
             vault.node_files.insert(member.name.clone(), node_files);
         }
@@ -195,6 +197,25 @@ impl Vault {
         }))
     }
 
+    /// Reads the pair of etcd's user root, if its certificate exists.
+    fn read_root_user_files(
+        &mut self,
+        read: &ReadFile<'_>,
+        cluster: &Cluster,
+    ) -> Result<Option<RootUserFiles>, VaultError> {
+        let [cert, key] = root_user::pair(cluster);
+        let cert = match read_pem_string(read, "the root user's certificate", &cert) {
+            Err(VaultError::Unreadable { error, .. })
+                if error.kind() == io::ErrorKind::NotFound =>
+            {
+                return Ok(None);
+            }
+            cert => cert?,
+        };
+        let key = self.read_key(read, "the root user's key", key, "root-user-key.pem")?;
+        Ok(Some(RootUserFiles { cert, key }))
+    }
+
     /// Reads and stores a private key. `name` is its file name on the nodes.
     fn read_key(
         &mut self,
@@ -250,6 +271,15 @@ impl Vault {
     pub fn client(&self, member: &MemberName) -> Option<(&ClientFiles, &Secret)> {
         let client = self.node_files.get(member)?.client.as_ref()?;
         Some((client, self.keys.get(&client.key.path)?))
+    }
+
+    /// The certificate and key of etcd's user root, if the cluster has them, and the CA that signs them.
+    #[must_use]
+    pub fn root_user(&self) -> Option<(&str, &RootUserFiles, &Secret)> {
+        let files = self.node_files.values().next()?;
+        let ca = files.client.as_ref().map_or(&files.ca, |client| &client.ca);
+        let root_user = files.root_user.as_ref()?;
+        Some((ca, root_user, self.keys.get(&root_user.key.path)?))
     }
 
     /// Returns a cached TLS client: OpenSSL 3 takes milliseconds to parse each key.

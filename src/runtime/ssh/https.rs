@@ -317,6 +317,19 @@ impl<W: ByteStream> Connection<W> {
     /// # Errors
     /// If the request cannot be sent. The connection is then unusable.
     pub fn write_request(&mut self, request: &Request) -> Result<(), HttpsError> {
+        self.write_with_headers(request, "Accept: */*\r\n")
+    }
+
+    /// Like [`Self::send`]. Without an `Accept` header, etcd's gateway makes the request as its own user.
+    ///
+    /// # Errors
+    /// If no valid response arrives. The connection is then unusable.
+    pub fn send_without_accept(&mut self, request: &Request) -> Result<Response, HttpsError> {
+        self.write_with_headers(request, "")?;
+        self.read_response()
+    }
+
+    fn write_with_headers(&mut self, request: &Request, headers: &str) -> Result<(), HttpsError> {
         let body = request.body.as_deref().unwrap_or_default();
         let host = match self.host {
             IpAddr::V4(ip) => ip.to_string(),
@@ -329,7 +342,8 @@ impl<W: ByteStream> Connection<W> {
             None => String::new(),
         };
         let Request { method, path, .. } = request;
-        let text = format!("{method} {path} HTTP/1.1\r\nHost: {host}\r\n{length}\r\n{body}");
+        let text =
+            format!("{method} {path} HTTP/1.1\r\nHost: {host}\r\n{headers}{length}\r\n{body}");
         let stream = self.stream.get_mut().bytes();
         stream
             .write_all(text.as_bytes())

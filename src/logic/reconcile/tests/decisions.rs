@@ -1,9 +1,13 @@
 //! Tests the plans and refusals that result from given facts.
 
 use super::*;
-use crate::logic::{
-    plan::{CaStage, Decision, Reconciler},
-    steps::Operation,
+use crate::{
+    event::{Step, TaskId},
+    logic::{
+        plan::{CaStage, Decision, Reconciler},
+        script::task_name,
+        steps::Operation,
+    },
 };
 
 fn refusal(world: &mut World) -> Option<Reason> {
@@ -107,6 +111,22 @@ fn denied_access_prevents_only_changes_to_the_member_list() {
     assert_eq!(world.changes(), one_by_one(ChangeKind::Start, &[2]));
     lose_data(&mut world, &[2]);
     assert_eq!(refusal(&mut world), Some(Reason::AccessDenied));
+}
+
+#[test]
+fn one_plan_installs_the_root_user_and_then_changes_the_member_list() {
+    let mut world = serving(|w| w.etcd(1).access = Access::Denied);
+    lose_data(&mut world, &[2]);
+    for number in [1, 3, 4, 5] {
+        let task = TaskId::new(Step::Certificates, task_name::ROOT_USER_CERT);
+        world.node(number).drift = Some([(task, Vec::new())].into());
+    }
+    let changes = world.changes();
+    assert_eq!(
+        changes[..2],
+        [(ChangeKind::Repair, vec![1, 3, 4, 5]), (ChangeKind::Remove, vec![2])]
+    );
+    assert_eq!(world.assess().plan().blocker, None);
 }
 
 #[test]

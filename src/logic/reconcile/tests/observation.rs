@@ -26,7 +26,7 @@ fn fields(world: &mut World) -> Fields {
     let mut fields = Fields::new();
     let first = world.list()[0].id;
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust keeps_old_ca
-        has_member_list target_version downgrade corrupt access space unmounted restore
+        has_member_list target_version downgrade corrupt access lacking_root_user space unmounted restore
         unrecorded_restore serving_old_data; nodes reports firewalls);
     add!(fields, firewalls, Firewalls: with_missing_rules with_stale_rules stale_without);
     if let Some(lock) = lock {
@@ -134,6 +134,7 @@ fn cases() -> Vec<Case> {
         case("Observed.corrupt", |w| w.etcd(2).is_corrupt = true, true),
         case("Observed.access", |w| w.etcd(2).access = Access::Denied, Some(Access::Denied)),
         case("Observed.access", |w| w.stop(1..=5), NONE),
+        case("Observed.lacking_root_user", |w| drifts(w, task_name::ROOT_USER_CERT), [0]),
         case("Observed.space", |w| w.etcd(2).is_full = true, Space::StaleAlarm),
         case("Observed.space", |w| (w.etcd(2).is_full, w.etcd(2).db_bytes) = (true, 2 << 30), Space::Full),
         case("Firewalls.stale_without", leaving_member, BTreeMap::from([(serving(|_| ()).list()[4].id, [0, 1, 2, 3])])),

@@ -5,7 +5,9 @@ use crate::{
     cluster::Digest,
     event::FileChange,
     logic::{
-        script::layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
+        script::layout::{
+            self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY,
+        },
         steps::{
             NodeContext,
             configure::{env_file, etcdctl_profile},
@@ -39,6 +41,12 @@ pub(super) fn changes(node: &NodeContext<'_>) -> Vec<FileChange> {
             text(CLIENT_CA, &client.ca),
             text(CLIENT_CERT, &client.cert),
             summarize(CLIENT_KEY, client.key.bytes, &client.key.digest),
+        ]);
+    }
+    if let Some(root_user) = &node.files.root_user {
+        diffs.extend([
+            text(ROOT_USER_CERT, &root_user.cert),
+            summarize(ROOT_USER_KEY, root_user.key.bytes, &root_user.key.digest),
         ]);
     }
     diffs.extend([

@@ -7,7 +7,10 @@ use crate::{
     logic::{
         script::{
             LocalFile, Script, Task,
-            layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, LOCAL_UNIT_PATH},
+            layout::{
+                self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, LOCAL_UNIT_PATH,
+                ROOT_USER_CERT, ROOT_USER_KEY,
+            },
         },
         steps::{
             NodeContext,
@@ -30,15 +33,15 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
     if let Some(client) = &node.files.client {
         resources.extend([file(CLIENT_CA, &client.ca), file(CLIENT_CERT, &client.cert)]);
     }
+    resources.extend(node.files.root_user.iter().map(|root| file(ROOT_USER_CERT, &root.cert)));
     // The settings come first: the package brings a file of its own, which would never be replaced.
     resources.push(file(layout::ENV_FILE, &env_file::content(node)));
     resources
         .extend(node.release().map_or_else(|| package(node), |version| release(node, version)));
-    resources.extend(
-        keys(node).map(|(path, _)| {
-            Resource::new("file", path).with("group", "etcd").with("mode", "0640")
-        }),
-    );
+    resources.extend(keys(node).map(|(path, _)| {
+        let (group, mode) = if path == ROOT_USER_KEY { ("root", "0600") } else { ("etcd", "0640") };
+        Resource::new("file", path).with("group", group).with("mode", mode)
+    }));
     resources.extend([
         task(&data_dir::create(node.cluster)),
         file(layout::PROFILE, &etcdctl_profile::profile(node)),
@@ -55,7 +58,8 @@ pub(super) fn keys<'a>(
     node: &NodeContext<'a>,
 ) -> impl Iterator<Item = (&'static str, &'a LocalFile)> {
     let client = node.files.client.as_ref().map(|client| (CLIENT_KEY, &client.key));
-    [(KEY, &node.files.key)].into_iter().chain(client)
+    let root_user = node.files.root_user.as_ref().map(|root| (ROOT_USER_KEY, &root.key));
+    [(KEY, &node.files.key)].into_iter().chain(client).chain(root_user)
 }
 
 /// Fails before any change, unless the machine is bare or was set up from this manifest.

@@ -42,6 +42,7 @@ fn node_files(key: &Path) -> NodeFiles {
         archives: std::sync::Arc::default(),
         client_address: None,
         client: None,
+        root_user: None,
     }
 }
 

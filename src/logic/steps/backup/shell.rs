@@ -33,7 +33,8 @@ pub(in crate::logic::steps) fn backup_dir(etcd: &Etcd) -> &str {
 /// The functions for a member with quorate's files. `fail` prints `failure` before its reason.
 pub(crate) fn for_member(node: &NodeContext<'_>, failure: &str) -> String {
     let etcdctl = layout::program_path(node.release(), "etcdctl");
-    let ctl = format!("logged_in {etcdctl} {}", connection_flags(node));
+    let pair = client_pair(&node.inputs.etcd, node.facts.has_root_user());
+    let ctl = format!("logged_in {etcdctl} {}", connection_flags(node, pair));
     let (data, tools) =
         (layout::quoted_data_dir(node.cluster), layout::program_path(node.release(), ""));
     [LOGGED_IN, CMP].concat() + &functions(&data, &tools, &ctl, failure)
@@ -41,13 +42,12 @@ pub(crate) fn for_member(node: &NodeContext<'_>, failure: &str) -> String {
 
 /// The functions for the timer, which has no password for etcd.
 pub(super) fn for_timer(node: &NodeContext<'_>) -> String {
-    let ctl = format!("tool etcdctl {}", connection_flags(node));
+    let ctl = format!("tool etcdctl {}", connection_flags(node, node.client_pair()));
     // Both places, so that an upgrade does not change the script.
     functions(&layout::quoted_data_dir(node.cluster), "/opt/etcd/current:/usr/bin", &ctl, "")
 }
 
-fn connection_flags(node: &NodeContext<'_>) -> String {
-    let [cert, key] = client_pair(&node.inputs.etcd);
+fn connection_flags(node: &NodeContext<'_>, [cert, key]: [&str; 2]) -> String {
     let url = node.member.address.client_url();
     format!("--endpoints '{url}' --cacert {CA} --cert {cert} --key {key}")
 }

@@ -11,7 +11,7 @@ use crate::{
     logic::{
         script::{
             Script, ScriptBuilder, Task, fill,
-            layout::{CA, PROFILE_HEADER, client_pair},
+            layout::{CA, PROFILE_HEADER},
             move_aside,
             task::OUTDATED,
             task_name,
@@ -53,7 +53,7 @@ pub fn profile(node: &NodeContext<'_>) -> String {
         .installed
         .or(node.facts.offered)
         .is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
-    let [cert, key] = client_pair(&node.inputs.etcd);
+    let [cert, key] = node.client_pair();
     let api = if defaults_to_v2 { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
     let obstacles = &node.facts.obstacles;
     let path = if obstacles.restrictions.has_read_only_local && node.release().is_some() {

@@ -30,7 +30,7 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
     // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.
     let version = inputs.release(cluster, facts).or(facts.installed).or(facts.offered);
     let is_v3 = version.is_some_and(|version| version >= EtcdVersion::new(3, 4, 0));
-    let [cert, key] = client_pair(&inputs.etcd);
+    let [cert, key] = client_pair(&inputs.etcd, facts.has_root_user());
     Script::builder()
         .var("etcdctl", etcdctl)
         .var("api", if is_v3 { "--unset=ETCDCTL_API" } else { "ETCDCTL_API=3" })

@@ -6,7 +6,7 @@ use crate::{
     logic::{
         script::{
             Script, ScriptBuilder, Task,
-            layout::{CA, CERT, KEY, PROFILE, client_pair, quoted_data_dir},
+            layout::{CA, CERT, KEY, PROFILE, quoted_data_dir},
             task::OUTDATED,
             task_name,
         },
@@ -32,7 +32,7 @@ fn wrong_if_present(task: &Task, path: &str) -> ScriptBuilder {
 
 /// Accepts any profile with which etcdctl reaches the cluster.
 pub(super) fn with_any_profile(task: Task, node: &NodeContext<'_>) -> Task {
-    let [cert, key] = client_pair(&node.inputs.etcd);
+    let [cert, key] = node.client_pair();
     let urls: Vec<_> = node.cluster.members.iter().map(|own| own.address.client_url()).collect();
     let probe = around(&task)
         .var("outdated", OUTDATED)

@@ -287,6 +287,11 @@ impl EtcdClient<'_> {
             Ok(details) if details.is_read_denied() && self.host.has_etcd_login() => {
                 self.query_without_gateway(extras)
             }
+            // The certificate on the node may have more rights, but asking there needs a login.
+            Ok(details) if details.is_read_denied() => {
+                let on_node = self.query_without_gateway(extras);
+                Ok(on_node.map_or(details, |own| MemberDetails { auth_enabled: true, ..own }))
+            }
             Err(error) if error.is_gateway_unavailable() || error.is_permission_denied() => {
                 let auth_enabled = error.is_permission_denied() || error.refuses_common_name();
                 Ok(MemberDetails { auth_enabled, ..self.query_without_gateway(extras)? })
@@ -340,7 +345,7 @@ impl EtcdClient<'_> {
             Err(error)
                 if error.is_gateway_unavailable()
                     || self.needs_old_certificate(&error)
-                    || error.is_permission_denied() && self.host.has_etcd_login() =>
+                    || error.is_permission_denied() =>
             {
                 let mut responses = self.etcdctl(&[question])?;
                 responses.pop().unwrap_or_else(|| Err(no_json_error())).and_then(decode)
@@ -445,7 +450,7 @@ impl EtcdClient<'_> {
         &mut self,
         questions: &[&Query<'_>],
     ) -> Result<Vec<Result<Value, RequestError>>, RequestError> {
-        let (member, pair) = (self.member, self.identity.node_paths());
+        let member = self.member;
         let run = |host: &mut dyn Host, script: &dyn Fn(&Query<'_>) -> String| {
             let scripts: Vec<_> = questions.iter().map(|question| script(question)).collect();
             run_all(host, &scripts.iter().map(String::as_str).collect::<Vec<_>>())
@@ -453,7 +458,12 @@ impl EtcdClient<'_> {
         let mut outputs = Vec::new();
         if self.identity.endpoint(member, Port::Client) == Endpoint::standard(member, Port::Client)
         {
-            outputs = run(self.host, &|question| question.etcdctl(member.address, pair))?;
+            for pair in self.identity.node_pairs() {
+                outputs = run(self.host, &|question| question.etcdctl(member.address, pair))?;
+                if outputs.iter().any(|output| output.status == 0) {
+                    break;
+                }
+            }
         }
         // A member that was not taken over has its files elsewhere, and its etcdctl may be off the path.
         let lacks_files = |output: &ScriptOutput| {

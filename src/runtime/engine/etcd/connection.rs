@@ -31,6 +31,14 @@ impl<'h> EtcdConnection<'h> {
         parse(&self.0.send(request)?)
     }
 
+    /// Like [`Self::call`], but as the gateway's own user. See [`crate::logic::survey::gateway_user`].
+    pub(crate) fn call_as_gateway<T: DeserializeOwned>(
+        &mut self,
+        request: &Request,
+    ) -> Result<T, RequestError> {
+        parse(&self.0.send_without_accept(request)?)
+    }
+
     /// Sends requests without waiting, so that they share one round trip.
     pub(crate) fn pipeline<'r>(
         &mut self,

@@ -7,7 +7,7 @@ use crate::{
     cluster::{Member, MemberName},
     event::observation::KnownMember,
     logic::{
-        script::layout::{CERT, CLIENT_CERT, CLIENT_KEY, KEY},
+        script::layout::{CERT, CLIENT_CERT, CLIENT_KEY, KEY, ROOT_USER_CERT, ROOT_USER_KEY},
         survey::endpoint::{Endpoint, Port},
     },
     runtime::{
@@ -27,6 +27,7 @@ pub struct TlsIdentity {
     client: Option<TlsClient>,
     /// A CA rotation is in progress.
     old_ca: bool,
+    has_root_user: bool,
     listed: Vec<KnownMember>,
 }
 
@@ -38,8 +39,9 @@ impl TlsIdentity {
     /// A clause, if the certificate is missing, or OpenSSL rejects it or its key.
     pub fn for_member(vault: &Vault, member: &MemberName) -> Result<Self, String> {
         let (old_ca, listed) = (vault.old_ca.is_known(), vault.listed_members().to_vec());
+        let has_root_user = vault.root_user().is_some();
         if vault.lacks_certificates() {
-            return Ok(Self { member: None, client: None, old_ca, listed });
+            return Ok(Self { member: None, client: None, old_ca, has_root_user, listed });
         }
         let owner = [member].into_iter().chain(vault.node_files().keys());
         let (owner, (files, key)) = owner
@@ -51,7 +53,7 @@ impl TlsIdentity {
             |cert, key| vault.tls_client(&ca, cert, key).map_err(|error| error.to_string());
         let client = vault.client(owner).map(|(client, key)| client_for(&client.cert, key));
         let member = Some(client_for(&files.cert, key)?);
-        Ok(Self { member, client: client.transpose()?, old_ca, listed })
+        Ok(Self { member, client: client.transpose()?, old_ca, has_root_user, listed })
     }
 
     /// Whether there is a separate client certificate.
@@ -66,10 +68,12 @@ impl TlsIdentity {
         self.old_ca
     }
 
-    /// Paths of the certificate and key that `etcdctl` uses on the node.
-    #[must_use]
-    pub fn node_paths(&self) -> [&'static str; 2] {
-        if self.has_client() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] }
+    /// Paths of the certificates and keys that `etcdctl` tries on the node, the best first. The root
+    /// user's may not be installed yet, or be from a CA that the member does not trust yet.
+    pub fn node_pairs(&self) -> impl Iterator<Item = [&'static str; 2]> + use<> {
+        let root_user = self.has_root_user.then_some([ROOT_USER_CERT, ROOT_USER_KEY]);
+        let own = if self.has_client() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] };
+        root_user.into_iter().chain([own])
     }
 
     /// Drops the client certificate, so that the member certificate is used on both ports.

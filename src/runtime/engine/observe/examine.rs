@@ -23,7 +23,7 @@ use crate::{
     },
     runtime::{
         engine::{
-            etcd::{client, discover},
+            etcd::{client, discover, gateway_user},
             exec::{output_lines, root_call, run_one, unix_ms},
             vault::Vault,
         },
@@ -130,6 +130,9 @@ impl Examination<'_> {
             facts.obstacles.on_metrics_port = listener::in_the_way(&output, &wanted, facts);
         }
         facts.running = discover::running_etcd(host, self.member, facts, self.vault)?;
+        if matches!(self.intent, Intent::Up | Intent::Check) {
+            facts.gateway_users = gateway_user::find(host, self.files, facts)?;
+        }
         // No peer can reach a stranded member, so only its revision matters.
         if facts.is_stranded() && facts.data.is_some() {
             facts.inspection.revision = facts.running.take().and_then(|etcd| etcd.revision);

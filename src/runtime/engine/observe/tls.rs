@@ -12,11 +12,12 @@ use crate::{
     cluster::Digest,
     logic::{
         plan::{CertificateState, Trust},
-        script::layout::{CA, CERT, CLIENT_CA, KEY},
+        script::layout::{CA, CERT, CLIENT_CA, KEY, gateway_pair},
         steps::NodeFiles,
         survey::{
             Facts,
             facts::{Replacement, Tls},
+            gateway_user,
             inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
         },
     },
@@ -32,6 +33,13 @@ pub(crate) fn is_identical(files: &NodeFiles, facts: &Facts) -> bool {
         && has_same_cas(files, facts)
         && has_text(facts, CERT, &files.cert)
         && has_digest(facts, KEY, &files.key.digest)
+}
+
+/// Whether the member's JSON gateway already has the certificate that these files give it.
+pub(crate) fn has_gateway_cert(files: &NodeFiles, facts: &Facts) -> bool {
+    let [path, _] = gateway_pair(&files.etcd);
+    let in_use = facts.process.as_ref().and_then(gateway_user::certificate_file);
+    in_use == Some(path) && has_text(facts, path, files.gateway_cert())
 }
 
 fn has_same_cas(files: &NodeFiles, facts: &Facts) -> bool {
@@ -159,10 +167,19 @@ fn fingerprint(certificate: &X509) -> Option<String> {
     Some(Digest::of(&certificate.to_der().ok()?).short().to_owned())
 }
 
-/// The user that etcd's authentication sees in a node's requests.
-pub(crate) fn client_name(files: &NodeFiles) -> Option<String> {
-    let chain = parse(files.client.as_ref().map_or(&files.cert, |client| &client.cert).as_bytes());
-    Some(sanitize::line(describe::common_name(chain.first()?)?.as_bytes()))
+/// The user that etcd's authentication takes from a certificate: its common name.
+pub(crate) fn user_name(pem: &[u8]) -> Option<String> {
+    common_name(parse(pem).first()?)
+}
+
+/// The users of all certificates in `pem`, in their order, each once.
+pub(crate) fn user_names(pem: &[u8]) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    parse(pem).iter().filter_map(common_name).filter(|name| seen.insert(name.clone())).collect()
+}
+
+fn common_name(certificate: &X509) -> Option<String> {
+    Some(sanitize::line(describe::common_name(certificate)?.as_bytes()))
 }
 
 /// A file that cannot be parsed has no certificate that etcd could use.

@@ -18,16 +18,21 @@ use crate::{
             outcome::{Answer, Authentication, Proof, Route},
             profile::Api,
         },
-        steps::verify::Query,
+        steps::verify::{self, Query},
         survey::{
             endpoint::{Endpoint, Port},
+            gateway_user::UserResponse,
             response::VersionResponse,
         },
     },
+    pki::root_user,
     runtime::{
-        engine::etcd::{
-            RequestError,
-            connection::{EtcdConnection, get, post},
+        engine::{
+            etcd::{
+                RequestError,
+                connection::{EtcdConnection, get, post},
+            },
+            observe::tls,
         },
         ssh::{
             Host,
@@ -139,7 +144,10 @@ impl StatusReader {
             Api::Metrics => read_metrics(&mut connection).map(|_| Authentication::Off)?,
             api => read_key(&mut connection, version, api)?,
         };
-        Ok(answer(version, authentication))
+        let files = self.vault.files_for(&member.name);
+        let gateway_user = files.and_then(|files| tls::user_name(files.gateway_cert().as_bytes()));
+        let bypass = find_bypass(&mut connection, version, gateway_user);
+        Ok(answer(version, bypass.unwrap_or(authentication)))
     }
 }
 
@@ -156,13 +164,36 @@ fn version_in_metrics(metrics: &str) -> Option<EtcdVersion> {
     rest.split_once('"')?.0.parse().ok()
 }
 
+/// If the gateway denies the certificate a read, tries the two known ways past that.
+fn find_bypass(
+    connection: &mut EtcdConnection<'_>,
+    version: EtcdVersion,
+    gateway_user: Option<String>,
+) -> Option<Authentication> {
+    let read = post(Query::Read.request(version));
+    connection.call::<IgnoredAny>(&read).err().filter(RequestError::is_permission_denied)?;
+    let reads = connection.call_as_gateway::<IgnoredAny>(&read).is_ok();
+    // A role need not cover the key that was read.
+    let with_roles = gateway_user.filter(|name| {
+        let user = connection.call_as_gateway::<UserResponse>(&post(verify::user(version, name)));
+        user.is_ok_and(|user| !user.roles.is_empty())
+    });
+    if reads || with_roles.is_some() {
+        let user = with_roles.filter(|name| name != root_user::NAME);
+        return Some(Authentication::BorrowsRoles { user });
+    }
+    let nested = connection.call_as_gateway::<IgnoredAny>(&post(verify::nested_read(version)));
+    nested.is_ok().then_some(Authentication::SkipsChecks)
+}
+
 /// Makes a linearizable read, and returns how etcd's authentication has taken it.
 fn read_key(
     connection: &mut EtcdConnection<'_>,
     version: EtcdVersion,
     api: Api,
 ) -> Result<Authentication, RequestError> {
-    match connection.call::<IgnoredAny>(&post(Query::Read.request(version))) {
+    // With an `Accept` header, etcd 3.3 would not show whether it takes users from certificates.
+    match connection.call_as_gateway::<IgnoredAny>(&post(Query::Read.request(version))) {
         Ok(_) => Ok(Authentication::Off),
         // With `client-cert-auth`, the gateway would have refused this certificate's common name.
         Err(error) if error.lacks_user() && api == Api::Grpc => {

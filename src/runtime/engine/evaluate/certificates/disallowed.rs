@@ -21,18 +21,19 @@ use crate::{
 /// A flag, the certificate that it applies to, and the names of it that etcd compares.
 type Restriction = (&'static str, fn(&NodeFiles) -> &str, fn(&X509) -> Vec<String>);
 
-const RESTRICTIONS: [Restriction; 3] = [
+const RESTRICTIONS: [Restriction; 4] = [
     ("peer-cert-allowed-cn", peer, |cert| describe::common_name(cert).into_iter().collect()),
     ("peer-cert-allowed-hostname", peer, host_names),
-    ("client-cert-allowed-hostname", client, host_names),
+    ("client-cert-allowed-hostname", NodeFiles::gateway_cert, host_names),
+    ("client-cert-allowed-hostname", etcdctl, host_names),
 ];
 
 fn peer(files: &NodeFiles) -> &str {
     &files.cert
 }
 
-fn client(files: &NodeFiles) -> &str {
-    files.client.as_ref().map_or(&files.cert, |client| &client.cert)
+fn etcdctl(files: &NodeFiles) -> &str {
+    files.root_user.as_ref().map_or(files.gateway_cert(), |root_user| &root_user.cert)
 }
 
 fn host_names(cert: &X509) -> Vec<String> {

@@ -1,0 +1,115 @@
+//! Notices a JSON gateway that lends a role to its clients. See [`gateway_user`].
+
+use std::{collections::BTreeMap, fmt::Display};
+
+use crate::{
+    cluster::Cluster,
+    logic::{
+        findings::{Diagnosis, found},
+        plan::Access,
+        script::quote,
+        survey::{
+            Facts,
+            gateway_user::{self, GatewayUser, delete_commands},
+        },
+    },
+};
+
+/// Reports the gateways' users that have a role, while authentication is on.
+#[must_use]
+pub fn finding<'a>(cluster: &Cluster, nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> {
+    let lends = |facts: &&Facts| {
+        facts.process.as_ref().is_some_and(gateway_user::is_lent)
+            && facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open)
+    };
+    let nodes: Vec<_> = nodes.filter(lends).collect();
+    let users = || nodes.iter().flat_map(|facts| &facts.gateway_users);
+    let with_roles = users().filter_map(|GatewayUser { name, roles }| {
+        Some((name.as_str(), roles.as_ref().ok().filter(|roles| !roles.is_empty())?))
+    });
+    let with_roles: BTreeMap<_, _> = with_roles.collect();
+    if with_roles.is_empty() {
+        let (name, error) =
+            users().find_map(|user| Some((&user.name, user.roles.as_ref().err()?)))?;
+        let finding = found("gateway-role/unknown", None, &[("user", &quote(name))]);
+        return Some(Diagnosis { evidence: vec![error.clone()], ..finding });
+    }
+    let key = if with_roles.contains_key("root") {
+        "gateway-role/is-root"
+    } else if nodes.iter().all(|facts| facts.has_root_user()) {
+        "gateway-role/has-root-user"
+    } else {
+        "gateway-role"
+    };
+    let commands = delete_commands(with_roles.keys().copied());
+    let values: [(&str, &dyn Display); 2] = [("commands", &commands), ("name", &cluster.name)];
+    let evidence = with_roles.iter().map(|(name, roles)| {
+        format!("the gateway's user {name} has the role {}", roles.join(", "))
+    });
+    Some(Diagnosis { evidence: evidence.collect(), ..found(key, None, &values) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        cluster::file::tests::lab,
+        logic::{
+            script::layout::{ROOT_USER_CERT, ROOT_USER_KEY},
+            survey::{local_etcd, process::Process},
+        },
+    };
+
+    fn member(name: &str, roles: Result<&[&str], &str>) -> Facts {
+        let status = include_str!("../../survey/samples/status-3.5.json");
+        let status = format!(r#"own status [{{"Endpoint":"own","Status":{status}}}]"#);
+        let mut running = local_etcd::parse(&status, "own").unwrap();
+        running.access = Access::Granted;
+        let roles = roles.map(|roles| roles.iter().map(|&role| role.to_owned()).collect());
+        let settings = [("ETCD_CLIENT_CERT_AUTH".to_owned(), "true".to_owned())].into();
+        Facts {
+            process: Some(Process { settings, ..Process::default() }),
+            running: Some(running),
+            gateway_users: vec![GatewayUser {
+                name: name.to_owned(),
+                roles: roles.map_err(str::to_owned),
+            }],
+            ..Facts::default()
+        }
+    }
+
+    fn key(facts: &Facts) -> Option<String> {
+        finding(&lab(), [facts].into_iter()).map(|finding| finding.key)
+    }
+
+    #[test]
+    fn any_role_of_a_gateways_user_is_reported_and_so_is_a_missing_answer() {
+        assert_eq!(key(&member("n1", Ok(&[]))), None);
+        assert_eq!(key(&member("n1", Ok(&["reader"]))).unwrap(), "gateway-role");
+        assert_eq!(key(&member("root", Ok(&["root"]))).unwrap(), "gateway-role/is-root");
+        assert_eq!(key(&member("n1", Err("timed out"))).unwrap(), "gateway-role/unknown");
+        let mut facts = member("n1", Ok(&["root"]));
+        facts.files = [ROOT_USER_CERT, ROOT_USER_KEY].map(|path| (path.into(), "0".into())).into();
+        assert_eq!(key(&facts).unwrap(), "gateway-role/has-root-user");
+    }
+
+    #[test]
+    fn a_role_is_harmless_without_authentication_a_gateway_or_users_from_certificates() {
+        for setting in ["ETCD_ENABLE_GRPC_GATEWAY", "ETCD_CLIENT_CERT_AUTH"] {
+            let mut facts = member("n1", Ok(&["root"]));
+            facts.process.as_mut().unwrap().settings.insert(setting.into(), "false".into());
+            assert_eq!(key(&facts), None, "{setting}");
+        }
+        let mut facts = member("n1", Ok(&["root"]));
+        facts.running.as_mut().unwrap().access = Access::Open;
+        assert_eq!(key(&facts), None);
+    }
+
+    #[test]
+    fn one_finding_deletes_each_user_once_whatever_its_name() {
+        let nodes = ["n1", "n1", "a b; id"].map(|name| member(name, Ok(&["root"])));
+        let remedy = finding(&lab(), nodes.iter()).unwrap().finding().remedy;
+        let commands = ": etcdctl user delete 'a b; id'; etcdctl user delete n1";
+        assert!(remedy.ends_with(commands), "{remedy}");
+    }
+}

@@ -1,0 +1,73 @@
+//! Keeps a run from taking the role root away from the nodes' etcdctl and backups.
+
+use std::{collections::BTreeMap, fmt::Display};
+
+use crate::{
+    cluster::MemberName,
+    logic::{
+        findings::{Diagnosis, found},
+        plan::Access,
+        steps::SurveyedNode,
+    },
+    pki::{Bundle, Verdict, root_user},
+    runtime::engine::{config::RunConfig, observe::tls},
+};
+
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
+
+/// A run that only reads gets warnings instead of refusals.
+pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
+    let finding = if config.vault.root_user().is_some() {
+        unusable(config)
+    } else {
+        only_on_nodes(config, surveys).or_else(|| changed_user(config, surveys))
+    };
+    finding.map(|finding| if config.is_mutating() { finding } else { finding.look() })
+}
+
+/// Checks the pair on this computer.
+fn unusable(config: &RunConfig) -> Option<Diagnosis> {
+    let (ca, files, key) = config.vault.root_user()?;
+    let report = |key: &str, reason: &str| {
+        found(key, None, &[("reason", &reason), ("name", &config.cluster.name)])
+    };
+    let bundle = match Bundle::read(ca.as_bytes(), files.cert.as_bytes(), key) {
+        Ok(bundle) => bundle,
+        Err(error) => return Some(report("root-user-unusable", &error.to_string())),
+    };
+    if tls::user_name(files.cert.as_bytes()).as_deref() != Some(root_user::NAME) {
+        return Some(report("root-user-unusable", "its common name is not root"));
+    }
+    let rows = bundle.inspect_client(config.started_unix).into_iter();
+    let worst = rows.max_by_key(|row| row.verdict)?;
+    match worst.verdict {
+        Verdict::Ok => None,
+        Verdict::Look => Some(report("root-user-unusable", &worst.says).look()),
+        Verdict::Wrong => Some(report("root-user-unusable", &worst.says)),
+    }
+}
+
+/// The folder is an older copy, or an import.
+fn only_on_nodes(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
+    let is_affected = |node: &SurveyedNode| node.facts.has_root_user() && node.facts.data.is_some();
+    let (node, _) = surveys.iter().find(|(_, node)| is_affected(node))?;
+    let [cert, key] = root_user::pair(&config.cluster);
+    let values: [(&str, &dyn Display); 3] =
+        [("source", node), ("cert", &cert.display()), ("key", &key.display())];
+    Some(found("root-user-missing", None, &values))
+}
+
+/// The nodes have their rights from the gateway's certificate, and the next one has another common name.
+fn changed_user(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis> {
+    surveys.iter().find_map(|(member, SurveyedNode { facts, .. })| {
+        let old = facts.gateway_users.first()?;
+        let new = tls::user_name(config.vault.files_for(member)?.gateway_cert().as_bytes());
+        let is_root = old.roles.as_ref().map_or_else(
+            |_| facts.running.as_ref().is_some_and(|etcd| etcd.access == Access::Granted),
+            |roles| roles.iter().any(|role| role == "root"),
+        );
+        let values: [(&str, &dyn Display); 2] =
+            [("old", &old.name), ("name", &config.cluster.name)];
+        (is_root && new.as_ref() != Some(&old.name)).then(|| found("root-role-lost", None, &values))
+    })
+}
