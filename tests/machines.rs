@@ -28,7 +28,9 @@ mod machines {
     }
 
     pub(crate) mod connect {
+        pub(crate) mod access_table;
         pub(crate) mod clients;
+        pub(crate) mod gateway_role;
         pub(crate) mod patroni;
         pub(crate) mod prometheus;
         pub(crate) mod ways_in;
@@ -107,11 +109,13 @@ mod machines {
     }
 
     pub(crate) mod support {
+        pub(crate) mod access;
         pub(crate) mod application;
         pub(crate) mod background;
         pub(crate) mod backup;
         pub(crate) mod client;
         pub(crate) mod disk;
+        pub(crate) mod etcd_clients;
         pub(crate) mod expiry;
         pub(crate) mod firewall;
         pub(crate) mod fixture;

@@ -1,15 +1,16 @@
 //! `quorate restore`, and the restore with which `recover` protects clients.
 
-use std::{env, fs, path::Path, process::Command, time::Duration};
+use std::{fs, path::Path, process::Command, time::Duration};
 
 use quorate::runtime::ssh::https::Request;
 use tempfile::TempDir;
 
 use crate::machines::support::{
+    access::install_root_user_as_advised,
     background::BackgroundRun,
     backup::{Backup, assert_watch_is_compacted},
     lab::{Lab, NODES, program, wait_until},
-    releases::{PREVIOUS, VERSION, archive},
+    releases::{PREVIOUS, VERSION, archive, chosen_version},
     run::RunOutput,
     scenario::{N1, N2, N3, Scenario},
 };
@@ -31,10 +32,8 @@ pub(crate) fn fresh_disks_get_every_key_with_the_package(lab: &Lab) {
     restore.assert_prints("restart all Kubernetes API servers");
 }
 
-/// `QUORATE_ETCD` names another release in `QUORATE_RELEASES`.
 pub(crate) fn fresh_disks_get_every_key_with_a_release(lab: &Lab) {
-    let version = env::var("QUORATE_ETCD").map_or(VERSION, |version| version.leak());
-    let cluster = Scenario::release(lab, 3, version);
+    let cluster = Scenario::release(lab, 3, chosen_version());
     let (restore, revision) = restore_on_fresh_disks(&cluster);
     assert!(!restore.output().contains("API servers"), "{}", restore.output());
     assert_watch_is_compacted(&cluster, revision);
@@ -218,7 +217,8 @@ pub(crate) fn a_member_that_was_off_never_serves_its_old_data(lab: &Lab) {
 }
 
 pub(crate) fn every_obstacle_is_refused_before_a_member_stops(lab: &Lab) {
-    let cluster = Scenario::prepared(lab);
+    let mut cluster = Scenario::prepared(lab);
+    let _folder = cluster.copy_certificates();
     lab.run_on(N1, "for n in $(seq 8); do head -c 1000000 /dev/zero | etcdctl put big-$n; done\n");
     let backup = Backup::take(&cluster, &[]);
     let (dir, good) = (TempDir::new().expect("a folder"), fs::read(&backup.path).expect("a file"));
@@ -257,13 +257,10 @@ pub(crate) fn every_obstacle_is_refused_before_a_member_stops(lab: &Lab) {
         N1,
         "etcdctl user add root:pw && etcdctl user grant-role root root && etcdctl auth enable\n",
     );
-    cluster.refuses(&["defrag"]).assert_prints("grant-role kubernetes root");
-    cluster.refuses(&["backup"]).assert_prints("grant that role to the common name");
-    let denied = refuses(&good, &confirm);
-    for remedy in ["user add kubernetes --no-password", "user grant-role kubernetes root"] {
-        denied.assert_prints(remedy);
-        lab.run_on(N1, &format!("etcdctl --user root:pw {remedy}\n"));
+    for command in ["defrag", "backup"] {
+        cluster.refuses(&[command]).assert_prints("--root-user");
     }
+    install_root_user_as_advised(lab, &refuses(&good, &confirm));
     cluster.run(&["backup", "--rehearse"]).assert_exit(0).assert_prints("Authentication is on");
     // Without its metadata file, this is what `etcdctl snapshot save` makes.
     cluster.run(&["restore", &file, "--confirm", "practice"]).assert_exit(0);

@@ -7,10 +7,11 @@ use serde_json::Value;
 use crate::machines::{
     setup::ways_in::{move_and_follow_advice, set_up_at_other_addresses},
     support::{
+        access::{Folder, PAGE, PASSWORD, advised_commands, commands, section},
         application::{Files, SPARE, await_script, install_packages},
         backup::Backup,
         firewall::start_firewalld,
-        lab::Lab,
+        lab::{Lab, wait_within},
         releases::{PREVIOUS, VERSION},
         run::RunOutput,
         scenario::{N1, N2, N3, Scenario},
@@ -33,7 +34,7 @@ postgresql:
   pg_hba: ['local all all trust', 'host all all 127.0.0.1/32 trust', 'host replication all 127.0.0.1/32 trust']
   authentication: {superuser: {username: postgres}, replication: {username: replicator}}
 EOF
-systemd-run --unit test-patroni --uid postgres patroni /etc/patroni/conf
+systemd-run --unit test-patroni -p KillMode=process --uid postgres patroni /etc/patroni/conf
 ";
 
 const PSQL: &str = "psql -h 127.0.0.1 -p 5433 -U postgres -At -v ON_ERROR_STOP=1";
@@ -123,20 +124,35 @@ pub(crate) fn it_keeps_its_lock_through_restarts_and_upgrades_and_recovers_from_
     assert_eq!(lab.run_on(SPARE, &format!("{PSQL} -c 'select count(*) from writes'\n")), "5");
 }
 
+/// Returns an assertion that Patroni works, still has the lock `held`, and has not restarted Postgres.
+fn lock_check(held: Value, started: String) -> impl FnMut(&Scenario<'_>, &str) {
+    let mut megabytes = 10;
+    move |cluster, after| {
+        megabytes += 1;
+        await_leader_with(cluster, megabytes);
+        assert_eq!(lock(cluster.lab()), held, "after {after}");
+        assert_not_demoted(cluster.lab(), &started, after);
+    }
+}
+
 /// Does what `printed` has advised: connects again, copies the files, and reloads Patroni.
 fn reconnect(cluster: &Scenario<'_>, files: &Files<'_>, printed: &RunOutput) {
     printed.assert_prints("quorate connect patroni");
     let run = cluster.run(&["connect", "patroni"]);
+    reload_after(cluster.lab(), &install_script(files, run.assert_exit(0)));
+}
+
+/// Runs `script` on Patroni's machine, reloads Patroni, and waits for that.
+fn reload_after(lab: &Lab, script: &str) {
     let reloads = format!(
         "journalctl -u {UNIT} | grep -c 'Reloading PostgreSQL configuration\\|No PostgreSQL configuration items changed'"
     );
     let script = format!(
-        "{}before=$({reloads} || :)\n\
+        "{script}before=$({reloads} || :)\n\
          systemctl kill --kill-who main --signal HUP {UNIT}\n\
-         for _ in $(seq 60); do [ \"$({reloads})\" -gt \"$before\" ] && exit; sleep 1; done; exit 1\n",
-        install_script(files, run.assert_exit(0))
+         for _ in $(seq 60); do [ \"$({reloads})\" -gt \"$before\" ] && exit; sleep 1; done; exit 1\n"
     );
-    cluster.lab().run_on(SPARE, &script);
+    lab.run_on(SPARE, &script);
 }
 
 pub(crate) fn it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement(lab: &Lab) {
@@ -147,13 +163,7 @@ pub(crate) fn it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement
     cluster.firewall_clients = Some(vec![lab.own_address(), spare]);
     let _old = set_up_at_other_addresses(&mut cluster, &[N1, N2, N3]);
     let (held, started) = (start(&cluster, &files), postgres_start_time(lab));
-    let mut megabytes = 10;
-    let mut assert_kept = |cluster: &Scenario<'_>, after: &str| {
-        megabytes += 1;
-        await_leader_with(cluster, megabytes);
-        assert_eq!(lock(lab), held, "after {after}");
-        assert_not_demoted(lab, &started, after);
-    };
+    let mut assert_kept = lock_check(held, started);
 
     // Patroni would not notice the move of all members if it talked to the one that moves last.
     cluster.moved.clear();
@@ -184,4 +194,78 @@ pub(crate) fn it_keeps_its_lock_through_new_addresses_a_new_ca_and_a_replacement
     cluster.run(&["replace", N3, "--accept-new-host-keys"]).assert_exit(0);
     assert_kept(&cluster, "a replacement");
     cluster.run(&["status"]).assert_exit(0).assert_prints("Patroni: up to date");
+}
+
+/// Adds the user to Patroni's settings, and reloads it.
+fn add_password(lab: &Lab) {
+    let script = format!(
+        "printf '  username: patroni\\n  password: {PASSWORD}\\n' >>/etc/patroni/conf/patroni-etcd.yml\n"
+    );
+    reload_after(lab, &script);
+}
+
+pub(crate) fn it_keeps_its_lock_with_its_password_and_loses_it_with_its_user(lab: &Lab) {
+    let (mut cluster, files) = (Scenario::prepared(lab), Files::new("patroni"));
+    let (held, started) = (start(&cluster, &files), postgres_start_time(lab));
+    cluster.backup = Some("schedule = \"yearly\"".to_owned());
+    let folder = Folder::of_running(&cluster);
+    let mut steps = commands(PAGE, "Give an application a user and a prefix");
+    let enable = steps.pop().expect("a command");
+    folder.follow(&steps);
+    add_password(lab);
+    folder.follow(&[enable]);
+    let mut assert_kept = lock_check(held, started);
+    assert_kept(&cluster, "auth enable");
+
+    folder.run(&["restart"]).assert_exit(0);
+    assert_kept(&cluster, "restart");
+    cluster.nodes.push("icc-etcd-5");
+    folder.take_file(&cluster);
+    folder.run(&["up"]).assert_exit(0);
+    assert_kept(&cluster, "a new member");
+    folder.assert_backups_work(&cluster.nodes);
+    folder.run(&["check"]).assert_healthy();
+
+    let ways = section(PAGE, "Shut a certificate out");
+    let row = ways.lines().find(|row| row.starts_with("| delete its user")).expect("a row");
+    let steps = row.split('`').skip(1).step_by(2).map(|step| {
+        step.replace("NAME", "patroni").replace("quorate restart", "quorate restart icc-etcd/")
+    });
+    folder.follow(&steps.collect::<Vec<_>>());
+    await_script(&cluster, UNIT, &format!("test $({PSQL} -c 'select pg_is_in_recovery()') = t\n"));
+    wait_within(Duration::from_mins(2), "the lock expires", || lock(lab).is_null());
+}
+
+/// Debian's Patroni is older than this etcd needs, so it takes the longer way.
+pub(crate) fn it_stays_primary_while_the_gateway_loses_its_role(lab: &Lab) {
+    let (mut cluster, files) = (Scenario::prepared(lab), Files::new("patroni"));
+    cluster.version = Some(PREVIOUS);
+    cluster.run(&["up"]).assert_exit(0);
+    start(&cluster, &files);
+    let (folder, started, pids) =
+        (Folder::of_running(&cluster), postgres_start_time(lab), cluster.pids());
+    folder.follow_old_manual(&["kubernetes"]);
+    // So far, it needs no password.
+    await_leader_with(&cluster, 10);
+
+    let mut advice = advised_commands(folder.run(&["check"]).assert_exit(4), "etcdctl user delete");
+    let delete = advice.pop().expect("a command");
+    folder.follow(&advice);
+    add_password(lab);
+    lab.run_on(SPARE, "echo '127.0.0.1 db1' >>/etc/hosts\n");
+    let patronictl = "patronictl -c /etc/patroni/conf";
+    lab.run_on(SPARE, &format!("set -e; {patronictl} pause --wait; systemctl restart {UNIT}\n"));
+    await_script(
+        &cluster,
+        UNIT,
+        &format!("journalctl -u {UNIT} -n 1 | grep 'PAUSE: no action.*leader with the lock'\n"),
+    );
+    lab.run_on(SPARE, &format!("{patronictl} resume --wait\n"));
+    folder.follow(&[delete]);
+
+    let held = lock(lab);
+    // Each takes a cycle of Patroni's, in which it renews its lock.
+    (11..15).for_each(|megabytes| await_leader_with(&cluster, megabytes));
+    assert_eq!((lock(lab), postgres_start_time(lab), cluster.pids()), (held, started, pids));
+    folder.run(&["check"]).assert_healthy();
 }

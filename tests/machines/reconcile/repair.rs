@@ -1,6 +1,7 @@
 //! Repairs that need the operator: quorate names the cause, and its remedy works.
 
 use crate::machines::support::{
+    access::install_root_user_as_advised,
     lab::Lab,
     releases::{PREVIOUS, VERSION},
     scenario::{N1, N2, N3, Scenario},
@@ -112,12 +113,10 @@ pub(crate) fn with_authentication_a_member_change_needs_the_root_role(lab: &Lab)
         "etcdctl user add root:pw && etcdctl user grant-role root root && etcdctl auth enable\n",
     );
     lab.run_on(N3, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
-    let up = cluster.refuses(&["up"]);
-    for remedy in ["user add kubernetes --no-password", "user grant-role kubernetes root"] {
-        up.assert_prints(remedy);
-        lab.run_on(N1, &format!("etcdctl --user root:pw {remedy}\n"));
-    }
-    cluster.run_sparing(&[N1, N2], &["up"]).assert_exit(0);
+    let _folder = cluster.copy_certificates();
+    let spared = cluster.fingerprints(&[N1, N2]);
+    install_root_user_as_advised(lab, &cluster.refuses(&["up"]));
+    assert_eq!(cluster.fingerprints(&[N1, N2]), spared);
 
     // etcd does not support a rolling upgrade from 3.4 with authentication on.
     cluster.version = Some(PREVIOUS);

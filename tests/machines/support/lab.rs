@@ -286,10 +286,15 @@ impl Lab {
 
     /// Runs a local program in the network namespace of `node`.
     pub(crate) fn in_network_of(&self, node: &str, command: &[&str]) {
-        let pid = self.init_pid(node);
-        let output = Command::new("nsenter").args(["-t", &pid, "-n"]).args(command).output();
-        let output = output.expect("nsenter starts");
+        let output = self.enter_network_of(node).args(command).output().expect("nsenter starts");
         assert!(output.status.success(), "{command:?}: {output:?}");
+    }
+
+    /// Runs its arguments in the network namespace of `node`.
+    pub(crate) fn enter_network_of(&self, node: &str) -> Command {
+        let mut nsenter = Command::new("nsenter");
+        nsenter.args(["-t", &self.init_pid(node), "-n"]);
+        nsenter
     }
 
     /// Changes the IP address of `node`, and waits until sshd answers at the new one.

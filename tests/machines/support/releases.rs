@@ -11,6 +11,11 @@ pub(crate) const VERSION: &str = "3.6.17";
 /// The minor version before [`VERSION`], at a patch level that etcd supports upgrading from.
 pub(crate) const PREVIOUS: &str = "3.5.36";
 
+/// [`VERSION`], unless `QUORATE_ETCD` names another release in the folder.
+pub(crate) fn chosen_version() -> &'static str {
+    std::env::var("QUORATE_ETCD").map_or(VERSION, |version| version.leak())
+}
+
 /// Builds the releases once, and returns their folder. `QUORATE_RELEASES` names a prebuilt one.
 pub(crate) fn releases() -> PathBuf {
     static FOLDER: LazyLock<PathBuf> = LazyLock::new(build);

@@ -202,14 +202,20 @@ impl<'a> Scenario<'a> {
         self.file.lock()
     }
 
-    /// Renews the certificates from the same CA, into a new folder.
-    pub(crate) fn renew_certificates(&mut self) -> TempDir {
+    /// Continues with a copy of the certificates, which the test may change.
+    pub(crate) fn copy_certificates(&mut self) -> TempDir {
         let folder = TempDir::new().expect("a directory");
         let copy = |name: &str, to: &Path| fs::copy(self.certificates.join(name), to.join(name));
         for name in ["ca.pem", "ca-key.pem", "kubernetes.pem", "kubernetes-key.pem"] {
             copy(name, folder.path()).expect("a copy");
         }
         folder.path().clone_into(&mut self.certificates);
+        folder
+    }
+
+    /// Renews the certificates from the same CA, into a new folder.
+    pub(crate) fn renew_certificates(&mut self) -> TempDir {
+        let folder = self.copy_certificates();
         self.lab.quorate(&["certs", "renew", self.save(), "--yes"]).assert_exit(0);
         folder
     }
