@@ -144,6 +144,10 @@ impl StatusReader {
             Api::Metrics => read_metrics(&mut connection).map(|_| Authentication::Off)?,
             api => read_key(&mut connection, version, api)?,
         };
+        // The application cannot log in at all, which matters first.
+        if authentication == Authentication::IgnoresCertificate {
+            return Ok(answer(version, authentication));
+        }
         let files = self.vault.files_for(&member.name);
         let gateway_user = files.and_then(|files| tls::user_name(files.gateway_cert().as_bytes()));
         let bypass = find_bypass(&mut connection, version, gateway_user);
