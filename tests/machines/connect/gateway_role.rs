@@ -76,7 +76,6 @@ pub(crate) fn it_is_found_and_the_advice_removes_it_without_a_restart(lab: &Lab)
     let is_reported =
         connect(&folder, "patroni").assert_exit(0).output().contains("CVE-2026-33343");
     assert_eq!(is_reported, patroni(&folder).writes_nested(KEY));
-    println!("nested transactions are open: {is_reported}");
 
     // A role that does not cover the key which quorate reads.
     folder.follow(&["etcdctl user add kubernetes", "etcdctl user grant-role kubernetes patroni"]);
