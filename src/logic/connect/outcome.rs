@@ -165,12 +165,12 @@ impl Outcome {
     }
 
     fn has(&self, authentication: &Authentication) -> bool {
-        self.authentications().any(|own| own == authentication)
+        self.authentications().any(|seen| seen == authentication)
     }
 
     fn needs_user(&self) -> bool {
-        let takes_users = |own: &Authentication| {
-            !matches!(own, Authentication::Off | Authentication::IgnoresCertificate)
+        let takes_users = |seen: &Authentication| {
+            !matches!(seen, Authentication::Off | Authentication::IgnoresCertificate)
         };
         self.client().api() != Api::Metrics && self.authentications().any(takes_users)
     }

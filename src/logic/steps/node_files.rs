@@ -69,6 +69,12 @@ impl NodeFiles {
         }
     }
 
+    /// The CAs whose certificates the member accepts from clients.
+    #[must_use]
+    pub fn clients_ca(&self) -> &str {
+        self.client.as_ref().map_or(&self.ca, |client| &client.ca)
+    }
+
     /// The certificate that etcd's JSON gateway presents to its own member.
     #[must_use]
     pub fn gateway_cert(&self) -> &str {

@@ -277,9 +277,8 @@ impl Vault {
     #[must_use]
     pub fn root_user(&self) -> Option<(&str, &RootUserFiles, &Secret)> {
         let files = self.node_files.values().next()?;
-        let ca = files.client.as_ref().map_or(&files.ca, |client| &client.ca);
         let root_user = files.root_user.as_ref()?;
-        Some((ca, root_user, self.keys.get(&root_user.key.path)?))
+        Some((files.clients_ca(), root_user, self.keys.get(&root_user.key.path)?))
     }
 
     /// Returns a cached TLS client: OpenSSL 3 takes milliseconds to parse each key.

@@ -289,8 +289,10 @@ impl EtcdClient<'_> {
             }
             // The certificate on the node may have more rights, but asking there needs a login.
             Ok(details) if details.is_read_denied() => {
-                let on_node = self.query_without_gateway(extras);
-                Ok(on_node.map_or(details, |own| MemberDetails { auth_enabled: true, ..own }))
+                Ok(match self.query_without_gateway(extras) {
+                    Ok(on_node) => MemberDetails { auth_enabled: true, ..on_node },
+                    Err(_) => details,
+                })
             }
             Err(error) if error.is_gateway_unavailable() || error.is_permission_denied() => {
                 let auth_enabled = error.is_permission_denied() || error.refuses_common_name();

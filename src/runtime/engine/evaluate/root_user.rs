@@ -28,22 +28,22 @@ pub(super) fn finding(config: &RunConfig, surveys: &Surveys) -> Option<Diagnosis
 /// Checks the pair on this computer.
 fn unusable(config: &RunConfig) -> Option<Diagnosis> {
     let (ca, files, key) = config.vault.root_user()?;
-    let report = |key: &str, reason: &str| {
-        found(key, None, &[("reason", &reason), ("name", &config.cluster.name)])
+    let report = |reason: &str| {
+        found("root-user-unusable", None, &[("reason", &reason), ("name", &config.cluster.name)])
     };
     let bundle = match Bundle::read(ca.as_bytes(), files.cert.as_bytes(), key) {
         Ok(bundle) => bundle,
-        Err(error) => return Some(report("root-user-unusable", &error.to_string())),
+        Err(error) => return Some(report(&error.to_string())),
     };
     if tls::user_name(files.cert.as_bytes()).as_deref() != Some(root_user::NAME) {
-        return Some(report("root-user-unusable", "its common name is not root"));
+        return Some(report("its common name is not root"));
     }
     let rows = bundle.inspect_client(config.started_unix).into_iter();
     let worst = rows.max_by_key(|row| row.verdict)?;
     match worst.verdict {
         Verdict::Ok => None,
-        Verdict::Look => Some(report("root-user-unusable", &worst.says).look()),
-        Verdict::Wrong => Some(report("root-user-unusable", &worst.says)),
+        Verdict::Look => Some(report(&worst.says).look()),
+        Verdict::Wrong => Some(report(&worst.says)),
     }
 }
 

@@ -76,8 +76,7 @@ pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
     };
     let (local_cas, local_chain) = (parse(files.ca.as_bytes()), parse(files.cert.as_bytes()));
     let (cas, chain) = (on_node(PEER_CA), on_node(PEER_CERT));
-    let local_client_cas = files.client.as_ref().map_or(&files.ca, |client| &client.ca);
-    let local_client_cas = parse(local_client_cas.as_bytes());
+    let local_client_cas = parse(files.clients_ca().as_bytes());
     let node_client_cas = on_node(CLIENTS_CA);
     let others = cas.iter().filter(|ca| !local_cas.contains(ca));
     let others = others.chain(node_client_cas.iter().filter(|ca| !local_client_cas.contains(ca)));
