@@ -23,6 +23,9 @@ pub struct Explanation {
     /// A message that contains one of these texts has another cause, even if a pattern matches.
     #[serde(default)]
     pub unless: Vec<String>,
+    /// etcd may log the message and continue, so it counts only as etcd's last line.
+    #[serde(default)]
+    pub only_as_last_line: bool,
     /// The headline, without the final period.
     pub says: String,
     pub cause: String,

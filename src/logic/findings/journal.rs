@@ -17,11 +17,14 @@ const MAX_EVIDENCE_CHARS: usize = 300;
 #[must_use]
 pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     let mut found: Vec<(usize, Diagnosis)> = Vec::new();
-    for line in lines {
+    let last_of_etcd = lines.iter().rposition(|line| !is_from_systemd(line));
+    for (index, line) in lines.iter().enumerate() {
         let text = message(line);
+        let is_last = last_of_etcd.is_none_or(|last| index >= last);
         let first = entries().enumerate().find_map(|(rank, entry)| {
             let captures = entry.patterns.iter().find_map(|p| pattern::find(p, &text))?;
-            let is_exempt = entry.unless.iter().any(|exception| text.contains(exception));
+            let is_exempt = entry.unless.iter().any(|exception| text.contains(exception))
+                || entry.only_as_last_line && !is_last;
             (!is_exempt).then(|| (rank, finding(node, entry, captures, &text)))
         });
         let Some((rank, new)) = first else { continue };
@@ -37,6 +40,10 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     }
     found.sort_by_key(|(rank, _)| *rank);
     found.into_iter().map(|(_, finding)| finding).collect()
+}
+
+fn is_from_systemd(line: &str) -> bool {
+    line.contains("etcd.service") || line.contains("Failed to start etcd")
 }
 
 /// Captured values that are safe to quote from the user's terminal. Anything else may be a secret.
@@ -59,7 +66,8 @@ const SAFE_CAPTURES: [&str; 12] = [
 #[must_use]
 pub fn scan_terminal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     let redact = |found: &Diagnosis| {
-        let entry = entries().find(|entry| entry.id == found.id())?;
+        // A terminal's output comes in pieces, so more may follow any line.
+        let entry = entries().find(|entry| entry.id == found.id() && !entry.only_as_last_line)?;
         let line = found.evidence.first()?;
         let mut captures = entry.patterns.iter().find_map(|p| pattern::find(p, line))?;
         captures.retain(|(_, value)| SAFE_CAPTURES.contains(&value.as_str()));
@@ -289,6 +297,23 @@ mod tests {
                 Some(expected)
             );
         }
+    }
+
+    #[test]
+    fn the_architecture_is_blamed_only_if_etcd_ends_with_that_line() {
+        let warning = "etcd on unsupported platform without ETCD_UNSUPPORTED_ARCH=arm64 set";
+        let exit = [
+            "etcd.service: Main process exited, code=exited, status=1/FAILURE",
+            "Failed to start etcd - highly-available key value store.",
+        ];
+        let ids = |log: &[&str]| -> Vec<_> {
+            journal(&node(), &[log, &exit].concat()).into_iter().map(|found| found.id).collect()
+        };
+        assert_eq!(ids(&[warning]), ["unsupported-architecture"]);
+        let missing = "open /etc/etcd/ca.pem: no such file or directory";
+        assert_eq!(ids(&[warning, "etcd Version: 3.4.23", missing]), ["file-missing"]);
+        assert_eq!(ids(&[warning, "an error that no entry knows"]), [""; 0]);
+        assert!(scan_terminal(&node(), &[warning]).is_empty());
     }
 
     #[test]
