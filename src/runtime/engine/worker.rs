@@ -5,6 +5,7 @@ mod former_member;
 mod interruptions;
 mod node_lock;
 mod output;
+mod patience;
 mod peer_copy;
 mod progress;
 mod transfer;
@@ -241,7 +242,11 @@ impl Worker {
         self.emit(RunEvent::Connecting { node: node.clone() });
         match self.connector.connect(&self.member, &self.cancel) {
             Ok(Connection { host, user, root, .. }) => {
-                self.host = Some(host);
+                self.host = Some(if self.config.practice {
+                    patience::adapt(host, started_at.elapsed())
+                } else {
+                    host
+                });
                 self.lock.held = false;
                 self.ever_connected = true;
                 let (host, took_ms) = (self.member.host(), millis(started_at.elapsed()));
