@@ -307,7 +307,7 @@ pub fn delete_with_progress(
     on_each(&machines.iter().collect::<Vec<_>>(), Machine::kill)?;
     begin(30, "removing their network");
     network::down(&lab_dir)?;
-    if let Some(mount) = mounts::under(lab_dir.dir()).first() {
+    if let Some(mount) = mounts::under(lab_dir.dir()).iter().find(|m| m.point != lab_dir.dir()) {
         return Err(Error::Mounted(mount.point.clone()));
     }
     begin(40, "deleting their disks and the image");

@@ -81,6 +81,8 @@ pub enum Error {
         problem: &'static str,
         tail: String,
     },
+    #[error("systemd cannot start {machine}: {message}")]
+    Unit { machine: MemberName, message: String },
     /// The directory contains a mount that quorate did not create.
     #[error("something is mounted on {0}, in the machines' folder; unmount it, then try again")]
     Mounted(PathBuf),

@@ -56,6 +56,8 @@ pub(super) fn build(
     repository::index(&staging_dir, release)?;
     progress(Progress { percent: 99, activity: "configuring the image".to_owned() });
     customize::customize(&staging_dir)?;
+    // Otherwise, a power cut could leave empty files in an image that looks complete.
+    command::run("sync", &["--file-system".as_ref(), staging_dir.as_os_str()])?;
     fs::rename(&staging_dir, lab_dir.image(release)).with_path(&staging_dir)?;
     progress(Progress { percent: 100, activity: format!("{} is ready", release.title()) });
     Ok(())

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     error::{Error, PathContext},
-    namespace,
+    mounts, namespace,
 };
 use crate::{
     base::atomic_file,
@@ -65,7 +65,7 @@ impl LabDir {
         validate_path(dir)?;
         if create {
             fs::create_dir_all(dir).with_path(dir)?;
-        } else if !dir.exists() {
+        } else if !dir.exists() || is_empty_volume(dir) {
             return Ok(None);
         }
         // Mounts and processes are matched by this path, so it must be the one the kernel reports.
@@ -172,7 +172,8 @@ impl LabDir {
         chown(path, Some(self.owner), None).with_path(path)
     }
 
-    /// Removes the directory recursively. All processes and mounts must be gone first.
+    /// Removes the directory recursively. All processes and mounts in it must be gone first. If it is
+    /// a mount point itself, as a container's volume is, it stays, and is empty.
     pub(super) fn remove(self) -> Result<(), Error> {
         // Remove the markers last, so that an interrupted delete can be retried.
         for entry in fs::read_dir(&self.dir).with_path(&self.dir)?.flatten() {
@@ -180,8 +181,17 @@ impl LabDir {
                 remove(&entry.path())?;
             }
         }
-        remove(&self.dir)
+        if !mounts::is_mount_point(&self.dir) {
+            return remove(&self.dir);
+        }
+        remove(&self.file(ROOTLESS_MARKER))?;
+        remove(&self.file(MARKER))
     }
+}
+
+/// Whether `dir` is as [`LabDir::remove`] leaves a mount point.
+fn is_empty_volume(dir: &Path) -> bool {
+    mounts::is_mount_point(dir) && fs::read_dir(dir).is_ok_and(|mut files| files.next().is_none())
 }
 
 /// Removes a file or directory tree if it exists.

@@ -2,22 +2,20 @@
 //!
 //! The disk is an overlayfs layer on top of the image. Everything else is recreated on each start.
 
+mod boot_wait;
 mod cgroup;
 mod disk;
 mod runner;
 
 use std::{
     fs::File,
-    io::{Read as _, Seek as _, SeekFrom},
-    net::{Ipv4Addr, SocketAddr, TcpStream},
+    net::Ipv4Addr,
     path::PathBuf,
-    process::Stdio,
     time::{Duration, Instant},
 };
 
 pub(super) use self::disk::MachineConfig;
 use super::{
-    command,
     error::{Error, PathContext},
     lab_dir::remove,
     mounts, network, process,
@@ -25,21 +23,9 @@ use super::{
 };
 use crate::cluster::MemberName;
 
-/// The time allowed for sshd to answer. A boot takes two seconds, but longer on a laptop that
-/// resumes with five machines.
-const BOOT_TIMEOUT: Duration = Duration::from_mins(1);
-/// The time allowed for a graceful shutdown.
-const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(20);
-const SSH_POLL_INTERVAL: Duration = Duration::from_millis(40);
-
-/// Boots the machine, and again after each reboot. `$1` is the machine's directory, `$2` lists its
-/// `cgroup.procs` files, `$3` is the runner's exit status for a reboot, and the remaining arguments
-/// are the runner.
-const SUPERVISOR_SCRIPT: &str = r#"
-log=$1/console.log; groups=$2; reboot=$3; shift 3
-for group in $groups; do echo $$ >"$group"; done
-while "$@" >>"$log" 2>&1 </dev/null; [ $? -eq "$reboot" ]; do :; done
-"#;
+/// The time allowed for a graceful shutdown, also when this computer shuts down.
+pub(super) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(20);
+const SUPERVISOR_SCRIPT: &str = include_str!("machine/supervise.sh");
 
 /// A machine, running or not.
 #[derive(Clone, Debug)]
@@ -78,6 +64,11 @@ impl Machine {
         self.dir.join("root")
     }
 
+    /// The log of the machine's console.
+    fn console(&self) -> PathBuf {
+        self.dir.join("console.log")
+    }
+
     /// The path of the public host key, which exists once the disk is prepared.
     pub(super) fn host_key(&self) -> PathBuf {
         self.dir.join("host_key.pub")
@@ -101,64 +92,41 @@ impl Machine {
     pub(super) fn start(&self, config: &MachineConfig) -> Result<(), Error> {
         disk::mount(self)?;
         disk::prepare(self, config)?;
-        let log = self.dir.join("console.log");
-        File::create(&log).with_path(&log)?;
+        File::create(self.console()).with_path(&self.console())?;
         self.spawn_supervisor()
     }
 
     /// The supervisor is detached, so it outlives quorate.
     fn spawn_supervisor(&self) -> Result<(), Error> {
         let runner = runner::of(self);
-        let mut command = cgroup::detached(self);
-        command.args(["sh", "-c", SUPERVISOR_SCRIPT, SUPERVISOR_NAME]).arg(&self.dir);
-        command.arg(cgroup::create(self)?).arg(runner.reboot_status.to_string()).args(runner.args);
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        command.spawn().map(drop).map_err(|e| command::spawn_error("systemd-nspawn", &command, &e))
+        let mut args = Vec::from(["sh", "-c", SUPERVISOR_SCRIPT, SUPERVISOR_NAME].map(Into::into));
+        args.extend([
+            self.dir.clone().into(),
+            cgroup::create(self)?.into(),
+            runner.reboot_status.to_string().into(),
+            runner.shutdown_signal.into(),
+        ]);
+        args.extend(runner.args);
+        cgroup::start_detached(self, &args)
     }
 
-    /// Waits until sshd answers. Fails early if the supervisor exits.
     pub(super) fn wait_for_ssh(&self) -> Result<(), Error> {
-        let deadline = Instant::now() + BOOT_TIMEOUT;
-        let mut next_process_check = Instant::now() + Duration::from_secs(1);
-        while Instant::now() < deadline {
-            if has_ssh_banner(self.address) {
-                return Ok(());
-            }
-            if Instant::now() > next_process_check {
-                next_process_check = Instant::now() + Duration::from_secs(1);
-                if !self.processes().iter().any(|p| p.role == Role::Supervisor) {
-                    return Err(self.boot_error("stopped while booting"));
-                }
-            }
-            std::thread::sleep(SSH_POLL_INTERVAL);
-        }
-        Err(self.boot_error("does not answer on port 22"))
-    }
-
-    fn boot_error(&self, problem: &'static str) -> Error {
-        Error::Boot { machine: self.name.clone(), problem, tail: self.console_tail() }
-    }
-
-    fn console_tail(&self) -> String {
-        let mut text = Vec::new();
-        if let Ok(mut log) = File::open(self.dir.join("console.log")) {
-            let _ = log.seek(SeekFrom::End(-8192));
-            let _ = log.take(8192).read_to_end(&mut text);
-        }
-        command::last_lines(&String::from_utf8_lossy(&text), 12)
+        boot_wait::wait_for_ssh(self)
     }
 
     /// Shuts the machine down gracefully and keeps its disk.
     pub(super) fn stop(&self) -> Result<(), Error> {
+        let deadline = Instant::now() + SHUTDOWN_TIMEOUT;
+        let await_exit = |process: &Process| {
+            process.wait_for_exit(deadline.saturating_duration_since(Instant::now()));
+        };
         let processes = self.processes();
-        // Kill the supervisor first, or it would restart a machine that is rebooting.
-        processes.iter().filter(|p| p.role == Role::Supervisor).for_each(Process::kill);
-        processes
-            .iter()
-            .filter(|p| p.role == Role::Runner)
-            .for_each(|p| runner::shut_down(self, p));
-        // Processes that outlast the timeout are killed below.
-        let _ = processes.iter().all(|p| p.wait_for_exit(SHUTDOWN_TIMEOUT));
+        let with_role = |role| processes.iter().filter(move |p| p.role == role);
+        with_role(Role::Supervisor).for_each(Process::terminate);
+        with_role(Role::Supervisor).for_each(await_exit);
+        // A runner outlives a supervisor that was killed, or that quorate 0.4 has started.
+        with_role(Role::Runner).for_each(|p| runner::shut_down(self, p));
+        processes.iter().for_each(await_exit);
         self.kill()
     }
 
@@ -177,18 +145,8 @@ impl Machine {
 
     /// The machine must be stopped first.
     pub(super) fn delete_disk(&self) -> Result<(), Error> {
+        // Without this file, what an interruption leaves of the disk is never booted.
+        remove(&self.host_key())?;
         remove(&self.dir)
     }
-}
-
-/// Whether an SSH server at `address` sends its identification string (RFC 4253, 4.2).
-fn has_ssh_banner(address: Ipv4Addr) -> bool {
-    let address = SocketAddr::from((address, 22));
-    let Ok(mut stream) = TcpStream::connect_timeout(&address, Duration::from_secs(1)) else {
-        return false;
-    };
-    let mut greeting = [0; 4];
-    stream.set_read_timeout(Some(Duration::from_secs(2))).is_ok()
-        && stream.read_exact(&mut greeting).is_ok()
-        && &greeting == b"SSH-"
 }

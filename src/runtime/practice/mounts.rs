@@ -21,6 +21,10 @@ pub(super) fn under(dir: &Path) -> Vec<Mount> {
     of_process("self").into_iter().filter(|m| m.point.starts_with(dir)).collect()
 }
 
+pub(super) fn is_mount_point(dir: &Path) -> bool {
+    of_process("self").iter().any(|m| m.point == dir)
+}
+
 fn parse_line(line: &str) -> Option<Mount> {
     let (head, tail) = line.split_once(" - ")?;
     let point = PathBuf::from(head.split(' ').nth(4)?);

@@ -5,7 +5,7 @@
 
 use std::{env, fs, path::Path, process::Command, sync::LazyLock};
 
-use super::{lab_dir::LabDir, network::holder};
+use super::{lab_dir::LabDir, machine::SHUTDOWN_TIMEOUT, network::holder};
 
 /// Tells this namespace from that of an unprivileged container, whose root user takes the usual way.
 const INSIDE_ENV: &str = "QUORATE_IN_NAMESPACE";
@@ -41,6 +41,10 @@ pub fn in_namespace(dir: &Path, program: &Path) -> Command {
     if has_user_systemd() {
         command.args(["systemd-run", "--user", "--scope", "--quiet", "--collect"]);
         command.arg("--property=Delegate=yes");
+        // At a shutdown, every process gets this signal. It halts a machine's systemd, which would
+        // take SIGTERM as a request to restart itself (systemd(1), SIGNALS).
+        command.arg("--property=KillSignal=SIGRTMIN+3");
+        command.arg(format!("--property=TimeoutStopSec={}", SHUTDOWN_TIMEOUT.as_secs()));
     }
     if let Some(holder) = LabDir::open(dir).and_then(|lab_dir| holder::find(lab_dir.dir())) {
         command.args(["nsenter", "--user", "--mount", "--preserve-credentials", "--target"]);

@@ -24,6 +24,8 @@ pub(super) const SUPERVISOR_NAME: &str = "quorate-practice-keeper";
 pub(super) const BOOT_NAME: &str = "quorate-practice-boot";
 /// The subcommand of `quorate practice` that the holder runs.
 pub(super) const HOLDER_COMMAND: &str = "hold-network";
+/// A killed process may first have to wait for a slow disk.
+const KILL_TIMEOUT: Duration = Duration::from_mins(1);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
@@ -107,7 +109,7 @@ fn role_from_args(args: &[&str], dir: &Path) -> Option<Role> {
 }
 
 impl Process {
-    /// Sends SIGTERM, which nspawn turns into a graceful shutdown (systemd-nspawn(1),
+    /// Sends SIGTERM, which the supervisor and nspawn turn into a graceful shutdown (systemd-nspawn(1),
     /// `--kill-signal=`).
     pub(super) fn terminate(&self) {
         self.signal(Signal::TERM);
@@ -144,7 +146,7 @@ pub(super) fn kill_and_wait(processes: &[Process]) -> Result<(), Error> {
     for role in [Role::Supervisor, Role::Builder, Role::Runner, Role::Guest, Role::Holder] {
         processes.iter().filter(|p| p.role == role).for_each(Process::kill);
     }
-    let stuck = processes.iter().find(|p| !p.wait_for_exit(Duration::from_secs(10)));
+    let stuck = processes.iter().find(|p| !p.wait_for_exit(KILL_TIMEOUT));
     stuck.map_or(Ok(()), |p| Err(Error::Unkillable(p.pid)))
 }
 

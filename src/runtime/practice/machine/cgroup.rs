@@ -3,12 +3,13 @@
 //! quorate runs in, which has been delegated to the user.
 
 use std::{
+    ffi::OsString,
     fs,
     path::{Path, PathBuf},
-    process::Command,
+    process::Stdio,
 };
 
-use super::Machine;
+use super::{Machine, SHUTDOWN_TIMEOUT};
 use crate::runtime::practice::{
     command,
     error::{Error, PathContext},
@@ -21,21 +22,35 @@ fn is_systemd_unit(machine: &Machine) -> bool {
     !machine.rootless && Path::new("/run/systemd/system").is_dir()
 }
 
-/// Returns a wrapper for a command that must outlive quorate and the user's login session.
-pub(super) fn detached(machine: &Machine) -> Command {
-    if !is_systemd_unit(machine) {
-        return command::command("setsid");
+/// Starts the supervisor so that it outlives quorate and the user's login session.
+pub(super) fn start_detached(machine: &Machine, supervisor: &[OsString]) -> Result<(), Error> {
+    if is_systemd_unit(machine) {
+        return start_unit(machine, supervisor);
     }
-    let mut command = command::command("systemd-run");
-    // Modeled on systemd-nspawn@.service. `KillMode=process` leaves graceful shutdown to nspawn.
-    command.args([
+    let mut setsid = command::command("setsid");
+    setsid.args(supervisor).stdout(Stdio::null()).stderr(Stdio::null());
+    setsid.spawn().map(drop).map_err(|e| command::spawn_error("setsid", &setsid, &e))
+}
+
+/// Returns once the supervisor runs. Modeled on systemd-nspawn@.service.
+fn start_unit(machine: &Machine, supervisor: &[OsString]) -> Result<(), Error> {
+    let options = [
         "--quiet",
         "--collect",
+        "--service-type=exec",
+        &format!("--unit={}", unit_name(&machine.handle)),
+        &format!("--description=Practice machine {}", machine.name),
         "--property=Delegate=yes",
-        "--property=KillMode=process",
-    ]);
-    command.arg(format!("--unit={}", unit_name(&machine.handle)));
-    command
+        // Only the supervisor gets SIGTERM, and shuts the machine down. The rest is killed afterwards.
+        "--property=KillMode=mixed",
+        &format!("--property=TimeoutStopSec={}", SHUTDOWN_TIMEOUT.as_secs()),
+    ];
+    let args = [&options.map(OsString::from), supervisor].concat();
+    command::run("systemd-run", &args).map(drop).map_err(|error| match error {
+        // The command has the whole script.
+        Error::Command { message, .. } => Error::Unit { machine: machine.name.clone(), message },
+        other => other,
+    })
 }
 
 /// Creates the cgroups, and returns the space-separated `cgroup.procs` paths for the supervisor to

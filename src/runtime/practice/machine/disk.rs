@@ -31,7 +31,7 @@ pub(in super::super) struct MachineConfig {
 /// Mounts the disk unless it is mounted. Deletes a partly prepared disk first.
 pub(super) fn mount(machine: &Machine) -> Result<(), Error> {
     let root = machine.root();
-    if mounts::under(&root).iter().any(|m| m.point == root) {
+    if mounts::is_mount_point(&root) {
         return Ok(());
     }
     if !is_prepared(machine) {

@@ -4,8 +4,10 @@ use std::{ffi::OsString, os::unix::fs::MetadataExt, path::Path};
 
 use super::Machine;
 use crate::runtime::practice::{
+    command,
     error::Error,
     lab_dir::remove,
+    mounts,
     process::{BOOT_NAME, Process},
 };
 
@@ -17,6 +19,8 @@ pub(super) struct Runner {
     pub(super) args: Vec<OsString>,
     /// The exit status after the machine has asked for a reboot.
     pub(super) reboot_status: u8,
+    /// The name of the signal that [`shut_down`] sends.
+    pub(super) shutdown_signal: &'static str,
 }
 
 pub(super) fn of(machine: &Machine) -> Runner {
@@ -40,7 +44,8 @@ fn nspawn(machine: &Machine) -> Runner {
         "-b",
     ];
     // systemd-nspawn(1), EXIT STATUS.
-    Runner { args: around_root(&program, machine, &options), reboot_status: 133 }
+    let args = around_root(&program, machine, &options);
+    Runner { args, reboot_status: 133, shutdown_signal: "TERM" }
 }
 
 fn unshare(machine: &Machine) -> Runner {
@@ -50,7 +55,7 @@ fn unshare(machine: &Machine) -> Runner {
     let options = [&machine.link(), machine.bridge.as_str()];
     let args = around_root(&[&namespaces[..], &boot].concat(), machine, &options);
     // A reboot ends init with SIGHUP (reboot(2)), and `unshare` then ends with the same signal.
-    Runner { args, reboot_status: 129 }
+    Runner { args, reboot_status: 129, shutdown_signal: "KILL" }
 }
 
 fn around_root(before: &[&str], machine: &Machine, after: &[&str]) -> Vec<OsString> {
@@ -69,8 +74,16 @@ pub(super) fn remove_shared_dirs(machine: &Machine) -> Result<(), Error> {
     if machine.rootless {
         return Ok(());
     }
-    let dir = |kind| Path::new(NSPAWN_DIR).join(kind).join(&machine.handle);
-    ["propagate", "unix-export"].into_iter().try_for_each(|kind| remove(&dir(kind)))
+    // The newest nspawn has one directory for each machine, and older ones have one for each purpose.
+    for parent in ["", "propagate", "unix-export"] {
+        let dir = Path::new(NSPAWN_DIR).join(parent).join(&machine.handle);
+        // Since systemd 256, `unix-export` is a tmpfs, and nspawn refuses to start over an old one.
+        for mount in mounts::under(&dir).iter().rev() {
+            command::run("umount", &["--lazy".as_ref(), mount.point.as_os_str()])?;
+        }
+        remove(&dir)?;
+    }
+    Ok(())
 }
 
 /// Removes nspawn's stale lock on `root`, which is named by device and inode.
