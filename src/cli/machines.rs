@@ -74,7 +74,7 @@ pub(crate) fn start_machines(
         let message = format!("{}: {}", check.label, check.message);
         match check.verdict {
             // Missing packages are handled below, and this process is already root.
-            Verdict::Look if !matches!(check.label, "packages" | "root") => {
+            Verdict::Look if !matches!(check.label.as_str(), "packages" | "root") => {
                 print_note(global, &format!("{} {message}; {}", paint.yellow("!"), check.remedy))?;
             }
             Verdict::Ok | Verdict::Look | Verdict::Wrong => {}
@@ -94,6 +94,8 @@ pub(crate) fn start_machines(
         let names: Vec<_> = missing.iter().map(|tool| tool.name).collect();
         on_progress(0, format!("installing {} on this computer", names.join(", ")));
         practice::install(&missing).wrap_err("failed to install the packages")?;
+        // Some checks need the packages.
+        refuse_if_blocked(&practice::check(options))?;
     }
     let up =
         practice::up(options, &mut |progress| on_progress(progress.percent, progress.activity));

@@ -52,7 +52,7 @@ pub(super) fn welcome() -> Model {
     ];
     let check = |(what, verdict, says, way_out): (&'static str, Verdict, &str, &str)| Check {
         to_install: Vec::from_iter((what == "packages").then_some("mmdebstrap")),
-        label: what,
+        label: what.to_owned(),
         verdict,
         message: says.to_owned(),
         remedy: way_out.to_owned(),
@@ -233,7 +233,7 @@ fn the_wizard() {
     model.pages.welcome.checks.clear();
     let check = Check {
         to_install: Vec::new(),
-        label: "addresses",
+        label: "addresses".to_owned(),
         verdict: Verdict::Wrong,
         message: "198.18.30.0/24 is already in use on wg0".to_owned(),
         remedy: "use another network, such as --subnet 10.99.30.0".to_owned(),
@@ -322,7 +322,7 @@ fn nothing_is_built_before_the_question() {
         to_install: Vec::from_iter(
             (what == "packages" && verdict == Verdict::Look).then_some("mmdebstrap"),
         ),
-        label: what,
+        label: what.to_owned(),
         verdict,
         message: String::new(),
         remedy: String::new(),

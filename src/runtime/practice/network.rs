@@ -64,54 +64,7 @@ pub(super) fn host(subnet: Ipv4Addr, number: u8) -> Ipv4Addr {
 
 /// Returns an interface other than `bridge` with a route that overlaps the subnet.
 pub(super) fn conflicting_interface(subnet: Ipv4Addr, bridge: &str) -> Option<String> {
-    let routes = command::run("ip", &["-4", "-o", "route", "show", "table", "all"]).ok()?;
-    find_conflict(&routes, subnet, bridge)
-}
-
-fn find_conflict(routes: &str, subnet: Ipv4Addr, bridge: &str) -> Option<String> {
-    let end = host(subnet, 255).to_bits();
-    routes.lines().find_map(|line| {
-        let fields: Vec<_> = line.split_whitespace().collect();
-        let kinds = ["local", "broadcast", "unicast", "blackhole", "unreachable", "prohibit"];
-        let target = fields.iter().find(|w| !kinds.contains(w))?;
-        let (net, length) = target.split_once('/').unwrap_or((target, "32"));
-        let first = net.parse::<Ipv4Addr>().ok()?.to_bits();
-        let length: u32 = length.parse().ok()?;
-        // Default routes do not conflict, and neither do the two halves that VPNs install.
-        if length < 8 {
-            return None;
-        }
-        let last = first | u32::MAX.checked_shr(length).unwrap_or(0);
-        let device = fields.iter().skip_while(|w| **w != "dev").nth(1).copied();
-        let device = device.unwrap_or("a route without an interface");
-        let disjoint = last < subnet.to_bits() || first > end;
-        (!disjoint && device != bridge).then(|| device.to_owned())
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn any_overlapping_route_is_a_conflict() {
-        let routes = "\
-default via 192.0.2.1 dev eth0 \n\
-0.0.0.0/1 dev tun0 \n\
-198.18.0.0/16 dev clash proto kernel scope link src 198.18.0.1 \n\
-198.19.30.7 dev wg0 scope link \n\
-10.9.8.0/24 dev qrt-1 proto kernel scope link src 10.9.8.1 \n\
-broadcast 10.9.7.255 dev eth1 table local proto kernel scope link \n";
-        let cases = [
-            ("198.18.30.0", Some("clash")),
-            ("198.19.30.0", Some("wg0")),
-            ("198.19.31.0", None),
-            ("10.9.8.0", None),
-            ("10.9.7.0", Some("eth1")),
-        ];
-        for (subnet, want) in cases {
-            let subnet = subnet.parse().unwrap();
-            assert_eq!(find_conflict(routes, subnet, "qrt-1").as_deref(), want, "{subnet}");
-        }
-    }
+    let args =
+        ["-c", include_str!("network/conflict.sh"), "conflict.sh", &subnet.to_string(), bridge];
+    command::run("sh", &args).ok()?.lines().next().map(str::to_owned)
 }

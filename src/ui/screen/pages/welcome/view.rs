@@ -235,7 +235,8 @@ fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
     }
     let failed = |check: &&Check| check.verdict == Verdict::Wrong;
     let is_listed = |check: &&Check| {
-        !failed(check) && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.label))
+        !failed(check)
+            && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.label.as_str()))
     };
     let all = &page.checks;
     let lead = " ".repeat(15);
@@ -244,7 +245,7 @@ fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
         writer.wrapped(&lead, &lead, message, theme.plain);
     };
     for check in all.iter().filter(failed) {
-        row(writer, theme.verdict(check.verdict), check.label, &check.message);
+        row(writer, theme.verdict(check.verdict), &check.label, &check.message);
         writer.wrapped(&lead, &lead, &check.remedy, theme.strong);
     }
     if page.blocking_check().is_some() && cx.capabilities.watch {
@@ -258,7 +259,7 @@ fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
     // Checks that passed are shown only as far as there is room.
     for check in all.iter().filter(is_listed) {
         if writer.rows_left() > 0 || check.verdict != Verdict::Ok {
-            row(writer, theme.verdict(check.verdict), check.label, &check.message);
+            row(writer, theme.verdict(check.verdict), &check.label, &check.message);
         }
     }
     if writer.rows_left() > 0 {
