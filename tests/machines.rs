@@ -37,6 +37,7 @@ mod machines {
     }
 
     pub(crate) mod health {
+        pub(crate) mod arm64;
         pub(crate) mod check;
         pub(crate) mod data;
         pub(crate) mod diagnosis;
@@ -91,6 +92,7 @@ mod machines {
         pub(crate) mod baseline;
         pub(crate) mod bootstrap;
         pub(crate) mod client_address;
+        pub(crate) mod computers;
         pub(crate) mod documents;
         pub(crate) mod firewall;
         pub(crate) mod ipv6;
@@ -113,7 +115,9 @@ mod machines {
         pub(crate) mod application;
         pub(crate) mod background;
         pub(crate) mod backup;
+        pub(crate) mod cgroup;
         pub(crate) mod client;
+        pub(crate) mod computer;
         pub(crate) mod disk;
         pub(crate) mod etcd_clients;
         pub(crate) mod expiry;

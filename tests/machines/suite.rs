@@ -39,6 +39,7 @@ fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
 /// Groups with long tests come first, so that all labs finish at about the same time.
 pub(crate) fn tests() -> Vec<Test> {
     [
+        computers(),
         reconcile(),
         import(),
         node_variants(),
@@ -326,6 +327,20 @@ fn setup() -> Vec<Test> {
     }
 }
 
+fn computers() -> Vec<Test> {
+    use super::setup::computers::{TABLE, the_labs_whole_life};
+    let mut tests = tests! { setup:
+        computers::scripts_get_more_time_where_a_login_is_slow => bare(3),
+        computers::a_machine_that_boots_slowly_is_awaited => bare(3),
+    };
+    tests.extend(TABLE.map(|line| Test {
+        name: format!("setup::computers::the_labs_whole_life::{}", line.name),
+        fixture: if line.is_in_gate() { nothing().gate() } else { nothing().alone() },
+        body: Box::new(move |lab| the_labs_whole_life(lab, line)),
+    }));
+    tests
+}
+
 fn node_variants() -> Vec<Test> {
     use super::setup::variants::{TABLE, a_clusters_whole_life};
     let mut tests = tests! { setup:
@@ -407,6 +422,7 @@ fn connect() -> Vec<Test> {
 
 fn health() -> Vec<Test> {
     tests! { health:
+        arm64::a_failed_start_is_not_blamed_on_the_processor => cluster(3),
         check::promise_9_green_means_proved_a_dead_member_is_seen => cluster(3).gate(),
         check::check_reports_what_matches_and_what_differs_and_changes_nothing => installed(3),
         check::status_tells_degraded_from_no_quorum => cluster(5),

@@ -7,6 +7,7 @@ use quorate::logic::training::course::Course;
 use crate::{
     machines::{
         support::{
+            cgroup,
             lab::{Lab, program, wait_until},
             user::{User, output_of},
         },
@@ -228,21 +229,33 @@ pub(crate) fn what_is_missing_is_named_before_any_download(lab: &Lab) {
 fn copy_scripts(to: &Path) {
     fs::create_dir(to).expect("a folder");
     let mut copy = Command::new("cp");
-    copy.args(["-r", "--parents", "scripts", "src/runtime/practice"]).arg(to);
+    copy.args(["-r", "--parents", "Cargo.toml", "scripts", "src/runtime/practice"]).arg(to);
     output_of(copy.current_dir(env!("CARGO_MANIFEST_DIR"))).assert_exit(0);
     output_of(Command::new("chmod").args(["-R", "a+rX"]).arg(to)).assert_exit(0);
 }
 
 pub(crate) fn root_in_a_container_is_refused_before_any_download(lab: &Lab) {
     let try_script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/try");
+    let group = cgroup::path("quorate-test-shared");
+    fs::create_dir_all(&group).expect("a cgroup");
     let no_capability = r#"exec setpriv --bounding-set=-sys_admin "$@""#;
     // The new /run hides this computer's systemd, which would create the cgroups.
     let read_only = r#"mount -t tmpfs tmpfs /run
         for point in $(findmnt -n -l -t cgroup2 -o TARGET); do mount -o remount,bind,ro "$point"; done
         exec "$@""#;
+    // Without a cgroup namespace, container runtimes mount only the container's own cgroup.
+    let shared = r#"mount -t tmpfs tmpfs /run
+        point=$(findmnt -n -f -t cgroup2 -o TARGET)
+        mount --bind "$point/quorate-test-shared" "$point"
+        exec "$@""#;
     for (container, problem) in [
         (no_capability, "container: even root cannot mount disks or create networks here"),
         (read_only, "container: the cgroups are read-only here"),
+        (
+            r#"exec unshare --map-root-user "$@""#,
+            "container: root is only the root of a user namespace",
+        ),
+        (shared, "shares its host's cgroup namespace; start it with --cgroupns=private"),
     ] {
         for (program, args) in [(&program(), &["practice", "up"][..]), (&try_script, &[])] {
             let mut command = Command::new("unshare");
@@ -253,6 +266,7 @@ pub(crate) fn root_in_a_container_is_refused_before_any_download(lab: &Lab) {
             assert!(!lab.dir().exists());
         }
     }
+    cgroup::remove(&group);
     lab.practice(&["up", "--without-root"]).assert_exit(2).assert_prints("as another user");
 }
 

@@ -3,7 +3,7 @@
 use std::{
     fs::{self, File},
     os::unix::fs::symlink,
-    path::Path,
+    path::{Path, PathBuf},
     process::Command,
 };
 
@@ -68,6 +68,19 @@ const FETCH_PACKAGES: &str = r#"set -e
 mmdebstrap --variant=extract --include="$2" --skip=essential/unlink \
   --extract-hook="tar -cf '$1.new' -C \"\$1\"/var/cache/apt/archives ." "$3" /dev/null
 mv "$1.new" "$1"
+"#;
+
+const FETCH_ETCD_FOR_ARM64: &str = r#"set -e
+mmdebstrap --variant=extract --architectures=arm64 --include=etcd-server --format=tar bookworm "$1.new"
+tar -r -f "$1.new" --dereference -C /usr/bin qemu-aarch64-static
+mv "$1.new" "$1"
+"#;
+
+/// Installs Debian 13 with the packages `$2` into the folder `$1`.
+const INSTALL_DEBIAN_13: &str = r#"set -e
+rm -rf "$1.new"
+mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io --include="$2" trixie "$1.new"
+mv -T "$1.new" "$1"
 "#;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -138,19 +151,35 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
     symlink(source, lab_dir.join(&image)).expect("a link to the image");
 }
 
+/// The files of Debian 13 with these packages, separated by commas. They are installed first if necessary.
+pub(crate) fn debian_13(packages: &str) -> PathBuf {
+    let root =
+        Path::new(CACHE).join(format!("computer-{}", Digest::of(packages.as_bytes()).short()));
+    create_once(&root, INSTALL_DEBIAN_13, &[packages]);
+    root
+}
+
+/// Opens a tar archive with Debian 12's etcd for arm64, its C library, and this computer's emulator.
+pub(crate) fn etcd_for_arm64() -> File {
+    let archive = Path::new(CACHE).join("etcd-arm64.tar");
+    create_once(&archive, FETCH_ETCD_FOR_ARM64, &[]);
+    File::open(archive).expect("the archive")
+}
+
+/// Runs `script` with `path` and `args`, unless `path` exists.
+fn create_once(path: &Path, script: &str, args: &[&str]) {
+    let lock = File::create(path.with_extension("lock")).expect("a lock file");
+    lock.lock().expect("the lock");
+    if !path.exists() {
+        let output = Command::new("sh").args(["-c", script, "sh"]).arg(path).args(args).output();
+        let output = output.expect("sh");
+        assert!(output.status.success(), "{output:?}");
+    }
+}
+
 /// Opens a tar archive of Debian packages with their dependencies, which is fetched first if necessary.
 pub(crate) fn packages(release: Release, names: &[&str]) -> File {
     let archive = Path::new(CACHE).join(format!("{release}-{}.tar", names.join("-")));
-    let lock = File::create(archive.with_extension("lock")).expect("a lock file");
-    lock.lock().expect("the archive's lock");
-    if !archive.exists() {
-        let mut fetch = Command::new("sh");
-        fetch
-            .args(["-c", FETCH_PACKAGES, "sh"])
-            .arg(&archive)
-            .args([&names.join(","), release.code_name()]);
-        let output = fetch.output().expect("sh");
-        assert!(output.status.success(), "{output:?}");
-    }
+    create_once(&archive, FETCH_PACKAGES, &[&names.join(","), release.code_name()]);
     File::open(archive).expect("the packages")
 }

@@ -9,7 +9,8 @@ use std::{
 };
 
 use super::{
-    lab::{Lab, program, wait_until},
+    cgroup,
+    lab::{Lab, program},
     run::RunOutput,
 };
 use crate::support::session::Session;
@@ -42,8 +43,7 @@ impl User {
     /// The user has subordinate IDs, and a home beside the lab with a copy of the program.
     pub(crate) fn create(lab: &Lab) -> Self {
         let name = format!("quorate-test-{}", lab.network());
-        let hierarchy = run("findmnt", &["-n", "-f", "-t", "cgroup2", "-o", "TARGET"]);
-        let (home, cgroup) = (lab.dir().with_file_name("home"), Path::new(&hierarchy).join(&name));
+        let (home, cgroup) = (lab.dir().with_file_name("home"), cgroup::path(&name));
         let user = Self { name, home, cgroup, is_delegated: true };
         // A killed run may have left the user behind.
         user.remove();
@@ -60,20 +60,14 @@ impl User {
     }
 
     fn remove(&self) {
-        if self.cgroup.exists() {
-            fs::write(self.cgroup.join("cgroup.kill"), "1").expect("cgroup.kill");
-            wait_until("the user's processes end", || !self.has_processes());
-            let cgroup = self.cgroup.to_str().expect("a plain path");
-            run("find", &[cgroup, "-depth", "-type", "d", "-delete"]);
-        }
+        cgroup::remove(&self.cgroup);
         // Both fail if there is nothing to remove. `--force` disregards zombies.
         let _ = Command::new("userdel").args(["--force", &self.name]).output();
         let _ = fs::remove_dir_all(&self.home);
     }
 
     pub(crate) fn has_processes(&self) -> bool {
-        let events = fs::read_to_string(self.cgroup.join("cgroup.events")).expect("cgroup.events");
-        events.contains("populated 1")
+        cgroup::has_processes(&self.cgroup)
     }
 
     /// The cgroups that the user has created.
