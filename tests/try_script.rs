@@ -16,6 +16,9 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 /// All that the scripts may expect of macOS.
 const PROGRAMS: &str = "cat chmod date dirname grep id mkdir rm rmdir sed sh";
 
+/// A program's name, and the script that takes its place.
+type StandIn<'a> = (&'a str, &'a str);
+
 /// An engine that has no image or container yet, and logs its arguments.
 fn engine(info: &str) -> String {
     format!(
@@ -29,7 +32,7 @@ struct Computer {
 }
 
 impl Computer {
-    fn new(system: &str, stand_ins: &[(&str, &str)]) -> Self {
+    fn new(system: &str, stand_ins: &[StandIn<'_>]) -> Self {
         let home = TempDir::new().unwrap();
         let (bin, clone) = (home.path().join("bin"), home.path().join("my clone"));
         fs::create_dir(&bin).unwrap();
@@ -65,7 +68,7 @@ impl Computer {
 #[test]
 fn a_refusal_names_a_way_for_that_computer_and_never_apt() {
     let rootless = engine("    rootless: true");
-    let cases: [(&str, &[(&str, &str)], &str); 6] = [
+    let cases: [(&str, &[StandIn<'_>], &str); 6] = [
         ("Darwin", &[], "install Docker or Podman"),
         ("Darwin", &[("docker", "exit 1")], "start Docker"),
         ("Darwin", &[("podman", &rootless)], "start a rootful Podman machine"),

@@ -217,7 +217,7 @@ fn without_root_or_prerequisites() -> Model {
     ];
     let check = |(label, message, remedy): (&'static str, &str, &str)| Check {
         to_install: Vec::new(),
-        label,
+        label: String::from(label),
         verdict: Verdict::Wrong,
         message: message.to_owned(),
         remedy: remedy.to_owned(),
@@ -318,7 +318,7 @@ fn what_needs_the_person_most_is_marked_until_they_choose() {
 /// Building machines always needs a confirmation. Existing machines are just started.
 #[test]
 fn nothing_is_built_before_the_question() {
-    let check = |what, verdict| Check {
+    let check = |what: &str, verdict| Check {
         to_install: Vec::from_iter(
             (what == "packages" && verdict == Verdict::Look).then_some("mmdebstrap"),
         ),

@@ -92,14 +92,12 @@ fn run_script(options: &Options, mode: Mode, running: usize) -> Vec<Check> {
         &subnet.to_string(),
         &network::conflicting_interface(subnet, &bridge).unwrap_or_default(),
     ];
-    match command::run("sh", &[&["-c", SCRIPT, "computer.sh"], &args[..]].concat()) {
-        Ok(lines) => lines.lines().filter_map(parse_line).collect(),
-        Err(_) => {
-            let (message, remedy) =
-                ("this computer could not be checked", "the machines may still start");
-            vec![problem("check", Verdict::Look, message, remedy)]
-        }
-    }
+    let Ok(lines) = command::run("sh", &[&["-c", SCRIPT, "computer.sh"], &args[..]].concat())
+    else {
+        let message = "this computer could not be checked";
+        return vec![problem("check", Verdict::Look, message, "the machines may still start")];
+    };
+    lines.lines().filter_map(parse_line).collect()
 }
 
 fn parse_line(line: &str) -> Option<Check> {

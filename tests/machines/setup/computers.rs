@@ -62,7 +62,7 @@ const SHUTDOWN_WITNESS: &str =
     "systemd-run -q --remain-after-exit -p ExecStop='/bin/touch /root/shut-down' true";
 /// Prints whatever is left of practice machines.
 const TRACES: &str = "grep -e /quorate/ -e nspawn /proc/mounts
-    ps -e -o args | grep -E '^(systemd-nspawn|/usr/bin/etcd|/sbin/init$)|practice-keepe[r]|hold-networ[k]'
+    ps --deselect --pid 1 -o args | grep -E '^(systemd-nspawn|/usr/bin/etcd|/sbin/init$)|practice-keepe[r]|hold-networ[k]'
     ip -o link | grep -e qrt- -e vb-q
     find /run/systemd/nspawn /run/systemd/transient /sys/fs/cgroup -name 'q??????-*' -o -name 'quorate-q*'
     ls -d /var/lib/quorate /home/student/.local/share/quorate/practice";
