@@ -29,7 +29,7 @@ const LAPTOP: Kind = Kind { system: Booted, ..DEBIAN_13 };
 #[rustfmt::skip]
 pub(crate) const TABLE: [Line; 8] = [
     line("debian_13", DEBIAN_13, nothing, obstacles_are_found),
-    line("debian_13_from_source", Kind { build: Source, ..DEBIAN_13 }, nothing, the_tests_pass),
+    line("debian_13_from_source", Kind { build: Source, ..DEBIAN_13 }, ssh_is_installed, the_tests_pass),
     line("podman", PODMAN, a_way_is_named_without_an_engine, the_container_keeps_the_work),
     line("podman_from_source", Kind { build: Source, ..PODMAN }, nothing, the_container_keeps_the_work),
     line("docker", Kind { engine: Some("docker"), ..DEBIAN_13 }, nothing, the_container_keeps_the_work),
@@ -167,6 +167,13 @@ fn obstacles_are_found(computer: &mut Computer) {
     computer.as_root(": >/etc/machine-id").assert_exit(0);
     follow_advice(computer, &assert_refused(computer, "this computer has none in /etc/machine-id"));
     continue_the_lab(computer);
+}
+
+/// `quorate shell` runs it, and a minimal Debian lacks it.
+fn ssh_is_installed(computer: &Computer) {
+    computer
+        .as_root("apt-get update && apt-get install -y --no-install-recommends openssh-client")
+        .assert_exit(0);
 }
 
 fn the_tests_pass(computer: &mut Computer) {
