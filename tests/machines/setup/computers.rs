@@ -253,12 +253,11 @@ pub(crate) fn a_machine_that_boots_slowly_is_awaited(lab: &Lab) {
 }
 
 pub(crate) fn scripts_get_more_time_where_a_login_is_slow(lab: &Lab) {
-    let slow_uname =
-        "printf '#!/bin/sh\\nsleep 21; exec /bin/uname \"$@\"\\n' >/usr/local/bin/uname";
-    let slow_login = "echo 'sleep 3' >/root/.bashrc";
+    let slow_enable = "printf '#!/bin/sh\\n[ $1 != enable ] || sleep 21; exec /bin/systemctl \"$@\"\\n' >/usr/local/bin/systemctl";
+    let slow_login = "echo 'sleep 3' >/root/.ssh/rc";
     lab.run_on(
         "icc-etcd-1",
-        &format!("{slow_uname}; chmod +x /usr/local/bin/uname; {slow_login}\n"),
+        &format!("{slow_enable}; chmod +x /usr/local/bin/systemctl; {slow_login}\n"),
     );
     let run = lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
     assert!(run.assert_exit(0).elapsed > Duration::from_secs(21));
