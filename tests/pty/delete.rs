@@ -15,7 +15,10 @@ fn machines() -> (TempDir, String) {
     fs::create_dir_all(dir.join("backups")).expect("a folder");
     let settings = include_str!("../stored-by-1932aa7a/student/practice/machines.json");
     fs::write(dir.join("machines.json"), settings).expect("written");
-    let owner = rustix::process::getuid().as_raw().to_string();
+    // Through sudo, machines belong to the user who has called it.
+    let user = rustix::process::getuid();
+    let caller = std::env::var("SUDO_UID").ok().filter(|_| user.is_root());
+    let owner = caller.unwrap_or_else(|| user.as_raw().to_string());
     fs::write(dir.join(".quorate-practice"), owner).expect("written");
     for day in 1..=7 {
         for extension in ["db", "json"] {

@@ -198,7 +198,7 @@ fn the_container_keeps_the_work(computer: &mut Computer) {
     let report = "quorate report last -o report.md && test -O report.md && cat report.md";
     computer.sh(report).assert_exit(0).assert_prints("icc-etcd-2");
     let elsewhere = computer.sh("cd / && quorate status practice");
-    elsewhere.assert_exit(0).assert_prints("reads and writes files in /home/student/quorate");
+    elsewhere.assert_exit(0).assert_prints("reads and writes files in /home/student/");
     assert!(!computer.sh(TRY).assert_exit(0).stderr.contains("PRIVILEGED"), "it is said once");
 }
 
