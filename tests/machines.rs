@@ -129,6 +129,7 @@ mod machines {
         pub(crate) mod lab;
         pub(crate) mod members;
         pub(crate) mod mirror;
+        pub(crate) mod packages;
         pub(crate) mod password;
         pub(crate) mod pool;
         pub(crate) mod proxy;

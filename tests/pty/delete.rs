@@ -15,7 +15,7 @@ fn machines() -> (TempDir, String) {
     fs::create_dir_all(dir.join("backups")).expect("a folder");
     let settings = include_str!("../stored-by-1932aa7a/student/practice/machines.json");
     fs::write(dir.join("machines.json"), settings).expect("written");
-    // Through sudo, machines belong to the user who has called it.
+    // Under sudo, the machines belong to the invoking user.
     let user = rustix::process::getuid();
     let caller = std::env::var("SUDO_UID").ok().filter(|_| user.is_root());
     let owner = caller.unwrap_or_else(|| user.as_raw().to_string());

@@ -1,12 +1,10 @@
 //! Debian's etcd for arm64, under QEMU. It calls its platform unsupported at every start, and runs.
 
-use std::process::Command;
-
 use crate::machines::support::{
     image,
     lab::Lab,
+    packages,
     scenario::{N3, Scenario},
-    user::output_of,
 };
 
 const BLAME: &str = "this version does not support arm64";
@@ -19,8 +17,7 @@ pub(crate) fn a_failed_start_is_not_blamed_on_the_processor(lab: &Lab) {
         let script = format!("printf '#!/bin/sh\\n%s\\n' '{command}' >/usr/bin/etcd");
         lab.run_on(N3, &format!("systemctl stop etcd; {script}\n"));
     };
-    let packages = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/packages");
-    output_of(Command::new(packages).arg("emulator")).assert_exit(0);
+    packages::install("emulator");
     let mut copy = lab.ssh(N3);
     copy.arg("mkdir /opt/arm64 && tar -x -C /opt/arm64").stdin(image::etcd_for_arm64());
     assert!(copy.status().expect("ssh").success());

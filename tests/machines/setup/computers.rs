@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::rootless::SHUTDOWN_WITNESS;
 use crate::machines::support::{
     computer::{
         Build::{Prebuilt, Source},
@@ -57,9 +58,6 @@ impl Line {
 
 const TRY: &str = "scripts/try --machines 3";
 const CONTINUE: &str = "quorate practice --plain --yes";
-/// Leaves a file if the machine stops its units before it goes off.
-const SHUTDOWN_WITNESS: &str =
-    "systemd-run -q --remain-after-exit -p ExecStop='/bin/touch /root/shut-down' true";
 /// Prints whatever is left of practice machines.
 const TRACES: &str = "grep -e /quorate/ -e nspawn /proc/mounts
     ps --deselect --pid 1 -o args | grep -E '^(systemd-nspawn|/usr/bin/etcd|/sbin/init$)|practice-keepe[r]|hold-networ[k]'
@@ -147,7 +145,7 @@ fn obstacles_are_found(computer: &mut Computer) {
 
     computer.as_root("ip route add 198.18.0.0/16 dev tap0").assert_exit(0);
     assert_refused(computer, "198.18.31.0/24 is already in use on tap0");
-    // A VPN's two halves are no conflict, which the rest of the test shows.
+    // A VPN's /1 route does not conflict. It stays for the rest of the test.
     computer
         .as_root("ip route del 198.18.0.0/16; ip route add 128.0.0.0/1 dev tap0")
         .assert_exit(0);

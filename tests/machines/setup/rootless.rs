@@ -106,7 +106,7 @@ pub(crate) fn a_rejoin_and_a_restore_are_done_by_hand_without_root(lab: &Lab) {
 }
 
 /// Leaves a file if the machine stops its units before it goes off.
-const SHUTDOWN_WITNESS: &str =
+pub(super) const SHUTDOWN_WITNESS: &str =
     "systemd-run -q --remain-after-exit -p ExecStop='/bin/touch /root/shut-down' true";
 
 fn set_up_cluster(session: &mut Session) {

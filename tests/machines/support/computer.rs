@@ -40,7 +40,7 @@ pub(crate) enum System {
 pub(crate) enum Build {
     /// Downloads and compiles everything, as a student does.
     Source,
-    /// Stand-ins for cargo and apt provide the program under test, and for root's machines an image with etcd.
+    /// cargo and apt are stubs that supply the program under test. With root, the machines' image is prebuilt too.
     Prebuilt,
 }
 

@@ -8,7 +8,10 @@ use std::{
 
 use tempfile::TempDir;
 
-use super::lab::{Lab, wait_within};
+use super::{
+    lab::{Lab, wait_within},
+    packages,
+};
 
 const BOOT_TIMEOUT: Duration = Duration::from_mins(10);
 
@@ -32,10 +35,7 @@ impl Drop for VirtualMachine<'_> {
 impl<'a> VirtualMachine<'a> {
     /// Takes the place of `node`, in a lab of [`super::fixture::with_selinux`].
     pub(crate) fn replace(lab: &'a Lab, node: &'static str) -> Self {
-        let packages = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/packages");
-        assert!(
-            Command::new(packages).arg("virtual").status().is_ok_and(|status| status.success())
-        );
+        packages::install("virtual");
         lab.power_off(node);
         let dir = TempDir::new().expect("a directory");
         let qemu = Command::new("sh")

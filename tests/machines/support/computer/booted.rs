@@ -9,7 +9,7 @@ use std::{
 };
 
 use super::script;
-use crate::machines::support::{lab::wait_within, user::output_of};
+use crate::machines::support::{lab::wait_within, packages, user::output_of};
 
 const TIMEOUT: Duration = Duration::from_mins(10);
 /// With `-no-reboot`, QEMU ends at a reboot too. With `norandmaps`, it translates each program only once.
@@ -32,8 +32,7 @@ impl Drop for Booted {
 
 impl Booted {
     pub(super) fn start(dir: &Path) -> Self {
-        let packages = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/packages");
-        output_of(Command::new(packages).arg("virtual")).assert_exit(0);
+        packages::install("virtual");
         output_of(&mut script(include_str!("disk.sh"), dir)).assert_exit(0);
         let mut booted = Self { dir: dir.to_owned(), port: String::new(), qemu: None };
         booted.boot();
