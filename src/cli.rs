@@ -113,7 +113,6 @@ enum Command {
 }
 
 /// Parses this process's arguments. Exits after printing the help, the version or a mistake.
-#[must_use]
 pub fn parse() -> Cli {
     let mut command = help::with_groups(Cli::command());
     let matches = command.get_matches_mut();

@@ -17,7 +17,6 @@ const MAX_ELEMENTS: usize = 1000;
 
 /// Reduces a line to printable text by removing escape sequences, control characters, and marks
 /// that reorder or hide text. Invalid UTF-8 becomes U+FFFD, and tabs become spaces.
-#[must_use]
 pub fn line(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
     let mut clean = String::with_capacity(text.len());
@@ -46,7 +45,6 @@ pub fn line(bytes: &[u8]) -> String {
 const TAB_WIDTH: usize = 8;
 
 /// Sanitizes multi-line text. Text that is already safe is returned unchanged, including its tabs.
-#[must_use]
 pub fn text(text: &str) -> String {
     if !text.chars().any(is_unsafe) {
         return text.to_owned();
@@ -60,7 +58,6 @@ pub(crate) fn is_unsafe(c: char) -> bool {
 }
 
 /// Sanitizes a line and truncates it to `max_chars`, plus an ellipsis.
-#[must_use]
 pub fn truncated_line(text: &str, max_chars: usize) -> String {
     let clean = line(text.as_bytes());
     match clean.char_indices().nth(max_chars) {
@@ -70,7 +67,6 @@ pub fn truncated_line(text: &str, max_chars: usize) -> String {
 }
 
 /// Sanitizes every string in a JSON value.
-#[must_use]
 pub fn json(value: Value) -> Value {
     match value {
         Value::String(string) => Value::String(text(&string)),
@@ -83,7 +79,6 @@ pub fn json(value: Value) -> Value {
 }
 
 /// Like [`json`], for a server response: also limits string lengths and element counts.
-#[must_use]
 pub fn json_response(value: Value) -> Value {
     match value {
         Value::String(string) => Value::String(truncated_line(&string, MAX_STRING_CHARS)),
@@ -101,7 +96,6 @@ pub fn json_response(value: Value) -> Value {
 }
 
 /// Whether raw JSON might need sanitizing. Most does not, so callers can skip walking the value.
-#[must_use]
 pub fn may_need_sanitizing(json: &[u8]) -> bool {
     !json.is_ascii()
         || json.contains(&0x7f)

@@ -31,7 +31,6 @@ pub enum TimeStyle {
 }
 
 /// Formats a time in the time zone that is `offset` ahead of UTC.
-#[must_use]
 pub fn local_time(time: Timestamp, offset: Offset, style: TimeStyle) -> String {
     let pattern = match style {
         TimeStyle::Minute => "%H:%M",
@@ -48,13 +47,11 @@ pub fn local_time(time: Timestamp, offset: Offset, style: TimeStyle) -> String {
     offset.to_datetime(time).strftime(pattern).to_string()
 }
 
-#[must_use]
 pub fn utc_time(time: Timestamp, style: TimeStyle) -> String {
     local_time(time, Offset::UTC, style)
 }
 
 /// Formats a time as `today 16:40`, `yesterday 16:40`, `21 May` or `21 May 2025`.
-#[must_use]
 pub fn relative_time(time: Timestamp, now: &Zoned) -> String {
     let offset = now.time_zone().to_offset(time);
     let (date, today) = (offset.to_datetime(time).date(), now.date());
@@ -71,7 +68,6 @@ pub fn relative_time(time: Timestamp, now: &Zoned) -> String {
 }
 
 /// Formats a recent moment as `just now`, `40 s ago`, `3 min ago` or `2 h ago`.
-#[must_use]
 pub fn ago(seconds: u64) -> String {
     match ago_unit(seconds) {
         (_, _) if seconds == 0 => "just now".to_owned(),
@@ -80,7 +76,6 @@ pub fn ago(seconds: u64) -> String {
 }
 
 /// The unit that [`ago`] uses: its length in seconds, and its name.
-#[must_use]
 pub fn ago_unit(seconds: u64) -> (u64, &'static str) {
     match seconds {
         ..MINUTE_SECS => (1, "s"),
@@ -90,7 +85,6 @@ pub fn ago_unit(seconds: u64) -> (u64, &'static str) {
 }
 
 /// Formats a remaining time as `about 40 s`, or from 90 seconds on, as `about 2 min`.
-#[must_use]
 pub fn estimate(seconds: u64) -> String {
     match seconds {
         ..90 => format!("about {seconds} s"),
@@ -99,7 +93,6 @@ pub fn estimate(seconds: u64) -> String {
 }
 
 /// Formats a time span in its largest useful unit: `40 s`, `90 min`, `30 h`, `3 days`.
-#[must_use]
 pub fn age(seconds: i64) -> String {
     match seconds {
         ..120 => format!("{} s", seconds.max(0)),
@@ -110,14 +103,12 @@ pub fn age(seconds: i64) -> String {
 }
 
 /// Formats a duration as `0:21` or `1:02:03`.
-#[must_use]
 pub fn elapsed(ms: u64) -> String {
     let (s, m) = (ms / 1000 % 60, ms / 60_000);
     if m < 60 { format!("{m}:{s:02}") } else { format!("{}:{:02}:{s:02}", m / 60, m % 60) }
 }
 
 /// Formats a duration as `17 s`, `3 min 30 s` or `1 h 2 min`.
-#[must_use]
 pub fn duration(ms: u64) -> String {
     match ms / 1000 {
         s @ ..60 => format!("{s} s"),
@@ -127,32 +118,27 @@ pub fn duration(ms: u64) -> String {
 }
 
 /// Like [`duration`], with tenths of a second below a minute: `2.1 s`.
-#[must_use]
 pub fn seconds(ms: u64) -> String {
     if ms < 60_000 { format!("{}.{} s", ms / 1000, ms % 1000 / 100) } else { duration(ms) }
 }
 
 /// Formats a duration for a narrow column, as `12.3 s` or `4:05`.
-#[must_use]
 pub fn short_duration(ms: u64) -> String {
     if ms < 60_000 { seconds(ms) } else { elapsed(ms) }
 }
 
 /// Like [`short_duration`], with milliseconds below a tenth of a second: `27 ms`.
-#[must_use]
 pub fn precise_duration(ms: u64) -> String {
     if ms < 100 { format!("{ms} ms") } else { short_duration(ms) }
 }
 
 /// Formats a duration as `3 ms` or `0.4 ms`.
-#[must_use]
 pub fn millis(us: u64) -> String {
     let whole = us / 1000 + u64::from(us % 1000 >= 500);
     if us < 1000 { format!("0.{} ms", us / 100) } else { format!("{whole} ms") }
 }
 
 /// Bytes as etcd prints them: `20 kB`, `1.2 GB`.
-#[must_use]
 pub fn bytes(bytes: u64) -> String {
     let units = [(1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB")];
     let Some((size, unit)) = units.into_iter().find(|(size, _)| bytes >= *size) else {

@@ -18,7 +18,6 @@ struct CliError {
 }
 
 /// Returns the exit code of the first error in the chain that has one, or [`Exit::Incomplete`].
-#[must_use]
 pub fn exit_code_for(error: &Report) -> Exit {
     let exit = |error: &(dyn std::error::Error + 'static)| {
         let is_usage = error.downcast_ref().is_some_and(practice::Error::is_usage);

@@ -71,7 +71,6 @@ pub struct WayIn {
 
 impl Client {
     /// `patroni`, or `patroni-billing`.
-    #[must_use]
     pub fn label(&self) -> String {
         format!("{}{}", self.kind.id(), self.suffix())
     }
@@ -81,7 +80,6 @@ impl Client {
     }
 
     /// How the application takes new files, as a clause.
-    #[must_use]
     pub fn reload_step(&self) -> String {
         match self.kind {
             // A restart of Patroni is a failover.
@@ -92,13 +90,11 @@ impl Client {
     }
 
     /// Whether the application keeps its state in etcd, so that a lost connection is an outage.
-    #[must_use]
     pub fn keeps_state(&self) -> bool {
         !matches!(self.kind, Application::Prometheus | Application::Etcdctl)
     }
 
     /// How the application learns new addresses while one of its old ones still works, as a clause.
-    #[must_use]
     pub fn learn_hosts_step(&self) -> String {
         match self.kind {
             // A reload ignores `hosts`. Patroni reads the member list every ten times its `ttl`
@@ -112,7 +108,6 @@ impl Client {
     }
 
     /// How the application gets back in once none of its addresses works, as a clause.
-    #[must_use]
     pub fn restart_step(&self) -> String {
         match self.kind {
             Application::Patroni => "restart Patroni if it no longer reaches etcd".to_owned(),
@@ -121,7 +116,6 @@ impl Client {
     }
 
     /// The command that writes or renews this client's files. `cluster` is its argument.
-    #[must_use]
     pub fn command(&self, cluster: &str) -> String {
         let name = self.name.as_ref().map(|name| format!(" --name {name}")).unwrap_or_default();
         format!("quorate connect {} {}{name}", self.kind.id(), quote(cluster))
@@ -150,7 +144,6 @@ pub struct Expiry {
 
 impl Expiry {
     /// Whether it has fewer than `days` left.
-    #[must_use]
     pub fn is_within(self, days: i32) -> bool {
         self.end_unix.saturating_sub(self.now_unix) < i64::from(days) * DAY_SECS
     }

@@ -67,7 +67,6 @@ pub struct KnownCluster {
 
 impl KnownCluster {
     /// Whether a member had no TLS, for its peers or for its clients.
-    #[must_use]
     pub fn lacks_tls(&self) -> bool {
         let is_plain =
             |urls: &[String]| !urls.is_empty() && urls.iter().all(|url| url.starts_with("http:"));
@@ -204,22 +203,18 @@ impl Assessment {
 
     /// The new content for `cluster.lock`, unless a restore or a move to TLS is unfinished. Until
     /// then, the old cluster ID in the lock tells `status` to ask the nodes.
-    #[must_use]
     pub fn new_lock(&self) -> Option<&KnownCluster> {
         self.known.as_ref().filter(|_| self.observed.restore.is_none() && !self.is_in_tls_move())
     }
 
-    #[must_use]
     pub fn is_in_tls_move(&self) -> bool {
         self.observed.nodes.iter().flatten().any(|node| node.tls_move.is_some())
     }
 
-    #[must_use]
     pub fn situation(&self) -> Situation<'_> {
         Situation { observed: &self.observed, request: &self.request, rules: self.rules }
     }
 
-    #[must_use]
     pub fn plan(&self) -> Plan {
         plan::plan(self.situation())
     }

@@ -168,20 +168,17 @@ impl Record {
     }
 
     /// Whether the line is from a newer version, and means nothing to this one.
-    #[must_use]
     pub fn is_unknown(&self) -> bool {
         self.event == RunEvent::Unknown && self.detail.is_none()
     }
 }
 
 impl Entry {
-    #[must_use]
     pub fn new(event: RunEvent, detail: Detail) -> Self {
         Self { event, detail: Some(Box::new(detail)) }
     }
 
     /// A known mistake that the output of the user's shell has shown.
-    #[must_use]
     pub fn overheard(mistake: &Diagnosis) -> Self {
         let detail = Detail::ShellMistake { local_headline: mistake.local_headline() };
         Self::new(RunEvent::Overheard { finding: mistake.finding() }, detail)

@@ -129,7 +129,6 @@ impl Deref for RunView {
 
 impl RunView {
     /// Whether the polls were logged without details.
-    #[must_use]
     pub fn has_legacy_polls(&self) -> bool {
         self.legacy.as_ref().is_some_and(|legacy| legacy.has_polls)
     }
@@ -294,13 +293,11 @@ impl RunView {
 
     /// The cluster's state at `now_ms`. Pass `None` for a recording: a log has only the changes, so
     /// its last observations do not expire.
-    #[must_use]
     pub fn cluster(&self, now_ms: Option<u64>) -> ClusterState {
         self.sightings.state_at(&self.state, now_ms)
     }
 
     /// What the next run can show until it has surveyed the nodes; `None` if there is no cluster.
-    #[must_use]
     pub fn last_seen_cluster(&self) -> Option<ClusterState> {
         if self.started.is_none() {
             return self.earlier.clone();
@@ -313,53 +310,45 @@ impl RunView {
         (exists && !self.has_intent(Intent::Reset)).then_some(cluster)
     }
 
-    #[must_use]
     pub fn has_intent(&self, intent: Intent) -> bool {
         self.started.as_ref().is_some_and(|started| started.intent == intent)
     }
 
     /// Whether the run restores a snapshot, which `up` cannot continue.
-    #[must_use]
     pub fn is_restore(&self) -> bool {
         self.operation == Some(OperationKind::Restore)
     }
 
     /// The typed source of a finding. Decisions read this; the finding is only shown.
-    #[must_use]
     pub fn diagnosis(&self, finding: &Finding) -> Diagnosis {
         let logged = self.diagnoses.iter().find(|(known, _)| known == finding);
         logged.map_or_else(|| legacy::diagnosis(&self.state, finding), |(_, own)| own.clone())
     }
 
     /// One for each current finding.
-    #[must_use]
     pub fn diagnoses(&self) -> Vec<Diagnosis> {
         self.findings.iter().map(|finding| self.diagnosis(finding)).collect()
     }
 
     /// The current mistakes in the step that the user does by hand on `node`.
-    #[must_use]
     pub fn mistakes(&self, node: &MemberName) -> &[Diagnosis] {
         let is_watched = self.node(node).is_some_and(|node| node.watch.is_some());
         self.mistakes.get(node).filter(|_| is_watched).map_or(&[], Vec::as_slice)
     }
 
     /// A mistake's headline, for a page that already names its node.
-    #[must_use]
     pub fn local_headline(&self, mistake: &Finding) -> String {
         let logged = self.local_headlines.get(&mistake.says);
         logged.cloned().unwrap_or_else(|| legacy::local_headline(mistake))
     }
 
     /// Whether `task` is among the latest tasks of `step` on `node`, and not from an earlier round.
-    #[must_use]
     pub fn is_planned(&self, node: &MemberName, step: Step, task: &TaskState) -> bool {
         let checklist = self.guidance.checklist(node, step).filter(|_| task.plan.id.step == step);
         checklist.is_some_and(|checklist| checklist.names.contains(&task.plan.id.name))
     }
 
     /// What quorate can do about the problems that stop the run, each once.
-    #[must_use]
     pub fn fixes(&self) -> Vec<Fix> {
         let mut fixes = Vec::new();
         for fix in self.causes().iter().flat_map(Diagnosis::fixes) {
@@ -371,7 +360,6 @@ impl RunView {
     }
 
     /// Whether `up` would help. After a run of `up` itself, another would end the same.
-    #[must_use]
     pub fn repair(&self) -> Repair {
         let cleans_apt_cache = self.findings.iter().any(|finding| finding.id == "apt-cache-full");
         let helps = |cause: &Diagnosis| {
@@ -397,13 +385,11 @@ impl RunView {
     }
 
     /// The state of an existing cluster after a run that did not finish.
-    #[must_use]
     pub fn final_state(&self) -> Option<&Finding> {
         self.findings.iter().rfind(|finding| finding.id == "unfinished")
     }
 
     /// The steps that have changed something, each with the number of nodes that completed it.
-    #[must_use]
     pub fn changed_steps(&self) -> Vec<(Step, usize)> {
         let steps = self.started.iter().flat_map(|started| &started.steps);
         let changed = steps.filter(|step| self.changed(**step).next().is_some());

@@ -67,7 +67,6 @@ pub struct Upload {
 
 impl LocalFile {
     /// The line shown instead of the content: `<kubernetes-key.pem: 1704 bytes, sha256 b1f3…>`.
-    #[must_use]
     pub fn placeholder(&self) -> String {
         format!("<{}: {} bytes, sha256 {}…>", self.name, self.bytes, self.digest.short())
     }
@@ -82,7 +81,6 @@ impl Script {
     }
 
     /// Creates a script with the default timeout.
-    #[must_use]
     pub fn new(text: impl Into<String>) -> Self {
         Self {
             text: text.into(),
@@ -120,12 +118,10 @@ impl Script {
     }
 
     /// Returns the source before and after the placeholder line.
-    #[must_use]
     pub fn split_at_placeholder(&self) -> Option<(&str, &str)> {
         self.text.split_once(&format!("{}\n", self.inline_file.as_ref()?.placeholder()))
     }
 
-    #[must_use]
     pub fn timeout(&self) -> Duration {
         Duration::from_secs(self.timeout_secs)
     }
@@ -134,13 +130,11 @@ impl Script {
 /// Quotes a word for `sh` if necessary. All shell quoting goes through this function.
 ///
 /// NUL bytes cannot be quoted and are dropped. Validated inputs never contain them.
-#[must_use]
 pub fn quote(word: &str) -> Cow<'_, str> {
     shlex::try_quote(word).unwrap_or_else(|_| Cow::Owned(word.replace('\0', "")))
 }
 
 /// A here-document of `content`, which ends in a newline, with a delimiter that is not in it.
-#[must_use]
 pub fn here_doc(content: &str) -> String {
     let taken = |word: &str| content.lines().any(|line| line == word);
     // There are more candidates than lines, so one is always free.
@@ -156,7 +150,6 @@ pub fn here_doc(content: &str) -> String {
 ///
 /// This is a single pass, so a placeholder inside a value is never expanded. A value that consists
 /// of zero or more complete lines also replaces the newline after its placeholder.
-#[must_use]
 pub fn fill(template: &str, values: &[(&str, &dyn Display)]) -> String {
     let mut script = String::new();
     let mut rest = template;

@@ -33,7 +33,6 @@ pub fn add_defaults(etcd: &mut Etcd, cluster: &Cluster, closes_peer_port: bool) 
 
 /// Whether the node's etcd package is known to have [`PEER_NAME_FLAG`]. Without apt's package lists,
 /// only the Debian release tells: Debian 12 has etcd 3.4.
-#[must_use]
 pub fn package_can_close_peer_port(facts: &Facts) -> bool {
     let is_recent = || facts.os == "debian" && facts.os_version.parse().is_ok_and(|n: u32| n >= 12);
     facts.installed.or(facts.offered).map_or_else(is_recent, |version| version >= PEER_NAME_SINCE)
@@ -41,7 +40,6 @@ pub fn package_can_close_peer_port(facts: &Facts) -> bool {
 
 /// The addresses for metrics that the node's etcd does not listen on yet. Other checks cover the
 /// client port and the peer port.
-#[must_use]
 pub fn new_metrics_listeners(etcd: &Etcd, facts: &Facts) -> Vec<SocketAddr> {
     let variable = crate::cluster::etcd::variable(METRICS_FLAG);
     let in_use = facts.process.as_ref().and_then(|process| process.setting(&variable));
@@ -54,14 +52,12 @@ pub fn new_metrics_listeners(etcd: &Etcd, facts: &Facts) -> Vec<SocketAddr> {
 }
 
 /// The port on which other machines can read the metrics without a certificate.
-#[must_use]
 pub fn metrics_port(etcd: &Etcd) -> Option<u16> {
     let mut urls = etcd.settings.get(METRICS_FLAG)?.split(',').filter_map(Url::parse);
     urls.find(|url| !url.has_tls && !url.is_loopback()).map(|url| url.port)
 }
 
 /// The value to suggest for [`METRICS_FLAG`]. All members share it, so it names no member's address.
-#[must_use]
 pub fn metrics_urls(cluster: &Cluster) -> String {
     let has_ipv6 = cluster.members.iter().any(|member| member.address.ip().is_ipv6());
     format!("http://{}:{METRICS_PORT}", if has_ipv6 { "[::]" } else { "0.0.0.0" })

@@ -76,7 +76,6 @@ pub enum Health {
 
 impl Health {
     /// A stable identifier for machine-readable output.
-    #[must_use]
     pub fn id(self) -> &'static str {
         match self {
             Self::Healthy => "healthy",
@@ -89,13 +88,11 @@ impl Health {
 
 impl MemberStatus {
     /// Whether the member served a linearizable read.
-    #[must_use]
     pub fn is_up(&self) -> bool {
         self.response.as_ref().is_ok_and(|seen| seen.reads)
     }
 
     /// Why the member does not count as up, as a lower-case clause.
-    #[must_use]
     pub fn problem(&self) -> Option<String> {
         match &self.response {
             Err(why) => Some(why.to_string()),
@@ -105,19 +102,16 @@ impl MemberStatus {
     }
 
     /// Learners refuse linearizable reads by design.
-    #[must_use]
     pub fn is_learner(&self) -> bool {
         self.response.as_ref().is_ok_and(MemberSeen::is_learner)
     }
 
     /// Whether the member answers, but its status is available only over SSH, or with a password.
-    #[must_use]
     pub fn needs_login(&self) -> bool {
         self.fails_with(NoAnswerKind::NeedsLogin) || self.fails_with(NoAnswerKind::NeedsPassword)
     }
 
     /// Whether the poll does not show if the member is up.
-    #[must_use]
     pub fn is_unknown(&self) -> bool {
         self.needs_login() || self.fails_with(NoAnswerKind::OutOfReach)
     }
@@ -127,7 +121,6 @@ impl MemberStatus {
         self.fails_with(NoAnswerKind::Expired)
     }
 
-    #[must_use]
     pub fn fails_with(&self, kind: NoAnswerKind) -> bool {
         self.response.as_ref().is_err_and(|error| error.kind == kind)
     }
@@ -144,7 +137,6 @@ impl MemberStatus {
         state(self) == state(other)
     }
 
-    #[must_use]
     pub fn stall(&self) -> Option<Stall> {
         Stall::of(self.response.as_ref().ok()?)
     }
@@ -155,7 +147,6 @@ impl MemberStatus {
 }
 
 /// The state of a healthy cluster, and what it means.
-#[must_use]
 pub fn healthy_sentences(voters: usize) -> [String; 2] {
     let is = if voters == 1 { "is" } else { "are" };
     let tolerance = match fault_tolerance(voters) {
@@ -215,14 +206,12 @@ impl Status {
     }
 
     /// Whether this poll shows what `earlier` showed.
-    #[must_use]
     pub fn has_same_state(&self, earlier: &Self) -> bool {
         self.members.len() == earlier.members.len()
             && self.members.iter().zip(&earlier.members).all(|(now, then)| now.has_same_state(then))
     }
 
     /// The highest share of its quota that a database uses, in percent, if it is nearly full.
-    #[must_use]
     pub fn nearly_full(&self) -> Option<u64> {
         let usage = self.members.iter().filter_map(|member| {
             nearly_full(member.response.as_ref().ok()?.db_bytes, member.quota_bytes)
@@ -253,7 +242,6 @@ impl Status {
     }
 
     /// Whether an alarm, a full database or a stall blocks writes, even with a quorum.
-    #[must_use]
     pub fn has_alarm(&self) -> bool {
         self.is_full()
             || self.members.iter().any(|member| member.has_alarm("CORRUPT"))
@@ -261,7 +249,6 @@ impl Status {
     }
 
     /// Whether a member that may be running was slow to answer, or did not.
-    #[must_use]
     pub fn is_slow(&self) -> bool {
         self.members.iter().any(|member| match &member.response {
             Ok(seen) if !seen.reads => !seen.is_learner(),
@@ -271,7 +258,6 @@ impl Status {
     }
 
     /// The problems that the members' answers show, and that have a remedy.
-    #[must_use]
     pub fn findings(&self, cluster: &ClusterName) -> Vec<Diagnosis> {
         let has_node = |known: &KnownMember| {
             let mut addresses = known.peer_urls.iter().filter_map(|url| Address::in_url(url));
@@ -286,7 +272,6 @@ impl Status {
     }
 
     /// Whether the database has reached its quota.
-    #[must_use]
     pub fn is_full(&self) -> bool {
         self.members.iter().any(|member| {
             let size = member.response.as_ref().map(|seen| seen.db_bytes);
@@ -295,25 +280,21 @@ impl Status {
     }
 
     /// All certificates have expired: no client can connect, even if the members are up.
-    #[must_use]
     pub fn has_expired(&self) -> bool {
         self.members.iter().all(MemberStatus::has_expired)
     }
 
     /// etcd refused a read because the certificate's user lacks the permission.
-    #[must_use]
     pub fn has_authentication(&self) -> bool {
         let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
         seen.flat_map(|seen| &seen.errors).any(|error| error == verify::AUTH_ENABLED)
     }
 
     /// How many more members may fail before writes stop.
-    #[must_use]
     pub fn spare_voters(&self) -> usize {
         self.count_voters(MemberStatus::is_up).saturating_sub(quorum(self.voters()))
     }
 
-    #[must_use]
     pub fn health(&self) -> Health {
         if self.members.iter().all(|member| member.response.is_err()) {
             let down = |member: &MemberStatus| {
@@ -333,19 +314,16 @@ impl Status {
     }
 
     /// Summarizes the cluster's health in a sentence or two.
-    #[must_use]
     pub fn headline(&self) -> String {
         self.sentences().join(" ").trim_end().to_owned()
     }
 
     /// The cluster's state, and what it means for clients unless that goes without saying.
-    #[must_use]
     pub fn sentences(&self) -> [String; 2] {
         self.describe("cannot reach the others")
     }
 
     /// Like [`Self::sentences`], for a user who is to find the cause.
-    #[must_use]
     pub fn symptoms(&self) -> [String; 2] {
         self.describe("cannot serve clients")
     }

@@ -36,7 +36,6 @@ pub use self::{
 use crate::{event::Step, logic::script::Task};
 
 /// Returns a step's tasks for a node of a new cluster, in order. Preflight and verify have none.
-#[must_use]
 pub fn setup_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
     match step {
         // The engine schedules membership and drill tasks individually.

@@ -45,7 +45,6 @@ const AWAIT_CRASH: &str = include_str!("survey/await_crash.sh");
 const STARTED_AT: &str = include_str!("survey/started_at.sh");
 
 /// Builds the survey script for `member`. Its output parses into [`Facts`].
-#[must_use]
 pub fn script(cluster: &Cluster, member: &Member) -> Script {
     let peers: Vec<_> = cluster
         .members
@@ -62,13 +61,11 @@ pub fn script(cluster: &Cluster, member: &Member) -> Script {
 }
 
 /// Builds the survey script for a node without a cluster file.
-#[must_use]
 pub fn script_alone() -> Script {
     build("", "", &[], DATA_DIR)
 }
 
 /// Prints the PEM blocks whose label ends in `label`.
-#[must_use]
 pub fn read_pem(path: &str, label: &str) -> Script {
     let path = quote(path);
     Script::new(format!(

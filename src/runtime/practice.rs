@@ -136,13 +136,11 @@ pub struct Status {
 }
 
 /// Whether `dir` is a directory of practice machines.
-#[must_use]
 pub fn is_practice_dir(dir: &std::path::Path) -> bool {
     LabDir::open(dir).is_some()
 }
 
 /// Returns the Unix socket that leads into the machines' network, if they run without root.
-#[must_use]
 pub fn network_socket(dir: &std::path::Path) -> Option<PathBuf> {
     LabDir::open(dir)
         .filter(LabDir::is_rootless)
@@ -151,7 +149,6 @@ pub fn network_socket(dir: &std::path::Path) -> Option<PathBuf> {
 
 /// Whether the caller must rerun through sudo or [`in_namespace`], as every command except
 /// [`status`] requires.
-#[must_use]
 pub fn needs_root() -> bool {
     !rustix::process::geteuid().is_root()
 }
@@ -221,25 +218,21 @@ pub fn status(options: &Options) -> Result<Vec<Status>, Error> {
 }
 
 /// The student that the machines in `dir` were built for.
-#[must_use]
 pub fn student(dir: &std::path::Path) -> Option<Student> {
     LabDir::open(dir)?.settings()?.student
 }
 
 /// The folder of the course that the machines in `dir` were built for.
-#[must_use]
 pub fn course_folder(dir: &std::path::Path) -> Option<PathBuf> {
     LabDir::open(dir)?.settings()?.course
 }
 
 /// Tells the machines in `dir` from earlier ones in the same folder: the public key of their login.
-#[must_use]
 pub fn identity(dir: &std::path::Path) -> Option<String> {
     fs::read_to_string(dir.join("id_ed25519.pub")).ok()
 }
 
 /// Returns the machines that are off. Read-only, and must be fast because every run calls it.
-#[must_use]
 pub fn switched_off(dir: &std::path::Path) -> Vec<MemberName> {
     let machines = existing_machines(dir).unwrap_or_default().into_iter();
     machines.filter(|m| !m.seems_up() && !m.is_running()).map(|m| m.name).collect()

@@ -73,7 +73,6 @@ impl ScriptOutput {
     pub const MAX_CAPTURED_BYTES: usize = 256 * 1024;
 
     /// The last line of `stdout` that is not blank.
-    #[must_use]
     pub fn last_line(&self) -> Option<&str> {
         self.stdout.lines().map(str::trim).rfind(|line| !line.is_empty())
     }

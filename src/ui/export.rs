@@ -25,14 +25,12 @@ use crate::{
 };
 
 /// Returns the title of an exported file: the cluster's name and size, and the date.
-#[must_use]
 pub fn title(started: &RunStarted) -> String {
     let day = started.at.get(..10).unwrap_or_default();
     format!("quorate: {}, {} members, {day}", started.cluster, started.members.len())
 }
 
 /// Returns the run's start event, if the log has one.
-#[must_use]
 pub fn start_event(events: &[Record]) -> Option<&RunStarted> {
     events.iter().find_map(|record| match &record.event {
         RunEvent::RunStarted(started) => Some(started),

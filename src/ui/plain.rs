@@ -46,7 +46,6 @@ impl<W: Write> Reporter<W> {
     }
 
     /// Everything known about the run so far.
-    #[must_use]
     pub fn state(&self) -> &RunView {
         &self.state
     }

@@ -131,7 +131,6 @@ fn forward_events(events: Receiver<Record>, messages: SyncSender<Msg>) -> io::Re
 ///
 /// `NO_COLOR` counts if it is set and not empty (no-color.org). The Linux console's font lacks most
 /// of the symbols, and a locale without UTF-8 has none.
-#[must_use]
 pub fn detect_appearance(variable: impl Fn(&str) -> Option<String>) -> Appearance {
     let set = |name| variable(name).filter(|value| !value.is_empty());
     let term = set("TERM").unwrap_or_default();

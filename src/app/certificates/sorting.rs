@@ -43,7 +43,6 @@ pub struct FolderContents {
 
 impl FolderContents {
     /// Judges the files of `folder` for the members in `request`, each by its own clock.
-    #[must_use]
     pub fn new(
         request: &FolderRequest,
         sorted: &Sorted,

@@ -108,13 +108,11 @@ pub enum Level {
 }
 
 impl Outcome {
-    #[must_use]
     pub fn needs_attention(&self) -> bool {
         self.notes().iter().any(|(level, _)| *level == Level::Problem)
     }
 
     /// What was done and proved, and then what is left to consider.
-    #[must_use]
     pub fn notes(&self) -> Vec<(Level, String)> {
         let done = self.proof_note().into_iter().map(|note| (Level::Done, note));
         let problems = self.version_problem().into_iter().chain(self.shared_keys_problem());

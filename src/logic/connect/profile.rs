@@ -13,7 +13,6 @@ pub const OLDEST_FOR_APISIX: EtcdVersion = EtcdVersion::new(3, 4, 0);
 pub const OLDEST_PATRONI_WITH_USERS: &str = "4.1.1";
 
 /// Whether etcd checks permissions on the requests with which Patroni keeps its lock.
-#[must_use]
 pub fn needs_new_patroni(etcd: EtcdVersion) -> bool {
     match etcd.minor {
         ..4 => false,
@@ -42,7 +41,6 @@ macro_rules! templates {
 pub(super) const ALERTS: &str = "etcd-alerts.yml";
 
 impl Client {
-    #[must_use]
     pub fn api(&self) -> Api {
         match self.kind {
             Application::Kubernetes | Application::K3s | Application::Etcdctl => Api::Grpc,
@@ -53,7 +51,6 @@ impl Client {
 
     /// With authentication on, etcd takes a gRPC client's common name as its user, and its gateway
     /// refuses every certificate that has one. Reading metrics needs no user.
-    #[must_use]
     pub fn common_name(&self) -> Option<&str> {
         let default = match self.kind {
             Application::Kubernetes => "kube-apiserver-etcd-client",
@@ -63,7 +60,6 @@ impl Client {
     }
 
     /// The name of the certificate's and the key's files, without the extension.
-    #[must_use]
     pub fn file_stem(&self) -> String {
         match self.kind {
             Application::Kubernetes => "apiserver-etcd-client".to_owned(),
@@ -110,7 +106,6 @@ impl Client {
 }
 
 /// What the application is, or gets, in a few words.
-#[must_use]
 pub fn summary(application: Application) -> &'static str {
     match application {
         Application::Kubernetes => "kubeadm, or your own API server",

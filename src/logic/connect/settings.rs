@@ -36,7 +36,6 @@ pub struct Settings<'a> {
 
 impl Settings<'_> {
     /// The name and the content of each file with settings.
-    #[must_use]
     pub fn files(&self) -> Vec<(&'static str, String)> {
         let (templates, _) = self.client.templates();
         templates.iter().map(|(name, template)| (*name, self.fill(name, template))).collect()
@@ -44,7 +43,6 @@ impl Settings<'_> {
 
     /// Explains where the files go. Indented lines are file names and commands. `cluster_arg` names
     /// the cluster in a command.
-    #[must_use]
     pub fn instructions(&self, cluster_arg: &str) -> String {
         let (templates, text) = self.client.templates();
         let mut names = Vec::from(self.tls_files());

@@ -53,7 +53,6 @@ pub struct Standing {
 
 impl Standing {
     /// `cluster` is the cluster's argument in a command.
-    #[must_use]
     pub fn new(known: &Connection, required: &Requirements, cluster: &str, now_unix: i64) -> Self {
         let way_in = &known.way_in;
         let is_foreign =
@@ -94,19 +93,16 @@ impl Standing {
     }
 
     /// The command that brings the client's files up to date.
-    #[must_use]
     pub fn command(&self) -> String {
         self.client.command(&self.cluster)
     }
 
     /// Whether members with the cluster file's CAs cannot talk to the client.
-    #[must_use]
     pub fn needs_new_ca(&self) -> bool {
         matches!(self.problem, Some(Problem::DistrustsMembers | Problem::ForeignCertificate))
     }
 
     /// The state in a few words. `has_file_cas`: the members use the CAs of the cluster file.
-    #[must_use]
     pub fn label(&self, has_file_cas: bool) -> &'static str {
         match self.problem {
             None => "up to date",
@@ -118,7 +114,6 @@ impl Standing {
     }
 
     /// The problem with its remedy. `has_file_cas` is as in [`Self::label`].
-    #[must_use]
     pub fn finding(&self, has_file_cas: bool) -> Option<Diagnosis> {
         Some(self.diagnosis(match self.problem? {
             _ if has_file_cas && self.needs_new_ca() => "application-locked-out",
@@ -133,7 +128,6 @@ impl Standing {
     }
 
     /// What a plan that changes the members' CAs, or their addresses, does to the client.
-    #[must_use]
     pub fn cost(&self, changes_cas: bool, changes_hosts: bool) -> Option<Diagnosis> {
         match self.problem? {
             _ if changes_cas && self.needs_new_ca() => Some(self.diagnosis("closes-way-in")),
@@ -150,7 +144,6 @@ impl Standing {
     }
 
     /// Whether `diagnosis` is one of [`Self::finding`] or [`Self::cost`].
-    #[must_use]
     pub fn has_found(diagnosis: &Diagnosis) -> bool {
         matches!(
             diagnosis.id(),

@@ -47,7 +47,6 @@ pub struct Case<'a> {
 }
 
 /// Whether anything has failed that evidence from the nodes could explain.
-#[must_use]
 pub fn needs_evidence(state: &RunView, measurements: &Measurements) -> bool {
     let answers = |name| state.node(name).is_some_and(|node| node.member.is_some());
     measurements.values().any(|own| own.failure.is_some() || own.recent_restarts.is_some())
@@ -60,7 +59,6 @@ pub fn needs_evidence(state: &RunView, measurements: &Measurements) -> bool {
 }
 
 /// The title, error and last output of the node's failed task.
-#[must_use]
 pub fn failed_task(node: &NodeState) -> Option<(&str, &str, &[String])> {
     node.tasks.iter().find_map(|task| match &task.outcome {
         Some((TaskOutcome::Failed { error, tail }, _)) => {
@@ -86,7 +84,6 @@ fn failed_to_start(node: &NodeState) -> bool {
 impl<'a> Case<'a> {
     /// Returns the causes of the run's failures, followed by those of the `verdict`'s findings that
     /// they do not explain.
-    #[must_use]
     pub fn explain(self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
         let mut causes: Vec<_> = self.wrong_certificates().into_iter().collect();
         let (mut waiting, mut members) = (Vec::new(), Vec::new());

@@ -20,13 +20,11 @@ use crate::{
 const LAST_START_SCRIPT: &str = include_str!("last_start.sh");
 
 /// Returns the extra read-only script to run with the probes of `step`.
-#[must_use]
 pub fn probe(step: Step) -> Option<Script> {
     (step == Step::Start).then(|| Script::new(format!("{LAST_START_SCRIPT}{LAST_START_LOG}")))
 }
 
 /// Finds mistakes in the output of the tasks' probes and of [`probe`], the most likely cause first.
-#[must_use]
 pub fn find(
     cluster: &Cluster,
     member: &Member,

@@ -20,13 +20,11 @@ const DNS_CHECK_SCRIPT: &str = include_str!("resolve_mirror.sh");
 const MAX_SKEW_MS: u64 = 2000;
 
 /// Checks whether the node can resolve the name of its package mirror. Read-only.
-#[must_use]
 pub fn dns_check() -> Script {
     Script::new(DNS_CHECK_SCRIPT).with_timeout(Duration::from_secs(15))
 }
 
 /// Parses the output of [`dns_check`]. Returns `None` if the mirror has no host name.
-#[must_use]
 pub fn parse_dns_check(output: &str) -> Option<bool> {
     output.lines().find_map(|line| match line.split_once(' ')?.0 {
         "resolves" => Some(true),
@@ -36,7 +34,6 @@ pub fn parse_dns_check(output: &str) -> Option<bool> {
 }
 
 /// Describes how `node` differs from all other nodes, one line per difference.
-#[must_use]
 pub fn differences(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Vec<String> {
     let Some(own) = nodes.get(node) else { return Vec::new() };
     let others = other_nodes(nodes, node);
@@ -82,7 +79,6 @@ pub fn differences(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Ve
 }
 
 /// An apt settings file that is the same on all other nodes, and missing on this one.
-#[must_use]
 pub fn missing_file(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Option<MissingItem> {
     let own = nodes.get(node)?;
     let others = other_nodes(nodes, node);
@@ -98,7 +94,6 @@ pub fn missing_file(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> O
 }
 
 /// Returns short labels for the checks that `node` passed.
-#[must_use]
 pub fn ruled_out(
     nodes: &BTreeMap<MemberName, Facts>,
     node: &MemberName,

@@ -80,7 +80,6 @@ pub enum UnitState {
 
 /// Builds the read-only script whose output [`Evidence::parse`] reads. `errors` is the output of the
 /// node's failed task, if any.
-#[must_use]
 pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
     let peers = cluster.members.iter().filter(|other| other.name != member.name);
     Script::builder()
@@ -102,14 +101,12 @@ pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
 }
 
 /// The quick part of [`script`], for a status poll: only etcd's unit and its log.
-#[must_use]
 pub fn unit_script(cluster: &Cluster) -> Script {
     let script = Script::builder().var("data", cluster.data_dir.display()).include(FATAL);
     script.include(HAS_NO_DATA).include(include_str!("evidence/unit.sh")).build()
 }
 
 impl Evidence {
-    #[must_use]
     pub fn parse(cluster: &Cluster, member: &Member, output: &str) -> Self {
         let mut evidence = Self { properties: Properties::new(cluster, member), ..Self::default() };
         let pair = |(first, second): (&str, &str)| (first.to_owned(), second.to_owned());
@@ -147,7 +144,6 @@ impl Evidence {
         self.unit.get(name).map(String::as_str)
     }
 
-    #[must_use]
     pub fn state(&self) -> UnitState {
         let is_restarting =
             self.property("SubState").is_some_and(|s| s.starts_with("auto-restart"));
@@ -164,7 +160,6 @@ impl Evidence {
     }
 
     /// The lines to show as etcd's log, systemd's last.
-    #[must_use]
     pub fn recent_log(&self) -> Vec<String> {
         let (systemd, own): (Vec<_>, Vec<_>) =
             self.log.iter().cloned().partition(|line| line.contains("etcd.service"));
@@ -172,24 +167,20 @@ impl Evidence {
     }
 
     /// Whether systemd has given up waiting for etcd to become ready.
-    #[must_use]
     pub fn has_timed_out(&self) -> bool {
         self.fatal.is_none() && self.property("Result") == Some("timeout")
     }
 
-    #[must_use]
     pub fn is_masked(&self) -> bool {
         self.property("LoadState") == Some("masked")
     }
 
     /// Whether systemd refuses to load the unit.
-    #[must_use]
     pub fn has_bad_unit(&self) -> bool {
         matches!(self.property("LoadState"), Some("bad-setting" | "error"))
     }
 
     /// The network cannot end etcd, unless its error is about a socket or a name.
-    #[must_use]
     pub fn scope(&self) -> Scope {
         let error = self.decisive_line().unwrap_or_default();
         let is_network = ["listen ", "dial ", "lookup "].iter().any(|word| error.contains(word));
@@ -199,13 +190,11 @@ impl Evidence {
         }
     }
 
-    #[must_use]
     pub fn was_out_of_memory(&self) -> bool {
         self.property("Result") == Some("oom-kill")
     }
 
     /// Whether something else ended etcd, so that another start may succeed.
-    #[must_use]
     pub fn was_killed(&self) -> bool {
         let is_kill = |line: &String| line.contains("code=killed") && !line.contains("/SEGV");
         self.fatal.is_none()
@@ -214,7 +203,6 @@ impl Evidence {
     }
 
     /// The line that says why etcd has ended: its own, or else systemd's.
-    #[must_use]
     pub fn decisive_line(&self) -> Option<String> {
         let find = |marks: &[&str]| {
             self.log.iter().find(|line| marks.iter().any(|mark| line.contains(mark)))
@@ -231,7 +219,6 @@ impl Evidence {
     }
 
     /// The last warning or error of a running etcd.
-    #[must_use]
     pub fn last_complaint(&self) -> Option<String> {
         // quorate's own tests of the network cause these two.
         let is_own = |line: &str| line.contains("EOF") || line.contains("first record does not");

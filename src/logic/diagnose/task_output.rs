@@ -25,7 +25,6 @@ const FAILURE_PREFIXES: [(&str, &str); 9] = [
 ];
 
 /// The failure that a script has announced in `lines`, with etcd's own reason.
-#[must_use]
 pub fn announced_failure(
     cluster: &ClusterName,
     node: &MemberName,

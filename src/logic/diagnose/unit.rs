@@ -12,7 +12,6 @@ use crate::{
 };
 
 /// The most specific cause that etcd's log names.
-#[must_use]
 pub fn cause_in_log(node: &MemberName, lines: &[&str]) -> Option<Diagnosis> {
     let is_cause = |found: &Diagnosis| found.is_blocker() && !found.has_tag(Tag::Symptom);
     findings::journal(node, lines).into_iter().find(is_cause)
@@ -68,7 +67,6 @@ pub(super) fn diagnose(
 }
 
 /// Why a polled member is down. `None` if its unit shows nothing wrong.
-#[must_use]
 pub fn down_cause(name: &MemberName, evidence: &Evidence) -> Option<DownCause> {
     let ago = match evidence.ended_secs.and_then(|seconds| i64::try_from(seconds).ok()) {
         Some(..120) => " just now".to_owned(),

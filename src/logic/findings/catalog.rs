@@ -132,7 +132,6 @@ pub fn entries() -> impl Iterator<Item = &'static Explanation> {
 }
 
 /// Returns all finding IDs, sorted.
-#[must_use]
 pub fn ids() -> Vec<&'static str> {
     let mut ids: Vec<_> = entries().map(|entry| entry.id.as_str()).collect();
     ids.sort_unstable();
@@ -140,7 +139,6 @@ pub fn ids() -> Vec<&'static str> {
 }
 
 /// Returns the entry for `quorate explain`, with "…" in place of its `{captures}`.
-#[must_use]
 pub fn explain(id: &str) -> Option<Explanation> {
     let mut entry = entry(id)?.clone();
     let mut values = vec![("node".to_owned(), "a node".to_owned())];
@@ -168,7 +166,6 @@ fn entry(id: &str) -> Option<&'static Explanation> {
 }
 
 /// Whether the entry `id` has the tag. An ID from a newer version has none.
-#[must_use]
 pub fn has_tag(id: &str, tag: Tag) -> bool {
     entry(id).is_some_and(|entry| entry.tags.contains(&tag))
 }
@@ -193,7 +190,6 @@ pub(super) fn lookup(key: &str, is_report: bool) -> Option<Templates> {
 }
 
 /// Suggests a known ID for a misspelled one.
-#[must_use]
 pub fn nearest(id: &str) -> Option<&'static str> {
     let similarity = |known: &&str| strsim::jaro_winkler(id, known);
     ids()

@@ -74,7 +74,6 @@ pub enum Wording {
 ///
 /// # Panics
 /// In debug builds, if the key is not in the catalog.
-#[must_use]
 pub fn found(key: &str, node: Option<&MemberName>, values: &[(&str, &dyn Display)]) -> Diagnosis {
     debug_assert!(catalog::lookup(key, true).is_some(), "{key} is not in assets/findings");
     let values = values.iter().map(|(name, value)| ((*name).to_owned(), value.to_string()));
@@ -83,7 +82,6 @@ pub fn found(key: &str, node: Option<&MemberName>, values: &[(&str, &dyn Display
 
 impl Diagnosis {
     /// A key that the catalog lacks, as in a newer version's log, has no fixes and no tags.
-    #[must_use]
     pub fn new(
         key: &str,
         node: Option<&MemberName>,
@@ -106,27 +104,22 @@ impl Diagnosis {
     }
 
     /// The catalog ID, as `quorate explain` takes it.
-    #[must_use]
     pub fn id(&self) -> &str {
         self.key.split_once('/').map_or(&self.key, |(id, _)| id)
     }
 
-    #[must_use]
     pub fn has_variant(&self, name: &str) -> bool {
         self.key.split('/').skip(1).any(|variant| variant == name)
     }
 
-    #[must_use]
     pub fn has_tag(&self, tag: Tag) -> bool {
         catalog::has_tag(self.id(), tag)
     }
 
-    #[must_use]
     pub fn is_blocker(&self) -> bool {
         self.severity == Severity::Stop
     }
 
-    #[must_use]
     pub fn value(&self, name: &str) -> Option<&str> {
         self.values.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
@@ -138,7 +131,6 @@ impl Diagnosis {
     }
 
     /// What quorate can do. Empty if the user has to act first, such as by undoing a difference.
-    #[must_use]
     pub fn fixes(&self) -> &[Fix] {
         if self.lead.is_some() && self.remedy_key.is_none() { &[] } else { &self.named_fixes }
     }
@@ -175,7 +167,6 @@ impl Diagnosis {
     ///
     /// # Panics
     /// In debug builds, if a report lacks a value.
-    #[must_use]
     pub fn finding(&self) -> Finding {
         let fill = |template: &str, values: &Captures| {
             let is_complete =
@@ -212,7 +203,6 @@ impl Diagnosis {
     }
 
     /// The headline without " on NODE", for a page that is about that node.
-    #[must_use]
     pub fn local_headline(&self) -> String {
         let template = self.templates().map_or(self.id(), |own| own.says);
         let mut headline =
@@ -222,7 +212,6 @@ impl Diagnosis {
     }
 
     /// The problem as a clause without a period, for a row that already names the node.
-    #[must_use]
     pub fn short(&self) -> String {
         let template = self.templates().map_or(self.id(), |own| own.short.unwrap_or(own.says));
         pattern::fill(template, &self.placeholders())

@@ -68,13 +68,11 @@ impl FixKind {
 
 impl Fix {
     /// Whether it is a run of `up` with the user's consent to replace files or data.
-    #[must_use]
     pub fn is_consent(&self) -> bool {
         matches!(self, Self::TakeOver { .. } | Self::MoveAside { .. })
     }
 
     /// The members that the fix does without.
-    #[must_use]
     pub fn gone(&self) -> &[String] {
         match self {
             Self::RestoreWithout { gone, .. } | Self::RecoverWithout { gone } => gone,
@@ -83,7 +81,6 @@ impl Fix {
     }
 
     /// The command line. `FILE` and `NODE` are placeholders for unknown arguments.
-    #[must_use]
     pub fn command(&self, cluster: Option<&str>) -> String {
         let cluster = cluster.map(|name| format!(" {name}")).unwrap_or_default();
         match self {

@@ -14,7 +14,6 @@ const MAX_EVIDENCE_CHARS: usize = 300;
 
 /// Returns the distinct findings in `lines`, the most specific first. Accepts plain text and JSON
 /// (the default since etcd 3.5), with or without journald's prefix.
-#[must_use]
 pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     let mut found: Vec<(usize, Diagnosis)> = Vec::new();
     let last_of_etcd = lines.iter().rposition(|line| !is_from_systemd(line));
@@ -63,7 +62,6 @@ const SAFE_CAPTURES: [&str; 12] = [
 ];
 
 /// Like [`journal`], but for the user's terminal: drops the evidence and redacts the captures.
-#[must_use]
 pub fn scan_terminal(node: &MemberName, lines: &[&str]) -> Vec<Diagnosis> {
     let redact = |found: &Diagnosis| {
         // A terminal's output comes in pieces, so more may follow any line.
@@ -88,7 +86,6 @@ fn finding(
 
 /// Extracts a log line's message, without control characters. For JSON, that is `msg` followed by
 /// the other string fields.
-#[must_use]
 pub fn message(line: &str) -> String {
     let json = line.find('{').and_then(|start| line.get(start..));
     let text = match json.and_then(|json| serde_json::from_str::<Value>(json).ok()) {

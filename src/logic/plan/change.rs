@@ -166,7 +166,6 @@ pub enum Action {
 
 impl Action {
     /// Whether the action is a request to the cluster, sent from any healthy member.
-    #[must_use]
     pub fn is_request(self) -> bool {
         matches!(
             self,
@@ -189,55 +188,46 @@ impl Action {
 
 impl ChangeKind {
     /// Whether the change turns its node into a running member.
-    #[must_use]
     pub fn joins(self) -> bool {
         matches!(self, Self::JoinAsLearner | Self::JoinAsVoter | Self::FinishJoin)
     }
 
     /// Whether the change affects only the firewall.
-    #[must_use]
     pub fn is_firewall(self) -> bool {
         matches!(self, Self::OpenFirewall | Self::CloseFirewall)
     }
 
     /// Whether the change starts members that have their data.
-    #[must_use]
     pub fn starts(self) -> bool {
         matches!(self, Self::Start | Self::StartQuorum)
     }
 
     /// Whether the change restarts a member that may be serving.
-    #[must_use]
     pub fn switches(self) -> bool {
         self.actions().any(|action| action == Action::Switch)
     }
 
     /// Whether the change is a part of the move to TLS.
-    #[must_use]
     pub fn moves_to_tls(self) -> bool {
         matches!(self, Self::PrepareTls | Self::MoveToTls) || self.settles_tls_move()
     }
 
     /// Whether the change ends a move to TLS that has stopped members, one way or the other.
-    #[must_use]
     pub fn settles_tls_move(self) -> bool {
         matches!(self, Self::HaltTlsMove | Self::RollBackTlsMove | Self::FinishTlsMove)
     }
 
     /// Whether the change gives someone else's member quorate's unit and files.
-    #[must_use]
     pub fn takes_over(self) -> bool {
         self == Self::TakeOver || self.moves_to_tls()
     }
 
     /// Whether the member starts in the file's data directory afterwards, wherever its data was.
-    #[must_use]
     pub fn moves_data(self) -> bool {
         self == Self::MoveData || self.takes_over()
     }
 
     /// Whether the change stages a member's new files, and puts them in place while etcd is down.
-    #[must_use]
     pub fn stages_files(self) -> bool {
         self.switches() || self.moves_to_tls()
     }
@@ -247,7 +237,6 @@ impl ChangeKind {
     }
 
     /// The actions in order. The cluster is observed again between two rounds.
-    #[must_use]
     pub fn rounds(self) -> &'static [&'static [Action]] {
         use Action::{
             AddLearner, AddSecondAddress, AddVoter, Compact, ConfigureEtcdctl, Defragment, Disarm,
@@ -340,7 +329,6 @@ impl ChangeKind {
 }
 
 impl Change {
-    #[must_use]
     pub fn for_nodes(kind: ChangeKind, nodes: Vec<NodeIndex>) -> Self {
         Self {
             kind,
@@ -354,7 +342,6 @@ impl Change {
 
     /// Whether a node takes part in an action. The node that gets its old address back keeps its
     /// files, which are valid for that address.
-    #[must_use]
     pub fn applies(&self, action: Action, node: NodeIndex) -> bool {
         let stays = self.kind == ChangeKind::BringBackAddress && self.nodes.first() == Some(&node);
         action == Action::Start || stays == (action == Action::AddSecondAddress)

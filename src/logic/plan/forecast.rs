@@ -30,27 +30,23 @@ pub struct Plan {
 }
 
 impl Plan {
-    #[must_use]
     pub fn has(&self, kind: ChangeKind) -> bool {
         self.changes.iter().any(|change| change.kind == kind)
     }
 
     /// The node with whose data the cluster continues, if most others have lost theirs.
-    #[must_use]
     pub fn survivor(&self) -> Option<NodeIndex> {
         let change = self.changes.iter().find(|change| change.kind == ChangeKind::ContinueAlone)?;
         change.nodes.first().copied()
     }
 
     /// The reason, if the cluster differs from its file but no change is possible.
-    #[must_use]
     pub fn refusal(&self) -> Option<Reason> {
         self.blocker.filter(|reason| self.changes.is_empty() && !reason.is_symptom())
     }
 }
 
 /// Plans all changes, one member at a time.
-#[must_use]
 pub fn plan(situation: Situation<'_>) -> Plan {
     let mut changes: Vec<Change> = Vec::new();
     let mut expected = None;

@@ -13,12 +13,10 @@ pub struct PlanFormatter<'a> {
 }
 
 impl<'a> PlanFormatter<'a> {
-    #[must_use]
     pub fn new(cluster: &'a Cluster) -> Self {
         Self { cluster }
     }
 
-    #[must_use]
     pub fn node(&self, index: NodeIndex) -> Option<&'a MemberName> {
         self.cluster.members.get(index).map(|member| &member.name)
     }
@@ -28,7 +26,6 @@ impl<'a> PlanFormatter<'a> {
     }
 
     /// Describes a change in one line.
-    #[must_use]
     pub fn describe_change(&self, change: &Change) -> String {
         let nodes: Vec<_> = change.nodes.iter().map(|index| self.name(*index)).collect();
         let nodes = nodes.join(", ");

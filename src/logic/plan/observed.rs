@@ -145,7 +145,6 @@ pub enum TlsProgress {
 }
 
 impl TlsProgress {
-    #[must_use]
     pub fn has_new_data(self) -> bool {
         !matches!(self, Self::Stopped { .. })
     }
@@ -178,7 +177,6 @@ pub enum Unit {
 }
 
 impl Unit {
-    #[must_use]
     pub fn has_process(self) -> bool {
         matches!(self, Self::Starting | Self::Running)
     }

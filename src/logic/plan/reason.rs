@@ -135,7 +135,6 @@ impl Reason {
     }
 
     /// Whether the cluster is unhealthy, although no change is blocked. Verification finds the details.
-    #[must_use]
     pub fn is_symptom(self) -> bool {
         matches!(
             self,

@@ -90,7 +90,6 @@ fn permits_to_settle() -> impl Iterator<Item = Permit> {
 }
 
 impl Reconciler {
-    #[must_use]
     pub fn new(plan: &Plan) -> Self {
         // A change includes cleaning up after it.
         let cleanup = |change: &Change| Change::for_nodes(ChangeKind::Repair, change.nodes.clone());
@@ -137,7 +136,6 @@ impl Reconciler {
     }
 
     /// The change that has failed, if the run has continued nevertheless.
-    #[must_use]
     pub fn abandoned(&self) -> Option<&Change> {
         self.abandoned.as_ref()
     }
@@ -167,18 +165,15 @@ impl Reconciler {
     }
 
     /// The change that has begun, but is not finished.
-    #[must_use]
     pub fn current(&self) -> Option<&Change> {
         self.current.as_ref().map(|(change, _)| change)
     }
 
-    #[must_use]
     pub fn finished(&self) -> &[Change] {
         &self.finished
     }
 
     /// Whether a stop now would not harm the cluster.
-    #[must_use]
     pub fn can_stop(&self, is_in_round: bool) -> bool {
         let committed = self.current.iter().filter(|(change, begun)| change.is_committed(*begun));
         let is_halfway =
@@ -196,7 +191,6 @@ impl Reconciler {
     }
 
     /// Whether the reviewed plan predicted this blocker.
-    #[must_use]
     pub fn is_expected(&self, reason: Reason) -> bool {
         self.expected_blocker == Some(reason)
     }

@@ -112,7 +112,6 @@ impl Rules {
         Self(self.0 & !(1 << rule as u32))
     }
 
-    #[must_use]
     pub const fn has(self, rule: Rule) -> bool {
         self.0 & (1 << rule as u32) != 0
     }

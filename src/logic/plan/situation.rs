@@ -18,7 +18,6 @@ pub struct Situation<'a> {
     pub rules: Rules,
 }
 
-#[must_use]
 pub fn voters(members: &[MemberEntry]) -> usize {
     members.iter().filter(|member| !member.learner).count()
 }
@@ -62,7 +61,6 @@ impl<'a> Situation<'a> {
     }
 
     /// The newest member list available without a quorum.
-    #[must_use]
     pub fn last_known_members(self) -> Vec<MemberEntry> {
         if !self.rules.has(Rule::CountKnownMembers) {
             return self.presumed_members();
@@ -216,7 +214,6 @@ impl<'a> Situation<'a> {
     }
 
     /// The version in which members join and start: the lowest one that is running or would start.
-    #[must_use]
     pub fn version(self) -> Option<EtcdVersion> {
         // A hung or removed member can still have a process.
         let version = |member: &MemberEntry| {
@@ -249,7 +246,6 @@ fn only_adds(list: &[MemberEntry], old: &[MemberEntry]) -> bool {
 }
 
 /// A placeholder for a member ID that is not known yet. Real ones are hashes.
-#[must_use]
 pub fn placeholder_id(index: NodeIndex) -> MemberId {
     MemberId(u64::MAX - index as u64)
 }

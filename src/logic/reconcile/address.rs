@@ -15,7 +15,6 @@ use crate::{
 const ADDRESS_LIFETIME_SECS: u32 = 3600;
 
 /// The address at which peers still dial a member that has moved.
-#[must_use]
 pub fn old_address(member: &Member, facts: &Facts) -> Option<Address> {
     facts
         .advertised_address()
@@ -24,14 +23,12 @@ pub fn old_address(member: &Member, facts: &Facts) -> Option<Address> {
 }
 
 /// Whether the member list has a member's new address, while its etcd still listens on the old one.
-#[must_use]
 pub fn needs_restart_at_new_address(member: &Member, facts: &Facts, listed: &KnownMember) -> bool {
     let is_listed = listed.peer_urls.contains(&member.address.peer_url());
     is_listed && facts.process.is_some() && old_address(member, facts).is_some()
 }
 
 /// A task that gives a node its old address back.
-#[must_use]
 pub fn second_address(cluster: &Cluster, old: Address) -> Task {
     let probe = format!(
         "ip -o addr show | grep -qF ' {old}/' || {{ echo '{old} is not an address of this node'; exit 1; }}\n"

@@ -18,12 +18,10 @@ pub struct Advice<'a> {
 
 impl Advice<'_> {
     /// The command that continues the run.
-    #[must_use]
     pub fn command(&self) -> String {
         self.remaining().command(self.cluster)
     }
 
-    #[must_use]
     pub fn adapt(&self, diagnosis: Diagnosis) -> Diagnosis {
         let mut diagnosis = diagnosis.for_cluster(self.cluster.as_str());
         // The catalog's own commands are those of a plain `up`.

@@ -28,7 +28,6 @@ struct Corrections {
 }
 
 impl Approval {
-    #[must_use]
     pub fn new(
         cluster: &Cluster,
         surveys: &BTreeMap<MemberName, SurveyedNode>,
@@ -50,7 +49,6 @@ impl Approval {
         Self { nodes: nodes.collect() }
     }
 
-    #[must_use]
     pub fn covers(&self, node: &MemberName, task: &TaskId) -> bool {
         self.nodes.get(node).zip(corrective_action(task)).is_none_or(|(approved, action)| {
             approved.tasks.contains(task) || approved.implied.contains(&action)

@@ -25,7 +25,6 @@ use crate::{
 type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
 /// Lists the differences that each change removes. Each appears once for its node.
-#[must_use]
 pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<PlannedChange> {
     let names = PlanFormatter::new(cluster);
     let mut open: BTreeMap<NodeIndex, Vec<Difference>> = BTreeMap::new();
@@ -86,7 +85,6 @@ fn downgrade<'a>(
 }
 
 /// What the file asks for, and the plan of an operation other than `up` leaves for later.
-#[must_use]
 pub fn deferred(assessment: &Assessment, planned: &[PlannedChange]) -> Vec<Difference> {
     let planned = || planned.iter().flat_map(|change| &change.differences);
     let is_open = |difference: &&Difference| {
@@ -198,7 +196,6 @@ fn reasons(
 }
 
 /// The consequences, other than restarts, that the user accepts by starting the plan.
-#[must_use]
 pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
     let mut costs = Vec::new();
     if plan.changes.iter().any(|change| change.pauses_writes) {
@@ -223,7 +220,6 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Dia
 }
 
 /// The state in which an unfinished run leaves the cluster, from a fresh observation.
-#[must_use]
 pub fn summary(
     cluster: &Cluster,
     assessment: &Assessment,

@@ -31,7 +31,6 @@ pub(super) fn position(etcd: &RunningEtcd) -> Option<Position> {
     Some(Position { index: etcd.index, revision: etcd.revision? })
 }
 
-#[must_use]
 pub fn outvoted(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Vec<&MemberName> {
     compare(surveys).outvoted()
 }

@@ -28,7 +28,6 @@ use crate::{
 impl ExistingCluster {
     /// Finds the cluster that the nodes belong to; `None` if there is none, or only a foreign one.
     /// The `known` ID wins even if few of the nodes have it.
-    #[must_use]
     pub fn detect(
         cluster: &Cluster,
         surveys: &BTreeMap<MemberName, SurveyedNode>,
@@ -75,7 +74,6 @@ impl ExistingCluster {
     }
 
     /// The member list after all changes. New members have no ID yet: it is [`MemberId::NONE`].
-    #[must_use]
     pub fn members_after(&self, cluster: &Cluster, plan: &Plan) -> Option<Vec<KnownMember>> {
         if plan.has(ChangeKind::Restore) || plan.has(ChangeKind::FinishTlsMove) {
             let new = cluster.members.iter().map(|m| (m.name.clone(), m.address, MemberId::NONE));
@@ -118,7 +116,6 @@ impl ExistingCluster {
     }
 
     /// Where a node has its data, if that is not the directory in the cluster file.
-    #[must_use]
     pub fn other_data_dir<'a>(&self, facts: &'a Facts) -> Option<&'a Path> {
         let elsewhere = facts.elsewhere.as_ref()?;
         let is_ours = matches!(elsewhere.data, Data::Member(_, cluster) if cluster == self.id);

@@ -24,7 +24,6 @@ const MAX_REPLACED_VALUES: usize = 250;
 impl FileVersion {
     /// Hashes the configuration that is deployed to the nodes. Comments, local paths and logins may
     /// differ between copies.
-    #[must_use]
     pub fn digest(
         cluster: &Cluster,
         firewall: Option<&FirewallPolicy>,
@@ -52,7 +51,6 @@ impl FileVersion {
     }
 
     /// Pairs the local file's digest with the highest serial on the nodes.
-    #[must_use]
     pub fn with_newest_serial(
         digest: &Digest,
         surveys: &BTreeMap<MemberName, SurveyedNode>,

@@ -30,7 +30,6 @@ use crate::{
 type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
 /// Reports how the cluster differs from its file. `changes` is set unless the run is read-only.
-#[must_use]
 pub fn findings(
     inputs: Inputs<'_>,
     assessment: &Assessment,
@@ -106,7 +105,6 @@ fn old_programs(surveys: &Surveys) -> Option<Diagnosis> {
 }
 
 /// Converts the planner's reason for stopping into a finding. `lock` is the path of `cluster.lock`.
-#[must_use]
 pub fn reason(
     inputs: Inputs<'_>,
     assessment: &Assessment,

@@ -565,7 +565,6 @@ impl<'a> Observer<'a> {
 }
 
 /// The addresses of members to query from a node, because their own nodes are not surveyed.
-#[must_use]
 pub fn addresses_to_query(
     cluster: &Cluster,
     facts: &Facts,

@@ -48,7 +48,6 @@ pub(super) fn finding(node: &NodeContext<'_>) -> Option<Diagnosis> {
 }
 
 /// Why a takeover cannot handle a member, as a clause.
-#[must_use]
 pub fn clause(member: &Member, facts: &Facts) -> Option<String> {
     find(member, facts).map(|obstacle| obstacle.why)
 }

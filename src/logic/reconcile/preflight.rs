@@ -15,7 +15,6 @@ use crate::{
 };
 
 /// Checks all members, and reports shared problems once.
-#[must_use]
 pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
     let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
     let mut findings = Vec::from_iter(takeover::confirmation(&members));
@@ -33,7 +32,6 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnos
 
 /// Why quorate can make no change at all to a cluster that someone else runs. Other findings would
 /// advise changes to that cluster which serve no purpose, or harm it.
-#[must_use]
 pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Diagnosis> {
     nodes.filter(NodeContext::is_member).filter_map(|node| obstacle::finding(&node)).collect()
 }
@@ -53,7 +51,6 @@ fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
 }
 
 /// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.
-#[must_use]
 pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a SurveyedNode>) -> Vec<Diagnosis> {
     rejected_settings(surveys.map(|node| (&node.facts, &node.inputs)), |_, _| true)
 }

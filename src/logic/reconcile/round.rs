@@ -17,7 +17,6 @@ use crate::{
 };
 
 /// Assigns a round's work to its nodes. Returns `None` if no member can send its request.
-#[must_use]
 pub fn assignments(
     cluster: &Cluster,
     assessment: &Assessment,

@@ -25,7 +25,6 @@ use crate::{
 };
 
 /// A node's tasks in one step: those of its assignment, or else those of a setup.
-#[must_use]
 pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
     match &node.inputs.assignment {
         Some(assignment) => assigned_tasks(step, assignment, node),
@@ -39,7 +38,6 @@ pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
 }
 
 /// A node's tasks in one step of a round.
-#[must_use]
 pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_>) -> Vec<Task> {
     if assignment.steps().all(|own| own != step) {
         return Vec::new();
@@ -70,7 +68,6 @@ pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_
 }
 
 /// The tasks whose probes tell how a member differs from the file.
-#[must_use]
 pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
     let repair = Change::for_nodes(ChangeKind::Repair, Vec::new());
     // After its takeover, a member has the file's release.

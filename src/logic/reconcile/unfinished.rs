@@ -54,7 +54,6 @@ pub(super) fn findings(
 }
 
 /// `is_replaced`: the restored data is known to be in place, so that `up` can finish the restore.
-#[must_use]
 pub fn unfinished_restore(cluster: &ClusterName, is_replaced: bool) -> Diagnosis {
     let key = if is_replaced { "restore-unfinished" } else { "restore-unfinished/unchecked" };
     found(key, None, &[("name", cluster)])
@@ -62,7 +61,6 @@ pub fn unfinished_restore(cluster: &ClusterName, is_replaced: bool) -> Diagnosis
 
 /// Reports a move to TLS that is unfinished, or that another copy of the folder has made. `was_plain`:
 /// this folder's lock lists members without TLS.
-#[must_use]
 pub fn tls_move_finding(
     cluster: &ClusterName,
     recorded: RecordedState,

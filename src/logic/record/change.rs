@@ -103,13 +103,11 @@ pub enum Cost {
 }
 
 impl Difference {
-    #[must_use]
     pub fn new(subject: Subject, old: Option<String>, new: Option<String>) -> Self {
         Self { subject, old, new, cost: Some(Cost::Nothing), only_on: Vec::new() }
     }
 
     /// Whether both change the same thing in the same way, whatever that costs.
-    #[must_use]
     pub fn is_same(&self, other: &Self) -> bool {
         (&self.subject, &self.old, &self.new) == (&other.subject, &other.old, &other.new)
     }
@@ -117,7 +115,6 @@ impl Difference {
 
 impl PlannedChange {
     /// The differences in one line; empty if the title says it all.
-    #[must_use]
     pub fn details(&self) -> String {
         self.differences.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
     }

@@ -55,7 +55,6 @@ pub enum ExerciseAction {
 
 impl ExerciseId {
     /// The task under which the setup script is logged.
-    #[must_use]
     pub fn task(&self) -> TaskId {
         let kind = match self {
             Self { is_tutorial: true, .. } => "exercise",
@@ -66,7 +65,6 @@ impl ExerciseId {
     }
 
     /// Logs `action` beside the public `event` that is closest to it.
-    #[must_use]
     pub fn entry(&self, node: &MemberName, action: ExerciseAction, event: RunEvent) -> Entry {
         let (exercise, node) = (self.clone(), node.clone());
         Entry::new(event, Detail::Exercise(ExerciseEvent { exercise, node, action }))

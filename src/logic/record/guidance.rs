@@ -34,7 +34,6 @@ pub struct Part {
 }
 
 impl Pause {
-    #[must_use]
     pub fn change(&self) -> Option<&PausedChange> {
         if let Self::Change(change) = self { Some(change) } else { None }
     }

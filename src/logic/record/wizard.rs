@@ -18,7 +18,6 @@ impl WizardPage {
     pub const ALL: [Self; 2] = [Self::Nodes, Self::Etcd];
 
     /// The key of the page's chapter.
-    #[must_use]
     pub fn key(self) -> &'static str {
         match self {
             Self::Nodes => "wizard-nodes",
@@ -26,7 +25,6 @@ impl WizardPage {
         }
     }
 
-    #[must_use]
     pub fn title(self) -> &'static str {
         match self {
             Self::Nodes => "Nodes",
@@ -45,7 +43,6 @@ pub struct WizardAnswers {
 }
 
 impl WizardAnswers {
-    #[must_use]
     pub fn survey(&self, address: Address) -> Option<&SurveySummary> {
         self.nodes.iter().find(|node| node.address == address)?.survey.as_ref()
     }

@@ -94,7 +94,6 @@ struct Changes<'a> {
 
 impl<'a> PlanText<'a> {
     /// Builds the plan for the members that have both files and facts.
-    #[must_use]
     pub fn new(
         cluster: &'a Cluster,
         node_files: &BTreeMap<MemberName, NodeFiles>,
@@ -204,19 +203,16 @@ impl<'a> PlanText<'a> {
     }
 
     /// The changes to an existing cluster, one line each.
-    #[must_use]
     pub fn change_lines(&self) -> &[String] {
         self.changes.as_ref().map_or(&[], |changes| &changes.lines)
     }
 
     /// The diff of each file on each node.
-    #[must_use]
     pub fn files(&self) -> &[FileChange] {
         &self.files
     }
 
     /// The member table expected after the run.
-    #[must_use]
     pub fn table(&self) -> String {
         let knows_learners = self.version.is_none_or(EtcdVersion::knows_learners);
         let existing = self.existing.as_ref().zip(self.changes.as_ref());
@@ -238,7 +234,6 @@ impl<'a> PlanText<'a> {
     }
 
     /// Renders the plan for a change ticket, with file diffs and the command that runs it.
-    #[must_use]
     pub fn ticket(&self) -> String {
         format!(
             "{text}\n\
@@ -256,7 +251,6 @@ impl<'a> PlanText<'a> {
     }
 
     /// The steps, each with the tasks of every node, as they are logged.
-    #[must_use]
     pub fn steps(&self) -> Vec<(Step, Vec<(&MemberName, TaskPlan)>)> {
         let task_plans = |tasks: &[(&'a Member, Task)]| {
             tasks.iter().map(|(m, task)| (&m.name, task.plan())).collect()
@@ -265,7 +259,6 @@ impl<'a> PlanText<'a> {
     }
 
     /// A short fingerprint of the plan's scripts, changes and machines, such as `7f3a-19c2`.
-    #[must_use]
     pub fn number(&self) -> String {
         let machines = self
             .machines
@@ -296,7 +289,6 @@ impl<'a> PlanText<'a> {
     }
 
     /// Renders the plan, ending with the member `table`.
-    #[must_use]
     pub fn text(&self, table: &str, show_scripts: bool) -> String {
         let cluster = self.cluster;
         let (members, quorum, can_fail) =

@@ -18,7 +18,6 @@ use crate::{
 
 /// Renders one manifest for all `nodes`. They must have the same facts, because they share one list of
 /// resources.
-#[must_use]
 pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> String {
     let resources: Vec<_> = nodes.iter().map(resources::for_node).collect();
     let declarations: Vec<_> =

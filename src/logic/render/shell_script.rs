@@ -30,7 +30,6 @@ const RUN_STEPS: &str = include_str!("shell_script/run.sh");
 /// Members without files or facts are skipped. The script reads each key from
 /// [`crate::logic::script::LocalFile::path`] at run time, so the paths should be absolute. A key's size and
 /// digest must include a final newline, because it is sent in a here-document.
-#[must_use]
 pub fn as_sh(
     cluster: &Cluster,
     node_files: &BTreeMap<MemberName, NodeFiles>,
@@ -41,7 +40,6 @@ pub fn as_sh(
 }
 
 /// Like [`as_sh`], for a cluster file that may have a `jump` host.
-#[must_use]
 pub fn as_sh_through(
     jump: Option<&str>,
     cluster: &Cluster,

@@ -21,13 +21,11 @@ pub struct Activity {
 }
 
 /// The lines that an output event adds to its node's log, with the note about those left out.
-#[must_use]
 pub fn logged_lines(lines: usize, left_out: u64) -> usize {
     lines + usize::from(left_out > 0)
 }
 
 impl Activities {
-    #[must_use]
     pub fn of(&self, node: &MemberName) -> Option<&Activity> {
         self.0.get(node)
     }

@@ -33,7 +33,6 @@ pub enum CommandsSeen {
 
 impl WorkByHand {
     /// `None` if the step's checklist was never open on this node, and in older logs.
-    #[must_use]
     pub fn commands_seen(&self, node: &MemberName, step: Step) -> Option<CommandsSeen> {
         let asked = self.revealed.iter().filter(|(own, task)| own == node && task.step == step);
         Some(match (self.was_hidden.get(&(node.clone(), step))?, asked.count()) {

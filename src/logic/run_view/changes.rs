@@ -49,77 +49,64 @@ pub enum ChangeStatus {
 }
 
 impl ChangeRow {
-    #[must_use]
     pub fn is_done(&self) -> bool {
         matches!(self.status, ChangeStatus::Done { .. })
     }
 
-    #[must_use]
     pub fn is_finished(&self) -> bool {
         matches!(self.status, ChangeStatus::Done { .. } | ChangeStatus::NotNeeded)
     }
 }
 
 impl Changes {
-    #[must_use]
     pub fn rows(&self) -> &[ChangeRow] {
         &self.rows
     }
 
-    #[must_use]
     pub fn len(&self) -> usize {
         self.rows.len()
     }
 
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 
     /// The running change and its number, counted from 1.
-    #[must_use]
     pub fn current(&self) -> Option<(usize, &ChangeRow)> {
         let mut numbered = (1..).zip(&self.rows);
         numbered.find(|(_, row)| matches!(row.status, ChangeStatus::Running { .. }))
     }
 
     /// Whether the changes are over, and all nodes are being checked.
-    #[must_use]
     pub fn is_verifying(&self) -> bool {
         self.phase == Phase::Verifying
     }
 
     /// The node that last began to change something.
-    #[must_use]
     pub fn busy_node(&self) -> Option<&MemberName> {
         self.busy_node.as_ref()
     }
 
     /// The node that the latest task is about. Another member adds, promotes or removes it.
-    #[must_use]
     pub fn subject(&self) -> Option<&MemberName> {
         self.subject.as_ref()
     }
 
-    #[must_use]
     pub fn voters(&self) -> &[Voter] {
         &self.voters
     }
 
     /// Whether a voter counts as up. Beside members that serve, one that only waits is cut off.
-    #[must_use]
     pub fn is_up(&self, voter: &Voter) -> bool {
         voting::is_up(&self.voters, voter)
     }
 
     /// Whether enough voters serve for the cluster to decide.
-    #[must_use]
     pub fn has_quorum(&self) -> bool {
         voting::has_quorum(&self.voters)
     }
 
     /// The count as `4 of 5 up, 3 needed`.
-    #[must_use]
     pub fn describe_count(&self) -> String {
         voting::describe_count(&self.voters)
     }

@@ -75,7 +75,6 @@ pub enum ClusterHealth {
 }
 
 impl MemberState {
-    #[must_use]
     pub fn label(self) -> &'static str {
         match self {
             Self::Unknown => "unknown",
@@ -93,7 +92,6 @@ impl MemberState {
 
 impl ClusterHealth {
     /// The text of the header's badge.
-    #[must_use]
     pub fn label(self) -> &'static str {
         match self {
             Self::Unknown => "UNKNOWN",
@@ -113,13 +111,11 @@ impl ClusterState {
     }
 
     /// The number of voters in `state`.
-    #[must_use]
     pub fn count(&self, state: MemberState) -> usize {
         self.voters().filter(|member| member.state == state).count()
     }
 
     /// The number of voters that are up. Beside members that serve, one that only waits is cut off.
-    #[must_use]
     pub fn up(&self) -> usize {
         let serving = self.count(MemberState::Up);
         let are_gathering = serving == 0 || self.health == ClusterHealth::Forming;
@@ -127,13 +123,11 @@ impl ClusterState {
     }
 
     /// The number of voters that make a quorum.
-    #[must_use]
     pub fn needed(&self) -> usize {
         quorum(self.voters().count())
     }
 
     /// The index of the leader in `members`.
-    #[must_use]
     pub fn leader(&self) -> Option<usize> {
         self.members.iter().position(|member| member.role == Some(Role::Leader))
     }

@@ -31,7 +31,6 @@ pub struct CreditedStep {
 
 impl Credits {
     /// Whether the user has done a part of the change with this serial number.
-    #[must_use]
     pub fn has_change(&self, serial: usize) -> bool {
         self.steps.iter().any(|own| own.change == Some(serial))
     }

@@ -32,42 +32,35 @@ pub struct Checklist {
 }
 
 impl Checklist {
-    #[must_use]
     pub fn command(&self, name: &str) -> Option<&str> {
         self.commands.get(name).map(String::as_str)
     }
 
     /// Whether quorate runs this task, although the user does the step.
-    #[must_use]
     pub fn is_automatic(&self, name: &str) -> bool {
         self.mode == Some(ManualMode::Assist) && self.command(name).is_none()
     }
 }
 
 impl Guidance {
-    #[must_use]
     pub fn pause(&self) -> Option<&Pause> {
         self.last_pause.as_ref().filter(|_| self.is_paused)
     }
 
-    #[must_use]
     pub fn paused_change(&self) -> Option<&PausedChange> {
         self.pause()?.change()
     }
 
     /// The part of a change that waits for the user.
-    #[must_use]
     pub fn part(&self) -> Option<&Part> {
         self.paused_change()?.part.as_ref()
     }
 
-    #[must_use]
     pub fn checklist(&self, node: &MemberName, step: Step) -> Option<&Checklist> {
         self.checklists.get(&(node.clone(), step))
     }
 
     /// Whether the user has done every change by hand that can be, at least on one node.
-    #[must_use]
     pub fn is_all_by_hand(&self) -> bool {
         !self.offered.is_empty() && self.offered.values().all(|is_by_hand| *is_by_hand)
     }

@@ -52,13 +52,11 @@ impl History {
         }
     }
 
-    #[must_use]
     pub fn moments(&self) -> &VecDeque<Moment> {
         &self.moments
     }
 
     /// What has changed, oldest first. A value that was unknown for a while has not changed.
-    #[must_use]
     pub fn transitions(&self) -> Vec<(u64, Transition<'_>)> {
         let (mut states, mut leader, mut health) = (BTreeMap::new(), None, None);
         let mut transitions = Vec::new();

@@ -66,7 +66,6 @@ pub enum Help {
 }
 
 impl Procedure {
-    #[must_use]
     pub fn noun(self) -> &'static str {
         match self {
             Self::Rejoin => "rejoin",
@@ -78,7 +77,6 @@ impl Procedure {
 }
 
 impl ManualProcedure {
-    #[must_use]
     pub fn is_complete(&self) -> bool {
         self.is_all_by_hand && self.is_finished
     }
@@ -86,14 +84,12 @@ impl ManualProcedure {
 
 impl RunView {
     /// Whether the first survey found nothing of etcd on any node. Such a run begins a lab.
-    #[must_use]
     pub fn began_on_fresh_nodes(&self) -> bool {
         let fresh = self.credits.was_fresh.values().filter(|is_fresh| **is_fresh);
         self.started.as_ref().is_some_and(|started| started.members.len() == fresh.count())
     }
 
     /// Each use of help in a step by hand.
-    #[must_use]
     pub fn help_uses(&self) -> Vec<(&MemberName, &TaskId, Help)> {
         let hints = self.nodes.iter().flat_map(|node| {
             node.hints.iter().map(|(task, hint)| (&node.plan.name, task, Help::Hint(*hint)))
@@ -202,19 +198,16 @@ impl LabWork {
     }
 
     /// Whether the user has done this step of the setup on some node.
-    #[must_use]
     pub fn has_step(&self, step: Step) -> bool {
         self.steps.iter().any(|(_, own)| *own == step)
     }
 
     /// Whether a step of the setup was done with commands that appeared only on request.
-    #[must_use]
     pub fn had_hidden_commands(&self, work: &(MemberName, Step)) -> bool {
         self.steps.contains(work) && !self.shown.contains(work)
     }
 
     /// `a rejoin`, `two restores`, `part of a join`.
-    #[must_use]
     pub fn describe_procedures(&self) -> Vec<String> {
         let kinds: Vec<_> =
             self.procedures.iter().map(|own| (own.procedure.noun(), own.is_complete())).collect();
@@ -234,7 +227,6 @@ impl LabWork {
     }
 
     /// `3 of 5 steps on icc-etcd-1 and a rejoin, with three hints`; `None` if quorate did it all.
-    #[must_use]
     pub fn summary(&self) -> Option<String> {
         let nodes: BTreeSet<_> = self.steps.iter().map(|(node, _)| node).collect();
         let on_node = |node: &MemberName| {

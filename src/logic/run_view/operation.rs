@@ -13,7 +13,6 @@ pub const TLS_COST: &str = "tls-outage";
 
 impl RunView {
     /// Older logs name no operation, and are shown by their intent.
-    #[must_use]
     pub fn operation_kind(&self) -> OperationKind {
         if self.has_intent(Intent::Reset) {
             return OperationKind::Reset;
@@ -22,31 +21,26 @@ impl RunView {
     }
 
     /// Whether the plan is for a cluster that exists, which `reset` would not undo but end.
-    #[must_use]
     pub fn has_existing_cluster(&self) -> bool {
         !self.changes.is_empty() || !self.changes.voters().is_empty()
     }
 
     /// Whether the plan is empty, so that the run only verifies the cluster.
-    #[must_use]
     pub fn has_nothing_to_do(&self) -> bool {
         self.has_intent(Intent::Up) && self.has_existing_cluster() && self.changes.is_empty()
     }
 
     /// What a planned restore costs. Its evidence describes the snapshot and the current data.
-    #[must_use]
     pub fn restore_cost(&self) -> Option<&Finding> {
         self.findings.iter().find(|finding| finding.id == RESTORE_COST)
     }
 
     /// What a planned move to TLS costs. Its evidence has the outage, and what clients must change.
-    #[must_use]
     pub fn tls_cost(&self) -> Option<&Finding> {
         self.findings.iter().find(|finding| finding.id == TLS_COST)
     }
 
     /// `Restored revision 5817. `, to go before the verdict; empty unless a restore has succeeded.
-    #[must_use]
     pub fn restore_result(&self) -> String {
         let cost = self.diagnoses.iter().find(|(finding, _)| finding.id == RESTORE_COST);
         let revision = cost.and_then(|(_, diagnosis)| diagnosis.value("revision"));

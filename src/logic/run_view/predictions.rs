@@ -21,26 +21,22 @@ pub struct Prediction {
 
 impl Prediction {
     /// `None` without a prediction, or without the cluster's answer.
-    #[must_use]
     pub fn is_right(&self) -> Option<bool> {
         Some(self.predicted.as_ref()? == self.observed.as_ref()?.answer.as_ref()?)
     }
 
     /// Whether the student has neither answered nor skipped the question.
-    #[must_use]
     pub fn is_open(&self) -> bool {
         self.predicted.is_none() && !self.has_begun
     }
 
     /// Whether the cluster's answer is still to be observed.
-    #[must_use]
     pub fn is_pending(&self) -> bool {
         self.has_begun && self.predicted.is_some() && self.observed.is_none()
     }
 }
 
 impl Predictions {
-    #[must_use]
     pub fn all(&self) -> &[Prediction] {
         &self.0
     }

@@ -60,7 +60,6 @@ impl ScriptBuilder {
         self.line("(").include(lines).line(format!(") {rest}"))
     }
 
-    #[must_use]
     pub fn build(self) -> Script {
         Script::new(self.text)
     }

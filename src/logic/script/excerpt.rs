@@ -28,7 +28,6 @@ const FILE_COMMANDS: [&str; 8] =
     ["cat >", "install ", "chown ", "chmod ", "mv ", "ln ", "rm ", "systemctl "];
 
 /// The main commands, as the script has them. Those that always run are preferred to those in a branch.
-#[must_use]
 pub fn main_commands(script: &str) -> Vec<&str> {
     let acts = |line: &str| {
         ACTIONS.iter().any(|action| line.contains(action))

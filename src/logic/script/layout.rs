@@ -22,13 +22,11 @@ pub const ROOT_USER_CERT: &str = "/etc/etcd/root-user.pem";
 pub const ROOT_USER_KEY: &str = "/etc/etcd/root-user-key.pem";
 
 /// The certificate and key that etcd's JSON gateway presents to its own member.
-#[must_use]
 pub fn gateway_pair(etcd: &Etcd) -> [&'static str; 2] {
     if etcd.client_ca.is_some() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] }
 }
 
 /// The certificate and key with which etcdctl on a node connects to the client port.
-#[must_use]
 pub fn client_pair(etcd: &Etcd, has_root_user: bool) -> [&'static str; 2] {
     if has_root_user { [ROOT_USER_CERT, ROOT_USER_KEY] } else { gateway_pair(etcd) }
 }
@@ -55,7 +53,6 @@ pub const BACKUP_LEDGER: &str = "/var/lib/quorate-node/backup-ledger";
 pub const RELEASES_DIR: &str = "/opt/etcd";
 
 /// The path of a binary in an upstream release, or in the package if `release` is `None`.
-#[must_use]
 pub fn program_path(release: Option<EtcdVersion>, name: &str) -> String {
     release.map_or_else(
         || format!("/usr/bin/{name}"),
@@ -67,7 +64,6 @@ pub fn program_path(release: Option<EtcdVersion>, name: &str) -> String {
 /// aside.
 pub const DATA_DIR_ENTRIES: &str = r"member|lost\+found|aside\..*";
 
-#[must_use]
 pub fn quoted_data_dir(cluster: &Cluster) -> String {
     quote(&cluster.data_dir.to_string_lossy()).into_owned()
 }
@@ -91,7 +87,6 @@ pub const LEGACY_PROFILE_HEADER: &str = "# etcdctl talks to the cluster ";
 pub const PROFILE_HEADER: &str = "# etcdctl asks the etcd on this machine";
 
 /// Defines the shell function `profile_is_managed`, which succeeds if quorate wrote [`PROFILE`].
-#[must_use]
 pub fn profile_is_managed() -> String {
     format!(
         "profile_is_managed() {{\n  read -r profile_header 2>/dev/null <{PROFILE} &&\n    \

@@ -6,19 +6,16 @@ use super::quote;
 pub(crate) const TIMESTAMP: &str = "$(date -u +%Y%m%dT%H%M%SZ)";
 
 /// Links the file to a dated name, so that it can then be replaced atomically.
-#[must_use]
 pub fn back_up(path: &str) -> String {
     format!("ln {0} {0}.\"{TIMESTAMP}\"\n", quote(path))
 }
 
 /// Copies the file to a dated name, numbering the backups if it is replaced twice within a second.
-#[must_use]
 pub fn back_up_numbered(path: &str) -> String {
     format!("cp -p --backup=numbered {0} {0}.\"{TIMESTAMP}\"\n", quote(path))
 }
 
 /// Renames the file, with the date added. An existing file of that name is not overwritten.
-#[must_use]
 pub fn rename(path: &str) -> String {
     format!("[ ! -e {0} ] || mv -nT {0} {0}.\"{TIMESTAMP}\"\n", quote(path))
 }

@@ -11,7 +11,6 @@ use crate::{
 pub const OUTDATED: i32 = 10;
 
 /// Whether a probe's exit status means that the node needs no repair.
-#[must_use]
 pub fn probe_passed(status: i32) -> bool {
     matches!(status, 0 | OUTDATED)
 }
@@ -43,7 +42,6 @@ pub struct Task {
 
 impl Task {
     /// Creates a task with no undo script and no follow-up survey.
-    #[must_use]
     pub fn new(step: Step, name: &str, title: &str, probe: Script, change: Script) -> Self {
         let id = TaskId::new(step, name);
         let title = title.to_owned();
@@ -97,7 +95,6 @@ impl Task {
     }
 
     /// Returns the form of the task that is displayed and logged.
-    #[must_use]
     pub fn plan(&self) -> TaskPlan {
         TaskPlan {
             id: self.id.clone(),

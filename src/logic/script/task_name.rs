@@ -123,7 +123,6 @@ pub fn with_target(verb: &str, target: impl Display) -> String {
 }
 
 /// The verb of a name from [`with_target`], or all of a name that has no target.
-#[must_use]
 pub fn verb(name: &str) -> &str {
     name.split_once('-').map_or(name, |(verb, _)| verb)
 }

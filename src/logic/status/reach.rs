@@ -23,20 +23,17 @@ pub enum Reach {
 
 impl Status {
     /// The members that were asked over SSH.
-    #[must_use]
     pub fn tunneled(&self) -> Vec<&str> {
         self.names_with(&[Reach::Ssh, Reach::Firewalled])
     }
 
     /// Whether a firewall is proved for every member that was asked over SSH.
-    #[must_use]
     pub fn is_firewalled(&self) -> bool {
         !self.names_with(&[Reach::Firewalled]).is_empty()
             && self.names_with(&[Reach::Ssh]).is_empty()
     }
 
     /// Sentences about the members that were asked over SSH.
-    #[must_use]
     pub fn tunnel_note(&self) -> Option<String> {
         let names = self.tunneled();
         let of = match names.len() {

@@ -35,7 +35,6 @@ pub struct Assignment {
 }
 
 impl Assignment {
-    #[must_use]
     pub fn new(change: &Change, actions: Vec<Action>) -> Self {
         let Change { kind, ca_stage, version, .. } = *change;
         Self {
@@ -59,7 +58,6 @@ impl Assignment {
 }
 
 /// The step under which an action is shown.
-#[must_use]
 pub fn step_of(action: Action) -> Step {
     match action {
         Action::WriteCaFiles | Action::WriteCertificates | Action::RollBack => Step::Certificates,

@@ -24,7 +24,6 @@ use crate::{
 };
 
 /// Returns the tasks that create `/etc/etcd` and copy the member's and the client's TLS files.
-#[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let step = Step::Certificates;
     let directory = Task::new(
@@ -93,7 +92,6 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 
 /// Tasks that put the TLS files into `/root`, where practice machines have them from the start.
 /// A student who does the step by hand on other machines copies them from there.
-#[must_use]
 pub fn starters(node: &NodeContext<'_>) -> Vec<Task> {
     let (step, files) = (Step::Certificates, node.files);
     let in_root = |path: &str| format!("/root/{}", path.rsplit('/').next().unwrap_or(path));
@@ -176,7 +174,6 @@ fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Fac
 }
 
 /// A task that writes a world-readable file.
-#[must_use]
 pub fn public_file(
     step: Step,
     name: &str,

@@ -23,7 +23,6 @@ const STEP: Step = Step::Configure;
 
 /// Moves foreign data aside, then sets up the data directory, the key, the settings, etcdctl, backups
 /// and the firewall.
-#[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let files = [settings(node), etcdctl_profile::task(node)];
     let tasks = move_foreign_data(node).into_iter().chain(permissions(node)).chain(files);

@@ -22,7 +22,6 @@ pub struct NodeContext<'a> {
 }
 
 impl<'a> NodeContext<'a> {
-    #[must_use]
     pub fn new(
         cluster: &'a Cluster,
         member: &'a Member,
@@ -33,38 +32,32 @@ impl<'a> NodeContext<'a> {
     }
 
     /// The certificate and key that etcdctl uses once the node has all its files.
-    #[must_use]
     pub fn client_pair(&self) -> [&'static str; 2] {
         layout::client_pair(&self.inputs.etcd, self.files.root_user.is_some())
     }
 
     /// See [`NodeInputs::cluster_id`].
-    #[must_use]
     pub fn cluster_id(&self) -> ClusterId {
         self.inputs.cluster_id(self.cluster)
     }
 
     /// See [`NodeInputs::release`].
-    #[must_use]
     pub fn release(&self) -> Option<EtcdVersion> {
         self.inputs.release(self.cluster, self.facts)
     }
 
     /// See [`NodeInputs::foreign_data`].
-    #[must_use]
     pub fn foreign_data(&self) -> Option<Data> {
         self.inputs.foreign_data(self.cluster, self.facts)
     }
 
     /// The directory that the data leaves, if the node's current change moves it.
-    #[must_use]
     pub fn moves_data_from(&self) -> Option<&'a Path> {
         self.inputs.assignment.as_ref().filter(|own| own.kind.moves_data())?;
         self.facts.previous_data_dir.as_ref().map(|previous| &*previous.dir)
     }
 
     /// Whether the node has the data of a member of the existing cluster.
-    #[must_use]
     pub fn is_member(&self) -> bool {
         let role = self.inputs.existing.as_ref().map(|existing| existing.role(&self.member.name));
         matches!(role, Some(Role::Member(_)))

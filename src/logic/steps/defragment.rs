@@ -14,7 +14,6 @@ pub(crate) const FAILURE: &str = "not defragmented: ";
 /// Has the start time of the last run that defragmented the member.
 const STAMP_FILE: &str = "/run/quorate-defragmented";
 
-#[must_use]
 pub fn task(node: &NodeContext<'_>, run_unix: i64) -> Task {
     let probe = format!(
         "grep -qsx {run_unix} {STAMP_FILE} || {{ echo 'not defragmented yet'; exit 1; }}\n"
@@ -40,7 +39,6 @@ pub fn task(node: &NodeContext<'_>, run_unix: i64) -> Task {
 }
 
 /// Discards the history before the node's current revision, on all members.
-#[must_use]
 pub fn compact(node: &NodeContext<'_>) -> Option<Task> {
     let revision = node.facts.revision().filter(|revision| *revision > 1)?;
     let functions = Script::builder().include(shell::for_member(node, FAILURE));

@@ -37,7 +37,6 @@ pub enum Role {
 
 impl Role {
     /// The node's entry in the member list.
-    #[must_use]
     pub fn entry(self) -> Option<MemberId> {
         match self {
             Self::Member(id) | Self::Joining(id) | Self::Lost(id) => Some(id),
@@ -47,7 +46,6 @@ impl Role {
 }
 
 impl ExistingCluster {
-    #[must_use]
     pub fn role(&self, node: &MemberName) -> Role {
         self.roles.get(node).copied().unwrap_or(Role::NonMember)
     }

@@ -23,7 +23,6 @@ const TIMEOUT: Duration = Duration::from_mins(5);
 type Placed<'a> = Vec<(&'a str, Rule)>;
 
 /// Gives the node exactly the rules that it needs.
-#[must_use]
 pub fn task(node: &NodeContext<'_>) -> Option<Task> {
     open(node, false).map(|task| task.with_undo(removal(Step::Configure, node).change.text))
 }

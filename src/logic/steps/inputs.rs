@@ -56,7 +56,6 @@ impl NodeInputs {
 
     /// The upstream release that the node has or will get, or `None` for the distribution's
     /// package. An existing member keeps its installation.
-    #[must_use]
     pub fn release(&self, cluster: &Cluster, facts: &Facts) -> Option<EtcdVersion> {
         if let Some(assignment) = &self.assignment {
             return assignment.version.or(facts.upstream);
@@ -69,7 +68,6 @@ impl NodeInputs {
     }
 
     /// The ID of the cluster that the node should belong to.
-    #[must_use]
     pub fn cluster_id(&self, cluster: &Cluster) -> ClusterId {
         self.existing
             .as_ref()
@@ -77,7 +75,6 @@ impl NodeInputs {
     }
 
     /// The running etcd, if it belongs to another cluster and somebody has used it.
-    #[must_use]
     pub fn foreign_etcd<'f>(&self, cluster: &Cluster, facts: &'f Facts) -> Option<&'f RunningEtcd> {
         facts
             .running
@@ -86,7 +83,6 @@ impl NodeInputs {
     }
 
     /// The data in the data directory, if it is another cluster's, or a removed member's.
-    #[must_use]
     pub fn foreign_data(&self, cluster: &Cluster, facts: &Facts) -> Option<Data> {
         let wanted = self.cluster_id(cluster);
         facts.data.filter(|data| match data {
@@ -113,7 +109,6 @@ pub struct SurveyedNode {
 impl SurveyedNode {
     /// Pairs `facts` with the desired etcd version and settings. That version replaces apt's in
     /// [`Facts::offered`].
-    #[must_use]
     pub fn new(mut facts: Facts, etcd: &Arc<Etcd>) -> Self {
         facts.offered = etcd.version.or(facts.offered);
         let mut inputs = NodeInputs { etcd: Arc::clone(etcd), ..NodeInputs::default() };

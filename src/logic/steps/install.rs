@@ -17,7 +17,6 @@ use crate::{
 };
 
 /// Returns the tasks that install etcd from an upstream release, a peer's packages, or apt.
-#[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks: Vec<_> = apt_cache::task(node).into_iter().collect();
     tasks.extend(node.inputs.peer_copies.iter().filter_map(peer_copy::copy_file));

@@ -55,7 +55,6 @@ impl Host<'_> {
 }
 
 /// Removes a member from the list. A leader hands over first, so that writes continue.
-#[must_use]
 pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, name: &str) -> Task {
     let probe = format!(
         "! echo \"$members\" | grep -q '^{id}, ' || {{ echo 'member {id} is in the cluster'; exit 1; }}\n"
@@ -70,7 +69,6 @@ pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, name: &str) -> Task 
 
 /// Disables etcd and its backup timer on the machine of a member that has left. Changes nothing
 /// unless that machine still has the member's data, or its settings and no data.
-#[must_use]
 pub fn disable(former: Member, id: MemberId, cluster: ClusterId) -> Task {
     let probe = "! systemctl is-enabled -q etcd quorate-backup.timer 2>/dev/null || { echo 'etcd starts at boot'; exit 1; }";
     let change = Script::builder()
@@ -91,7 +89,6 @@ pub fn disable(former: Member, id: MemberId, cluster: ClusterId) -> Task {
 }
 
 /// Adds a member that has no data yet, as a learner if this etcd version supports learners.
-#[must_use]
 pub fn add(host: &Host<'_>, new: &Member) -> Task {
     let as_learner = host.facts.installed.is_none_or(EtcdVersion::knows_learners);
     let name = &new.name;
@@ -115,7 +112,6 @@ pub fn add(host: &Host<'_>, new: &Member) -> Task {
 }
 
 /// Promotes a learner, once it has caught up.
-#[must_use]
 pub fn promote(host: &Host<'_>, id: MemberId, name: &str) -> Task {
     let probe = format!(
         "echo \"$members\" | grep -q '^{id}, .*, false$' || {{ echo '{name} has no vote yet'; exit 1; }}\n"
@@ -132,7 +128,6 @@ pub fn promote(host: &Host<'_>, id: MemberId, name: &str) -> Task {
 
 /// Updates a member's peer URL. The others cannot reach the member until it listens on the new URL,
 /// so they need a quorum without it.
-#[must_use]
 pub fn update_peer_url(host: &Host<'_>, id: MemberId, name: &str, url: &str) -> Task {
     let address = Address::in_url(url).map(|address| address.to_string());
     let variables = Script::builder()
@@ -150,13 +145,11 @@ pub fn update_peer_url(host: &Host<'_>, id: MemberId, name: &str, url: &str) -> 
 }
 
 /// An unreachable peer URL, for a member that has to give up its address.
-#[must_use]
 pub fn placeholder_url(id: MemberId) -> String {
     format!("https://member-{id}.invalid:{PEER_PORT}")
 }
 
 /// Lets clients write again after a database was full.
-#[must_use]
 pub fn disarm(host: &Host<'_>) -> Task {
     let probe = "! ctl \"$own\" alarm list | grep -q NOSPACE || { echo 'the alarm NOSPACE is set'; exit 1; }\n";
     let change = include_str!("members/disarm.sh");

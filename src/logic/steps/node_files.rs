@@ -48,7 +48,6 @@ pub struct ClientFiles {
 
 impl NodeFiles {
     /// Returns placeholders, for a `plan` that has no certificates to read yet.
-    #[must_use]
     pub fn placeholder(path: PathBuf, etcd: Arc<Etcd>) -> Self {
         let name = "kubernetes-key.pem".to_owned();
         let key = LocalFile { path, name, bytes: 0, digest: Digest::of(b"") };
@@ -70,13 +69,11 @@ impl NodeFiles {
     }
 
     /// The CAs whose certificates the member accepts from clients.
-    #[must_use]
     pub fn clients_ca(&self) -> &str {
         self.client.as_ref().map_or(&self.ca, |client| &client.ca)
     }
 
     /// The certificate that etcd's JSON gateway presents to its own member.
-    #[must_use]
     pub fn gateway_cert(&self) -> &str {
         self.client.as_ref().map_or(&self.cert, |client| &client.cert)
     }

@@ -40,13 +40,11 @@ pub struct Holder {
 
 impl NodeLock {
     /// Returns a script that locks the node, or prints the current holder and fails.
-    #[must_use]
     pub fn acquire(&self) -> Script {
         self.render(LOCK_SCRIPT, LOCK_FILE)
     }
 
     /// Unlocks the node before the connection ends.
-    #[must_use]
     pub fn release(&self) -> Script {
         let kill_holder =
             r#"read -r run holder _ <"$lock"; [ "$run" != "$own_run" ] || kill -9 "$holder""#;
@@ -74,7 +72,6 @@ fn sanitize_field(text: &str) -> String {
 }
 
 /// Parses the lock's holder from the output of [`NodeLock::acquire`].
-#[must_use]
 pub fn parse_holder(output: &str) -> Option<Holder> {
     let fields: Vec<_> = output.lines().next_back()?.split_whitespace().collect();
     let [state, run, since, identity @ ..] = fields.as_slice() else { return None };

@@ -34,7 +34,6 @@ use crate::{
 const RECOMMENDED_FREE_KIB: u64 = 2 << 20;
 
 /// Runs all preflight checks for one node.
-#[must_use]
 pub fn check_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
     let checks = [
         check_systemd(node),
@@ -290,7 +289,6 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Diagnosis> {
 }
 
 /// Returns the paths that `--move-aside` would rename, the data directory first.
-#[must_use]
 pub fn conflicting_paths(node: &NodeContext<'_>) -> Vec<String> {
     let data = node.foreign_data().map(|_| node.cluster.data_dir.display().to_string());
     let unit = obstacles::has_conflicting_unit(node).then(|| layout::LOCAL_UNIT_PATH.to_owned());
@@ -353,7 +351,6 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
 }
 
 /// Summarizes the survey for display. A pinned upstream release counts as the offered version.
-#[must_use]
 pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     let release = node.files.etcd.version;
     let mut present = Vec::from_iter(node.facts.is_in_exam.then(|| "an exam".to_owned()));

@@ -90,7 +90,6 @@ impl From<Operation> for Request {
 
 impl Request {
     /// The command line that makes this request.
-    #[must_use]
     pub fn command(&self, cluster: &ClusterName) -> String {
         let Consents { move_aside, remove, adopt, gone, accept_older_file } = &self.consents;
         let mut words = vec![match &self.operation {
@@ -123,18 +122,15 @@ impl Request {
 
 impl Operation {
     /// Whether its command has the flags `--move-aside`, `--adopt` and `--accept-older-file`.
-    #[must_use]
     pub fn takes_consents(&self) -> bool {
         matches!(self, Self::Apply | Self::Recover | Self::Restore(_) | Self::EnableTls)
     }
 
     /// Whether members get the file's version of etcd. A restore and a move to TLS set all of them up again.
-    #[must_use]
     pub fn installs_new_version(&self) -> bool {
         matches!(self, Self::Apply | Self::Restore(_) | Self::EnableTls)
     }
 
-    #[must_use]
     pub fn kind(&self) -> OperationKind {
         match self {
             Self::Apply => OperationKind::Apply,
@@ -148,17 +144,14 @@ impl Operation {
         }
     }
 
-    #[must_use]
     pub fn restart_before(&self) -> Option<i64> {
         if let Self::Restart { before_ms } = self { Some(*before_ms) } else { None }
     }
 
-    #[must_use]
     pub fn replaced(&self) -> Option<&MemberName> {
         if let Self::Replace(name) = self { Some(name) } else { None }
     }
 
-    #[must_use]
     pub fn snapshot(&self) -> Option<&Snapshot> {
         if let Self::Restore(snapshot) = self { Some(snapshot) } else { None }
     }

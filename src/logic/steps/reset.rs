@@ -32,7 +32,6 @@ pub(super) const REMOVE_DIR: &str = include_str!("reset/remove_dir.sh");
 
 /// Returns the tasks in reverse setup order. The settings are removed before the data. Otherwise,
 /// an interrupted reset would look like a member that has lost its data.
-#[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let unmask = apt::unmask_unit(STEP).with_resurvey();
     let mut tasks =

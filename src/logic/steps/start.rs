@@ -39,14 +39,12 @@ const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
 /// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
 /// machine, the probe of [`task_name::STARTED`] can run in between.
-#[must_use]
 pub fn await_environment() -> Script {
     Script::builder().include(READ_UNIT).include(include_str!("start/await_environment.sh")).build()
 }
 
 /// Returns the tasks that reload systemd, start and enable etcd, wait for a quorum, and mark the
 /// member as joined.
-#[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let is_joined = env_file::has_joined(node.member, node.facts) && node.facts.data.is_some();
     vec![

@@ -42,7 +42,6 @@ pub const AUTH_ENABLED: &str = "authentication is enabled";
 pub const NO_GATEWAY: &str = "the JSON gateway is not available";
 /// The manual version of this step: the user writes a value, which needs a quorum. It does not
 /// check the other members, so automatic runs never use it.
-#[must_use]
 pub fn manual_task() -> Task {
     let probe = Script::builder().var("key", KEY).include(include_str!("verify/probe_written.sh"));
     let change =
@@ -56,25 +55,21 @@ pub fn manual_task() -> Task {
 pub type ApiRequest = (String, String);
 
 /// Requests the member's IDs, version and leader.
-#[must_use]
 pub fn status(version: EtcdVersion) -> ApiRequest {
     (format!("{}/maintenance/status", version.gateway()), "{}".to_owned())
 }
 
-#[must_use]
 pub fn member_list(version: EtcdVersion) -> ApiRequest {
     (format!("{}/cluster/member/list", version.gateway()), "{}".to_owned())
 }
 
 /// Requests a linearizable read of the test key, which needs a quorum.
-#[must_use]
 pub fn read(version: EtcdVersion) -> ApiRequest {
     let body = format!(r#"{{"key":"{}"}}"#, encode_block(KEY.as_bytes()));
     (format!("{}/kv/range", version.gateway()), body)
 }
 
 /// Like [`read`], inside a transaction within a transaction. Older releases check no permissions there.
-#[must_use]
 pub fn nested_read(version: EtcdVersion) -> ApiRequest {
     let (_, range) = read(version);
     let body =
@@ -83,7 +78,6 @@ pub fn nested_read(version: EtcdVersion) -> ApiRequest {
 }
 
 /// Requests the roles of a user.
-#[must_use]
 pub fn user(version: EtcdVersion, name: &str) -> ApiRequest {
     (
         format!("{}/auth/user/get", version.gateway()),
@@ -92,7 +86,6 @@ pub fn user(version: EtcdVersion, name: &str) -> ApiRequest {
 }
 
 /// Requests a write of `value` to the test key.
-#[must_use]
 pub fn write(version: EtcdVersion, value: &str) -> ApiRequest {
     let (key, value) = (encode_block(KEY.as_bytes()), encode_block(value.as_bytes()));
     let body = format!(r#"{{"key":"{key}","value":"{value}"}}"#);
@@ -100,14 +93,12 @@ pub fn write(version: EtcdVersion, value: &str) -> ApiRequest {
 }
 
 /// Whether [`status`] includes alarms. Its `errors` field was added in 3.4.
-#[must_use]
 pub fn status_has_alarms(version: EtcdVersion) -> bool {
     version >= EtcdVersion::new(3, 4, 0)
 }
 
 /// Parses etcd's WAL fsync histogram. Returns the upper bound of the 99th percentile's bucket in
 /// microseconds, and the number of samples.
-#[must_use]
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
@@ -121,7 +112,6 @@ pub fn fsync_p99(metrics: &str) -> Option<(u64, u64)> {
 }
 
 /// Parses the backend quota, in bytes, from etcd's metrics.
-#[must_use]
 pub fn quota(metrics: &str) -> Option<u64> {
     gauge(metrics, "etcd_server_quota_backend_bytes")
 }

@@ -16,7 +16,6 @@ pub struct Admission {
 
 impl Admission {
     /// Parses the output of [`script`] or [`caller_script`].
-    #[must_use]
     pub fn parse(output: &str) -> Self {
         let caller = output.lines().find_map(|line| line.strip_prefix("caller ")?.parse().ok());
         let caller = caller.map(|ip: IpAddr| ip.to_canonical()).filter(|ip| !ip.is_loopback());
@@ -24,7 +23,6 @@ impl Admission {
     }
 }
 
-#[must_use]
 pub fn script(member: &Member) -> Script {
     Script::builder()
         .var("own_address", member.address)
@@ -35,7 +33,6 @@ pub fn script(member: &Member) -> Script {
 }
 
 /// For a node whose survey has already read the firewall.
-#[must_use]
 pub fn caller_script() -> Script {
     Script::new(PRINT_CALLER.to_owned())
 }

@@ -31,20 +31,17 @@ impl Facts {
     }
 
     /// The directory that has the node's data, or else the one in the file.
-    #[must_use]
     pub fn data_dir<'a>(&'a self, cluster: &'a Cluster) -> &'a Path {
         let elsewhere = self.elsewhere.as_ref().filter(|_| self.data.is_none());
         self.previous_data_dir.as_ref().or(elsewhere).map_or(&cluster.data_dir, |other| &other.dir)
     }
 
     /// Whether etcd has its data at a path that only its container has.
-    #[must_use]
     pub fn data_dir_is_private(&self) -> bool {
         self.elsewhere.as_ref().is_some_and(|other| other.dir.starts_with("/proc"))
     }
 
     /// The cluster file as it applies to this node until its data has moved.
-    #[must_use]
     pub fn before_data_move<'a>(&self, cluster: &'a Cluster) -> Cow<'a, Cluster> {
         self.previous_data_dir.as_ref().map_or(Cow::Borrowed(cluster), |previous| {
             Cow::Owned(Cluster { data_dir: previous.dir.clone(), ..cluster.clone() })

@@ -25,7 +25,6 @@ pub struct Url<'a> {
 
 impl<'a> Url<'a> {
     /// `None` for a Unix socket, too.
-    #[must_use]
     pub fn parse(text: &'a str) -> Option<Self> {
         let (scheme, rest) = text.split_once("://").filter(|(s, _)| s.starts_with("http"))?;
         let (host, port) = rest.trim_end_matches('/').rsplit_once(':')?;
@@ -33,7 +32,6 @@ impl<'a> Url<'a> {
         Some(Self { has_tls, host, port: port.parse().ok()? })
     }
 
-    #[must_use]
     pub fn ip(self) -> Option<IpAddr> {
         if self.host == "localhost" {
             Some(Ipv4Addr::LOCALHOST.into())
@@ -42,13 +40,11 @@ impl<'a> Url<'a> {
         }
     }
 
-    #[must_use]
     pub fn is_loopback(self) -> bool {
         self.ip().is_some_and(|ip| ip.is_loopback())
     }
 
     /// Whether a listener with this URL has the connections to `address`.
-    #[must_use]
     pub fn listens_on(self, address: SocketAddr) -> bool {
         let covers = |ip: IpAddr| ip == address.ip() || ip.is_unspecified();
         self.port == address.port() && self.ip().is_some_and(covers)
@@ -66,14 +62,12 @@ pub struct Endpoint {
 
 impl Endpoint {
     /// The endpoint of a member that quorate has set up.
-    #[must_use]
     pub fn standard(member: &Member, port: Port) -> Self {
         let number = if port == Port::Client { CLIENT_PORT } else { PEER_PORT };
         Self { has_tls: true, address: SocketAddr::new(member.address.ip(), number), name: None }
     }
 
     /// The endpoint that the member list names. The address is the cluster file's.
-    #[must_use]
     pub fn listed(member: &Member, port: Port, list: &[KnownMember]) -> Self {
         let standard = Self::standard(member, port);
         let Some(entry) = entry_of(member, list) else { return standard };

@@ -258,7 +258,6 @@ pub struct RunningEtcd {
 
 impl RunningEtcd {
     /// A member that has reported no status, so only its IDs and its member list are known.
-    #[must_use]
     pub fn without_status(cluster: ClusterId, id: MemberId, members: Vec<KnownMember>) -> Self {
         Self {
             cluster,
@@ -279,7 +278,6 @@ impl RunningEtcd {
     }
 
     /// Whether this is the unused single-member cluster that Debian's package starts.
-    #[must_use]
     pub fn is_fresh(&self) -> bool {
         self.members.len() == 1 && self.revision == Some(1)
     }
@@ -298,7 +296,6 @@ pub enum ParseFactsError {
 
 impl Facts {
     /// The main process of `etcd.service`, if the unit is active.
-    #[must_use]
     pub fn active_pid(&self) -> Option<u32> {
         let is_active = self.unit.get("ActiveState").is_some_and(|state| state == "active");
         self.unit.get("MainPID")?.parse().ok().filter(|pid| is_active && *pid != 0)
@@ -456,7 +453,6 @@ impl Facts {
     }
 
     /// Returns the facts of a fresh machine, for planning without a survey.
-    #[must_use]
     pub fn assumed(release: Release) -> Self {
         let (_, number) = release.title().split_once(' ').unwrap_or_default();
         Self {
@@ -471,20 +467,17 @@ impl Facts {
 
     /// The peer address that the running etcd advertises. The machine or its settings may have
     /// changed since it started.
-    #[must_use]
     pub fn advertised_address(&self) -> Option<Address> {
         Address::in_url(self.process.as_ref()?.setting("ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
     }
 
     /// Whether etcd runs at an address that its machine no longer has.
-    #[must_use]
     pub fn is_stranded(&self) -> bool {
         let is_gone = |own: Address| !self.addresses.contains(&own.ip());
         !self.addresses.is_empty() && self.advertised_address().is_some_and(is_gone)
     }
 
     /// Whether etcd is started by someone else's unit, flags or configuration file.
-    #[must_use]
     pub fn is_foreign(&self) -> bool {
         // The package's unit is quorate's too. The unused etcd that it starts has no peers.
         let has_other_tls = |process: &Process| {
@@ -507,13 +500,11 @@ impl Facts {
     }
 
     /// Whether the node's certificate is known to be valid, and to match its key.
-    #[must_use]
     pub fn has_usable_certificate(&self) -> bool {
         self.tls.as_ref().is_some_and(|tls| tls.certificate != CertificateState::Unusable)
     }
 
     /// Whether quorate has configured the node.
-    #[must_use]
     pub fn was_set_up(&self) -> bool {
         self.applied.is_some()
             || !self.kept_keys.is_empty()
@@ -521,7 +512,6 @@ impl Facts {
     }
 
     /// Whether someone else's etcd has no TLS for its clients, or none for its peers.
-    #[must_use]
     pub fn lacks_tls(&self) -> bool {
         let is_plain = |process: &Process, variable| {
             !process.urls(variable).any(|url| url.starts_with("https:"))
@@ -537,7 +527,6 @@ impl Facts {
 
     /// Whether a takeover would cut someone else's etcd off from its peers or its clients, because
     /// it has no TLS, certificates that it has made itself, or another peer port.
-    #[must_use]
     pub fn needs_tls_move(&self) -> bool {
         let is_usual =
             |url: &str| Url::parse(url).is_some_and(|url| url.has_tls && url.port == PEER_PORT);
@@ -552,7 +541,6 @@ impl Facts {
 
     /// The version of someone else's etcd, if its programs are a complete release. From 3.6 on, only
     /// `etcdutl` restores a snapshot.
-    #[must_use]
     pub fn own_release(&self) -> Option<EtcdVersion> {
         let tools = &self.process.as_ref().filter(|_| self.is_foreign())?.tools;
         let version = self.running.as_ref()?.version?;
@@ -562,7 +550,6 @@ impl Facts {
 
     /// Whether etcd may be ready. Only quorate's unit reports readiness, so any other etcd is
     /// assumed to be.
-    #[must_use]
     pub fn may_be_ready(&self) -> bool {
         let is_other = |process: &Process| process.unit.as_deref() != Some(process::UNIT);
         self.unit.get("ActiveState").is_some_and(|state| state == "active")
@@ -571,14 +558,12 @@ impl Facts {
 
     /// Whether etcd exited with an error. Uses `Result`, because an auto-restarting unit is never
     /// `failed`.
-    #[must_use]
     pub fn has_failed(&self) -> bool {
         self.process.is_none() && self.unit.get("Result").is_some_and(|result| result != "success")
     }
 
     /// The IDs of the node's member. Prefers the running etcd, since its directory may have been
     /// deleted.
-    #[must_use]
     pub fn owner(&self) -> Option<(MemberId, ClusterId)> {
         let running = self.running.as_ref().map(|running| (running.id, running.cluster));
         running.or(match self.data {
@@ -588,31 +573,26 @@ impl Facts {
     }
 
     /// The revision of the node's data, from the running etcd or else from its database.
-    #[must_use]
     pub fn revision(&self) -> Option<u64> {
         self.running.as_ref().and_then(|etcd| etcd.revision).or(self.inspection.revision)
     }
 
     /// Whether the survey found a file at `path`. An env file without settings does not count.
-    #[must_use]
     pub fn has_file(&self, path: &str) -> bool {
         if path == layout::ENV_FILE { self.has_settings() } else { self.files.contains_key(path) }
     }
 
     /// Whether the node has the certificate and key of etcd's user root.
-    #[must_use]
     pub fn has_root_user(&self) -> bool {
         self.has_file(layout::ROOT_USER_CERT) && self.has_file(layout::ROOT_USER_KEY)
     }
 
     /// Whether `/etc/default/etcd` sets anything.
-    #[must_use]
     pub fn has_settings(&self) -> bool {
         !self.settings_lines.is_empty()
     }
 
     /// The operating system's display name, such as `Debian 12`.
-    #[must_use]
     pub fn system(&self) -> String {
         let name = match self.os.as_str() {
             "almalinux" => "Alma".to_owned(),
@@ -629,20 +609,17 @@ impl Facts {
     }
 
     /// Whether etcd is running or about to.
-    #[must_use]
     pub fn etcd_runs(&self) -> bool {
         let state = self.unit.get("ActiveState").map(String::as_str);
         matches!(state, Some("active" | "activating" | "reloading"))
     }
 
     /// Whether etcd is running but not responding: it is starting, hung, or has no quorum.
-    #[must_use]
     pub fn is_unresponsive(&self) -> bool {
         self.process.is_some() && self.running.is_none() && !self.is_stranded()
     }
 
     /// Whether the data directory was deleted under the running etcd.
-    #[must_use]
     pub fn runs_on_deleted_data(&self) -> bool {
         self.running.is_some() && self.data.is_none() && self.elsewhere.is_none()
     }

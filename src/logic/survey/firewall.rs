@@ -29,24 +29,20 @@ pub enum Rule {
 }
 
 impl Rule {
-    #[must_use]
     pub fn is_client(self) -> bool {
         matches!(self, Self::Client(_))
     }
 
-    #[must_use]
     pub fn is_member(self) -> bool {
         matches!(self, Self::Member(_))
     }
 
-    #[must_use]
     pub fn source(self) -> Network {
         let (Self::Member(source) | Self::Client(source) | Self::Metrics(source, _)) = self;
         source
     }
 
     /// The port that the source cannot do without.
-    #[must_use]
     pub fn port(self) -> u16 {
         match self {
             Self::Member(_) => PEER_PORT,
@@ -56,7 +52,6 @@ impl Rule {
     }
 
     /// All its ports, as firewalld spells them.
-    #[must_use]
     pub fn ports(self) -> String {
         if self.is_member() {
             format!("{CLIENT_PORT}-{PEER_PORT}")
@@ -152,7 +147,6 @@ pub struct Firewall {
 
 impl Firewall {
     /// Parses the lines of `read_firewall` in a survey. `None` if there are none.
-    #[must_use]
     pub fn parse(output: &str) -> Option<Self> {
         let (mut firewall, mut tools) = (Self::default(), BTreeSet::new());
         for line in output.lines().filter_map(|line| line.strip_prefix("firewall ")) {
@@ -192,7 +186,6 @@ impl Firewall {
         self.rules.keys().copied()
     }
 
-    #[must_use]
     pub fn has_rules(&self) -> bool {
         !self.rules.is_empty()
     }
@@ -203,7 +196,6 @@ impl Firewall {
     }
 
     /// The places that need the rule. Clients may connect to a `client_address` too.
-    #[must_use]
     pub fn places_for(&self, rule: Rule, client_address: Option<IpAddr>) -> BTreeSet<&str> {
         let needs_rule = |binding: &&Binding| match (binding.target, binding.source) {
             (Target::Filters, source) => source.is_none_or(|own| own.overlaps(rule.source())),
@@ -221,7 +213,6 @@ impl Firewall {
     }
 
     /// Whether any traffic to the machine passes this place.
-    #[must_use]
     pub fn is_in_use(&self, place: &str) -> bool {
         self.places.contains(place)
             || self.bindings.iter().any(|binding| binding.place == place)
@@ -229,7 +220,6 @@ impl Firewall {
     }
 
     /// Why the rule would not admit its source, although it is in all its places.
-    #[must_use]
     pub fn conflict(&self, rule: Rule, client_address: Option<IpAddr>) -> Option<Conflict<'_>> {
         if self.lacks_family(rule) {
             return Some(Conflict::Ipv6);
@@ -268,13 +258,11 @@ impl Firewall {
 }
 
 /// The zone of a place in firewalld.
-#[must_use]
 pub fn zone(place: &str) -> Option<&str> {
     place.split_once(':').map(|(_, zone)| zone)
 }
 
 /// Names the firewalls and zones of `places`, such as "firewalld (zones internal and public)".
-#[must_use]
 pub fn describe(places: &BTreeSet<&str>) -> String {
     let zones = Vec::from_iter(places.iter().filter_map(|at| zone(at)).collect::<BTreeSet<_>>());
     let firewalld = match zones.as_slice() {

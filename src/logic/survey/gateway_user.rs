@@ -32,7 +32,6 @@ pub struct UserResponse {
 }
 
 /// Whether the member has a gateway, and takes users from certificates.
-#[must_use]
 pub fn is_lent(process: &Process) -> bool {
     const GATEWAY: &str = "ETCD_ENABLE_GRPC_GATEWAY";
     process.is_on("ETCD_CLIENT_CERT_AUTH")
@@ -40,13 +39,11 @@ pub fn is_lent(process: &Process) -> bool {
 }
 
 /// The path of the gateway's certificate. `None` without TLS.
-#[must_use]
 pub fn certificate_file(process: &Process) -> Option<&str> {
     process.setting("ETCD_CLIENT_CERT_FILE").or(process.setting("ETCD_CERT_FILE"))
 }
 
 /// Prints the gateway's certificate, and then the former ones that it may still use.
-#[must_use]
 pub fn certificates_script(process: &Process) -> Option<Script> {
     let script = Script::builder()
         .var("cert", process.path(certificate_file(process)?))
@@ -57,7 +54,6 @@ pub fn certificates_script(process: &Process) -> Option<Script> {
 }
 
 /// Asks for a user's roles. The gateway's certificate is enough for that: every user may ask for their own.
-#[must_use]
 pub fn roles_script(facts: &Facts, name: &str) -> Script {
     let ask = format!("process_ctl -w json user get -- {} 2>&1", quote(name));
     // Without a quorum, this command retries for minutes, whatever its own timeout.
@@ -74,7 +70,6 @@ pub fn delete_commands<'a>(users: impl Iterator<Item = &'a str>) -> String {
 
 impl GatewayUser {
     /// `output` is that of [`roles_script`].
-    #[must_use]
     pub fn parse(name: String, output: &str) -> Self {
         let last = output.lines().last().unwrap_or("etcdctl printed nothing");
         let roles = match serde_json::from_str::<UserResponse>(last) {

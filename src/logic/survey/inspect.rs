@@ -46,24 +46,20 @@ pub struct Inspection {
 }
 
 /// How long reading the whole database may take. An overloaded machine managed 3 MB/s.
-#[must_use]
 pub fn read_timeout(facts: &Facts) -> Duration {
     Duration::from_secs(10 + facts.db_bytes.map_or(0, |bytes| bytes >> 20))
 }
 
-#[must_use]
 pub fn has_flags_to_check(facts: &Facts, etcd: &Etcd) -> bool {
     facts.installed.is_some() && !etcd.settings.is_empty()
 }
 
 /// The reason for such a failure may be the only sign that the node once had data.
-#[must_use]
 pub fn has_failed_without_data(facts: &Facts) -> bool {
     facts.data.is_none() && facts.has_failed()
 }
 
 /// `timeout` is for each pass over the database.
-#[must_use]
 pub fn script(
     cluster: &Cluster,
     facts: &Facts,
@@ -107,7 +103,6 @@ pub fn script(
 }
 
 /// Asks the process's own executable which of `settings` it rejects, for [`Inspection::parse`].
-#[must_use]
 pub fn check_flags(process: &Process, settings: &BTreeMap<String, String>) -> Script {
     let call = format!("flags /proc/{}/exe {}", process.pid, flags(settings.iter()));
     let script = Script::builder().include(FATAL).include(include_str!("inspect.sh")).line(call);
@@ -123,7 +118,6 @@ pub(crate) fn flags<'a>(settings: impl Iterator<Item = (&'a String, &'a String)>
 }
 
 impl Inspection {
-    #[must_use]
     pub fn parse(output: &str) -> Self {
         let mut inspection = Self::default();
         for (key, rest) in output.lines().filter_map(|line| line.split_once(' ')) {

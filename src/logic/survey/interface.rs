@@ -13,7 +13,6 @@ pub struct Interface {
 
 impl Interface {
     /// Parses `DEVICE ADDRESS/LENGTH FLAG…`.
-    #[must_use]
     pub fn parse(fields: &[&str]) -> Option<(IpAddr, Self)> {
         let [device, address, flags @ ..] = fields else { return None };
         // The address of a point-to-point link has no length.

@@ -38,7 +38,6 @@ pub enum Level {
 }
 
 /// The script prints nothing if the journal still ends at `known_cursor`.
-#[must_use]
 pub fn script(known_cursor: &str) -> Script {
     let script = Script::builder().var("known_cursor", known_cursor).var("lines", MAX_ENTRIES);
     let script = script.var("max_bytes", MAX_LINE_BYTES).include(include_str!("journal.sh"));
@@ -47,7 +46,6 @@ pub fn script(known_cursor: &str) -> Script {
 
 impl JournalTail {
     /// `None` if nothing is new.
-    #[must_use]
     pub fn parse(output: &str) -> Option<Self> {
         let cursor = output.lines().next()?.strip_prefix("cursor")?.trim();
         let newest = output.lines().rev().filter_map(JournalEntry::parse).take(MAX_ENTRIES);

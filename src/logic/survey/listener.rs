@@ -13,14 +13,12 @@ pub struct Listener {
 }
 
 /// Prints the sockets that listen on the ports of `wanted`. A node without `ss` prints nothing.
-#[must_use]
 pub fn script(wanted: &[SocketAddr]) -> Script {
     let ports: Vec<_> = wanted.iter().map(|socket| format!("sport = :{}", socket.port())).collect();
     Script::new(format!("ss -Hltnp '{}' 2>/dev/null || :\n", ports.join(" or ")))
 }
 
 /// The first listener in the output of [`script`] that conflicts with `wanted`, and is not the node's etcd.
-#[must_use]
 pub fn in_the_way(output: &str, wanted: &[SocketAddr], facts: &Facts) -> Option<Listener> {
     let is_own = |listener: &Listener| match &facts.process {
         Some(process) => process.pid == listener.pid,

@@ -64,7 +64,6 @@ fn script(facts: &Facts, calls: &str) -> Script {
 }
 
 /// Builds a script that queries the node's etcd, using that process's URLs and certificates.
-#[must_use]
 pub fn query_local(facts: &Facts) -> Script {
     let ask = format!("ask {LOCAL_LABEL} process_ctl");
     script(facts, &format!("if [ -n \"$network\" ] || is_local \"$url\"; then {ask}; fi\n"))
@@ -79,7 +78,6 @@ fn local_url(facts: &Facts) -> String {
 
 /// Builds a script that queries `addresses` in parallel, since any of them may be down. An SSH
 /// tunnel to an unresponsive host would block the connection.
-#[must_use]
 pub fn query_remote(facts: &Facts, etcd: &Etcd, addresses: &[Address]) -> Script {
     let [cert, key] = client_pair(etcd, facts.has_root_user());
     let ask = |address: &Address| {
@@ -92,7 +90,6 @@ pub fn query_remote(facts: &Facts, etcd: &Etcd, addresses: &[Address]) -> Script
 }
 
 /// Parses the output lines with `label`. Returns `None` if that member did not respond.
-#[must_use]
 pub fn parse(output: &str, label: &str) -> Option<RunningEtcd> {
     let line = |key: &str| {
         let prefix = format!("{label} {key} ");
@@ -114,7 +111,6 @@ pub fn parse(output: &str, label: &str) -> Option<RunningEtcd> {
 }
 
 /// Why etcdctl got no status or no member list from the node's own etcd.
-#[must_use]
 pub fn error(output: &str) -> &str {
     let prefix = format!("{LOCAL_LABEL} error ");
     let reason = output.lines().find_map(|line| line.strip_prefix(&prefix));
@@ -127,7 +123,6 @@ fn parse_json<T: DeserializeOwned>(text: &str) -> Option<T> {
 
 impl RunningEtcd {
     /// `status` is the response that `seen` was parsed from.
-    #[must_use]
     pub(crate) fn new(seen: &MemberSeen, status: &StatusResponse, access: Access) -> Self {
         Self {
             cluster: seen.cluster,

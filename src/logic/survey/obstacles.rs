@@ -56,7 +56,6 @@ pub enum LocalUnit {
 }
 
 impl Obstacles {
-    #[must_use]
     pub fn can_install_packages(&self) -> bool {
         !self.lacks_apt && self.restrictions.packages.is_none()
     }

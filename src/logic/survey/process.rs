@@ -18,7 +18,6 @@ pub const UNIT: &str = "etcd.service";
 pub(super) const FUNCTIONS: &str = include_str!("process.sh");
 
 /// The part of the survey that `Process::parse` reads.
-#[must_use]
 pub fn script() -> Script {
     Script::builder()
         .line("data='' own_address='' own_name='' has_listener=''")
@@ -119,13 +118,11 @@ impl Process {
         }
     }
 
-    #[must_use]
     pub fn setting(&self, variable: &str) -> Option<&str> {
         self.settings.get(variable).map(String::as_str)
     }
 
     /// Whether a boolean is true, in any spelling that etcd accepts.
-    #[must_use]
     pub fn is_on(&self, variable: &str) -> bool {
         matches!(self.setting(variable), Some("true" | "True" | "TRUE" | "t" | "T" | "1"))
     }
@@ -136,7 +133,6 @@ impl Process {
     }
 
     /// Where the node finds a file that the process names. Someone else's etcd may be in a container.
-    #[must_use]
     pub fn path(&self, path: &str) -> String {
         match path.strip_prefix('/') {
             None => format!("/proc/{}/cwd/{path}", self.pid),
@@ -146,13 +142,11 @@ impl Process {
     }
 
     /// The folder of the executable and its [`Self::tools`].
-    #[must_use]
     pub fn program_dir(&self) -> String {
         self.path(self.executable.rsplit_once('/').map_or("/", |(dir, _)| dir))
     }
 
     /// Whether the process uses a unit, binary or configuration that quorate does not manage.
-    #[must_use]
     pub fn is_foreign(&self) -> bool {
         let is_known =
             self.executable == "/usr/bin/etcd" || self.executable.starts_with("/opt/etcd/");

@@ -25,7 +25,6 @@ pub struct RecordedState {
 
 impl RecordedState {
     /// Prints one line for each record that a node has.
-    #[must_use]
     pub fn script() -> Script {
         Script::new(format!(
             "[ ! -d {EXAM_DIR} ] || echo exam\n\
@@ -60,7 +59,6 @@ pub struct FileVersion {
 
 impl FileVersion {
     /// Parses the version recorded on a node.
-    #[must_use]
     pub fn parse(line: &str) -> Option<Self> {
         let (serial, digest) = line.split_once(' ')?;
         Some(Self { serial: serial.parse().ok()?, digest: Digest::read(digest)? })
@@ -77,7 +75,6 @@ pub struct ReplacedValue {
 }
 
 impl ReplacedValue {
-    #[must_use]
     pub fn parse(word: &str) -> Option<Self> {
         let (serial, fingerprint) = word.split_once(':')?;
         let fingerprint = u32::from_str_radix(fingerprint, 16).ok()?;
@@ -120,7 +117,6 @@ pub struct TimerState {
 
 impl TimerState {
     /// Parses `DUE ok`, `DUE pending` or `DUE failed REASON`.
-    #[must_use]
     pub fn parse(line: &str) -> Option<Self> {
         let (due, result) = line.trim_end().split_once(' ')?;
         let failure = result.strip_prefix("failed").map(|reason| reason.trim().to_owned());
@@ -142,7 +138,6 @@ pub struct InstalledSchedule {
 
 impl InstalledSchedule {
     /// Parses the assignments with which every version of the script begins.
-    #[must_use]
     pub fn parse(header: &str, prunable: u32) -> Option<Self> {
         let words = shlex::split(header)?;
         let value = |name| words.iter().find_map(|word| word.strip_prefix(name));

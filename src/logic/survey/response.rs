@@ -252,7 +252,6 @@ pub const DENIALS: [&str; 4] =
 
 pub const WRONG_PASSWORD: &str = "invalid user ID or password";
 
-#[must_use]
 pub fn is_denial(error: &str) -> bool {
     DENIALS.iter().any(|denial| error.contains(denial))
 }

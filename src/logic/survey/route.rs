@@ -15,7 +15,6 @@ pub struct Route {
 
 impl Route {
     /// Parses `PEER DEVICE OUTPUT`.
-    #[must_use]
     pub fn parse(text: &str) -> Option<(IpAddr, Self)> {
         let mut fields = text.splitn(3, ' ');
         let (peer, own_device) = (fields.next()?.parse().ok()?, fields.next()?.to_owned());
@@ -27,7 +26,6 @@ impl Route {
     }
 
     /// Why the route may keep a connection from opening, as a predicate for the node's name.
-    #[must_use]
     pub fn dead_end(&self, peer: &str) -> Option<String> {
         let own = &self.own_device;
         match self.field("dev") {
@@ -40,7 +38,6 @@ impl Route {
     }
 
     /// Why a peer may reject an open connection: etcd checks its source against the certificate.
-    #[must_use]
     pub fn other_source(&self, own: IpAddr, peer: &str) -> Option<String> {
         let source = self.field("src").filter(|source| source.parse() != Ok(own))?;
         Some(format!("sends traffic for {peer} from {source}, not from {own}"))

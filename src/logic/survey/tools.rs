@@ -23,7 +23,6 @@ pub const FOR_RELEASES: &[&str] = &["groupadd", "gzip", "tar", "useradd"];
 pub const MIN_SYSTEMD: u32 = 239;
 
 /// The package that has `tool`. The names are those of the Red Hat family; Debian always has these tools.
-#[must_use]
 pub fn package(tool: &str) -> &str {
     match tool {
         "awk" => "gawk",

@@ -10,7 +10,6 @@ use crate::cluster::{ClusterId, MemberId};
 pub const HAS_NO_DATA: &str = include_str!("has_no_data.sh");
 
 /// Parses the member and cluster IDs from the hex-encoded first 256 bytes of the WAL.
-#[must_use]
 pub fn owner(hex: &str) -> Option<(MemberId, ClusterId)> {
     let digits = |offset: usize| u8::from_str_radix(hex.get(offset..offset + 2)?, 16).ok();
     let bytes: Vec<u8> = (0..hex.len() / 2).map_while(|i| digits(i * 2)).collect();
@@ -24,7 +23,6 @@ pub fn owner(hex: &str) -> Option<(MemberId, ClusterId)> {
 /// `None` if `bytes` has no client write but ends before the log does.
 ///
 /// The log of a cluster that was never ready contains only membership changes and elections.
-#[must_use]
 pub fn has_client_writes(bytes: &[u8]) -> Option<bool> {
     let mut log = Records(bytes);
     let shows_writes = |(kind, data)| match kind {
@@ -100,7 +98,6 @@ fn bytes_field<'a>(fields: &[(u64, Field<'a>)], tag: u64) -> Option<&'a [u8]> {
 }
 
 /// Hex-encodes the cluster ID as it appears in the first 256 bytes of every member's WAL.
-#[must_use]
 pub fn cluster_id_hex(cluster: ClusterId) -> String {
     std::iter::once(2 << 3)
         .chain(encode_varint(cluster.0))
@@ -109,7 +106,6 @@ pub fn cluster_id_hex(cluster: ClusterId) -> String {
 }
 
 /// Like [`cluster_id_hex`], preceded by the member ID.
-#[must_use]
 pub fn ids_hex(member: MemberId, cluster: ClusterId) -> String {
     let id = std::iter::once(1 << 3).chain(encode_varint(member.0));
     id.map(|byte| format!("{byte:02x}")).collect::<String>() + &cluster_id_hex(cluster)

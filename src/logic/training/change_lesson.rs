@@ -7,13 +7,11 @@ const UPGRADE: &str = include_str!("../../../assets/lessons/upgrade.md");
 const ANY_CHANGE: &str = include_str!("../../../assets/lessons/any-change.md");
 
 /// Explains the move to TLS as a whole.
-#[must_use]
 pub fn tls_move_lesson() -> Lesson<'static> {
     change_lesson(ChangeKind::MoveToTls)
 }
 
 /// Explains a change that has no whole lesson behind it. Its file has a title and paragraphs.
-#[must_use]
 pub fn change_lesson(kind: ChangeKind) -> Lesson<'static> {
     let text = if kind == ChangeKind::Upgrade { UPGRADE } else { ANY_CHANGE };
     let mut paragraphs = text.split("\n\n").map(str::trim);

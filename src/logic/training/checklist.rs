@@ -17,7 +17,6 @@ pub struct ChecklistItem {
 }
 
 /// Returns the task's checklist item, or `None` if no lesson teaches the task.
-#[must_use]
 #[expect(clippy::too_many_lines, reason = "one row per task")]
 pub fn checklist_item(id: &TaskId) -> Option<ChecklistItem> {
     // The name of a request ends with the member that it is about.
@@ -182,7 +181,6 @@ pub fn checklist_item(id: &TaskId) -> Option<ChecklistItem> {
 }
 
 /// The note below the checklist while a member joins, if it differs from that of a setup.
-#[must_use]
 pub fn join_note(step: Step) -> Option<&'static str> {
     Some(match step {
         Step::Members => {

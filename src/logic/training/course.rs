@@ -70,7 +70,6 @@ impl Default for &'static Course {
 }
 
 impl Course {
-    #[must_use]
     pub fn built_in() -> &'static Self {
         &BUILT_IN
     }
@@ -113,45 +112,38 @@ impl Course {
         }
     }
 
-    #[must_use]
     pub fn exercise(&self, name: &str) -> Option<&Exercise> {
         self.exercises.iter().find(|exercise| exercise.name == name)
     }
 
     /// Like [`Self::exercise`], but `name` can have its folder's number.
-    #[must_use]
     pub fn exercise_in_folder(&self, name: &str) -> Option<&Exercise> {
         self.exercise(name).or_else(|| self.exercise(exercises::name_of(name)))
     }
 
     /// For a message.
-    #[must_use]
     pub fn exercise_names(&self) -> String {
         let names: Vec<_> = self.exercises.iter().map(|exercise| exercise.name).collect();
         if names.is_empty() { "none".to_owned() } else { names.join(", ") }
     }
 
     /// The first question for `step`, after which `down` members will have been stopped.
-    #[must_use]
     pub fn prediction(&self, step: Step, down: usize) -> Option<&Question> {
         let fits = |own: &&Question| own.before == step && own.down.is_none_or(|own| own == down);
         self.predictions.iter().find(fits)
     }
 
     /// Where an exercise has `key`, such as `step.0.check`, or else the table that lacks it.
-    #[must_use]
     pub fn locate_in_exercise(&self, exercise: &Exercise, key: &str) -> Location {
         self.locate(&self.exercise_file(exercise, files::EXERCISE), key)
     }
 
     /// Where the prediction with this index has `key`.
-    #[must_use]
     pub fn locate_in_prediction(&self, index: usize, key: &str) -> Location {
         self.locate(PREDICTIONS, &format!("question.{index}.{key}"))
     }
 
     /// The path of one of an exercise's files, from the course's folder.
-    #[must_use]
     pub fn exercise_file(&self, exercise: &Exercise, file: &str) -> String {
         let mut folders = self.files.exercise_folders().into_iter();
         let folder = folders.find(|folder| exercises::name_of(folder) == exercise.name);

@@ -24,7 +24,6 @@ pub const RESTART_AFTER_SECS: u64 = 60;
 pub const PAGE_SIZE: u64 = 1_000;
 
 /// Sets the restart timer and kills etcd.
-#[must_use]
 pub fn stop() -> Task {
     let probe = include_str!("drill/probe_stopped.sh");
     // The timer comes first. KILL, not TERM: on TERM, a leader would hand over.
@@ -36,7 +35,6 @@ pub fn stop() -> Task {
 }
 
 /// Starts etcd and cancels the restart timer.
-#[must_use]
 pub fn start() -> Task {
     let probe = include_str!("drill/probe_started.sh");
     let change = include_str!("drill/start.sh");
@@ -60,7 +58,6 @@ pub enum StopPermission {
 }
 
 /// Decides whether another of `total` members may be stopped while `stopped` are down.
-#[must_use]
 pub fn may_stop(total: usize, stopped: usize, practice: bool) -> StopPermission {
     let (quorum, remaining) = (quorum(total), total.saturating_sub(stopped + 1));
     if remaining >= quorum {
@@ -73,20 +70,17 @@ pub fn may_stop(total: usize, stopped: usize, practice: bool) -> StopPermission 
 }
 
 /// The key of the `n`th write under a prefix.
-#[must_use]
 pub fn key(prefix: &str, n: u64) -> String {
     format!("{prefix}{n:08}")
 }
 
 /// Builds the request that writes the `n`th key.
-#[must_use]
 pub fn write(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
     let (key, value) = (encode(&key(prefix, n)), encode(&n.to_string()));
     (format!("{}/kv/put", version.gateway()), format!(r#"{{"key":"{key}","value":"{value}"}}"#))
 }
 
 /// Reads the `n`th key through a quorum or, if `serializable`, from the member's local copy.
-#[must_use]
 pub fn read(version: EtcdVersion, prefix: &str, n: u64, serializable: bool) -> ApiRequest {
     let key = encode(&key(prefix, n));
     let body = format!(r#"{{"key":"{key}","serializable":{serializable}}}"#);
@@ -94,7 +88,6 @@ pub fn read(version: EtcdVersion, prefix: &str, n: u64, serializable: bool) -> A
 }
 
 /// Reads a page of writes from the `n`th on, through a quorum.
-#[must_use]
 pub fn page(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
     let (from, end) = (encode(&key(prefix, n)), encode(&key(prefix, n + PAGE_SIZE)));
     let body = format!(r#"{{"key":"{from}","range_end":"{end}"}}"#);
@@ -102,7 +95,6 @@ pub fn page(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
 }
 
 /// Deletes all writes with the prefix.
-#[must_use]
 pub fn delete_all(version: EtcdVersion, prefix: &str) -> ApiRequest {
     let (from, end) = (encode(prefix), encode(&format!("{prefix}:")));
     let body = format!(r#"{{"key":"{from}","range_end":"{end}"}}"#);
@@ -110,7 +102,6 @@ pub fn delete_all(version: EtcdVersion, prefix: &str) -> ApiRequest {
 }
 
 /// Returns the numbers of the writes in a [`read`] or [`page`] response whose key and value match.
-#[must_use]
 pub(crate) fn stored_writes(response: &RangeResponse, prefix: &str) -> Vec<u64> {
     let number = |(stored_key, value): (String, String)| {
         value.parse().ok().filter(|number| stored_key == key(prefix, *number))

@@ -90,39 +90,32 @@ pub struct Progress {
 
 impl Exercise {
     /// The repair that guided mode teaches, if single commands on the broken node are not enough.
-    #[must_use]
     pub fn guided_repair(&self) -> Option<Repair> {
         self.repair().filter(|_| self.steps.iter().any(|step| step.command.is_none()))
     }
 
-    #[must_use]
     pub fn is_fault(&self) -> bool {
         self.fault.is_some()
     }
 
-    #[must_use]
     pub fn is_exam(&self) -> bool {
         self.exam.is_some()
     }
 
-    #[must_use]
     pub fn is_tutorial(&self) -> bool {
         !self.is_fault() && !self.is_exam()
     }
 
-    #[must_use]
     pub fn repair(&self) -> Option<Repair> {
         self.fault.as_ref()?.repair
     }
 
     /// A title that gives no fault away.
-    #[must_use]
     pub fn public_title(&self) -> &str {
         self.fault.as_ref().map_or(&self.title, |fault| &fault.symptom)
     }
 
     /// On how many nodes the exercise is set up.
-    #[must_use]
     pub fn node_count(&self) -> usize {
         match &self.fault {
             Some(Fault { repair: Some(Repair::Restore), .. }) => usize::MAX,
@@ -132,7 +125,6 @@ impl Exercise {
     }
 
     /// Whether the exercise works on these machines, as far as is known.
-    #[must_use]
     pub fn works_with(&self, has_root: bool, version: Option<EtcdVersion>) -> bool {
         (has_root || !self.needs_root) && version >= self.min_etcd
     }

@@ -27,7 +27,6 @@ impl<'a> Feedback<'a> {
     }
 
     /// The command that replaces the task's own.
-    #[must_use]
     pub fn command(self) -> Option<&'a str> {
         self.0.iter().find_map(|line| line.strip_prefix(COMMAND))
     }
@@ -38,7 +37,6 @@ impl<'a> Feedback<'a> {
     }
 
     /// One reason for each mistake. Empty if the task is merely not done yet.
-    #[must_use]
     pub fn mistakes(self) -> Vec<String> {
         let settings = self.wrong_settings();
         if !self.0.iter().any(|line| line == MISTAKE) {
@@ -51,7 +49,6 @@ impl<'a> Feedback<'a> {
     }
 
     /// One line for each setting that differs, with only the part that does.
-    #[must_use]
     pub fn wrong_settings(self) -> Vec<String> {
         let (mut wrong, mut missing, mut actual) = (Vec::new(), Vec::new(), None);
         for line in self.lines() {

@@ -50,7 +50,6 @@ pub struct Defect<'a> {
     pub handled_by: &'a str,
 }
 
-#[must_use]
 pub fn lesson(step: Step) -> Lesson<'static> {
     parse(match step {
         Step::Preflight => include_str!("../../../assets/lessons/preflight.md"),
@@ -66,7 +65,6 @@ pub fn lesson(step: Step) -> Lesson<'static> {
 }
 
 /// The lesson for `step` in a cluster that runs an upstream release, or else the package.
-#[must_use]
 pub fn lesson_for(step: Step, installs_release: bool) -> Lesson<'static> {
     match step {
         Step::Install if installs_release => {
@@ -77,13 +75,11 @@ pub fn lesson_for(step: Step, installs_release: bool) -> Lesson<'static> {
 }
 
 /// The lesson on backups and restores, which belong to no step.
-#[must_use]
 pub fn backups() -> Lesson<'static> {
     parse(include_str!("../../../assets/lessons/backups.md"))
 }
 
 /// Why a change to an existing cluster is needed, and what it does.
-#[must_use]
 pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
     let title = match kind {
         ChangeKind::Remove => "Remove",
@@ -118,7 +114,6 @@ pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
 }
 
 /// The whole lesson that a change belongs to, if there is one.
-#[must_use]
 pub fn behind_change(kind: ChangeKind) -> Option<Lesson<'static>> {
     match kind {
         ChangeKind::Restore | ChangeKind::FinishRestore | ChangeKind::BackUp => Some(backups()),
@@ -128,14 +123,12 @@ pub fn behind_change(kind: ChangeKind) -> Option<Lesson<'static>> {
 }
 
 /// The glossary: ten terms and their meanings.
-#[must_use]
 pub fn glossary() -> &'static [(&'static str, &'static str)] {
     static GLOSSARY: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| glossary_section(0));
     &GLOSSARY
 }
 
 /// The further terms that a student meets.
-#[must_use]
 pub fn lab_glossary() -> &'static [(&'static str, &'static str)] {
     static GLOSSARY: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| glossary_section(1));
     &GLOSSARY

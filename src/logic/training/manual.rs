@@ -23,7 +23,6 @@ use crate::{
 };
 
 /// Whether a user can do every part of this change by hand.
-#[must_use]
 pub fn supports(change: &Change) -> bool {
     let is_taught = change.kind.joins()
         || matches!(change.kind, ChangeKind::Remove | ChangeKind::Promote | ChangeKind::Restore);
@@ -31,7 +30,6 @@ pub fn supports(change: &Change) -> bool {
 }
 
 /// Returns the tasks of `step`, in order.
-#[must_use]
 pub fn tasks(step: Step, node: &NodeContext<'_>, is_assisted: bool) -> Vec<Task> {
     if step == Step::Verify {
         return vec![with_exact_probe(verify::manual_task(), node)];
@@ -55,7 +53,6 @@ pub fn tasks(step: Step, node: &NodeContext<'_>, is_assisted: bool) -> Vec<Task>
 }
 
 /// Supplies the files that the Certificates step copies, on machines that a course has brought.
-#[must_use]
 pub fn certificate_starters(node: &NodeContext<'_>) -> Vec<Task> {
     let taught = certificates::tasks(node);
     let starter = |supply: Task| {

@@ -47,7 +47,6 @@ pub enum Watch {
 }
 
 impl Question {
-    #[must_use]
     pub fn text(&self, down: usize, members: usize) -> String {
         capitalize(
             &self.text.replace("{down}", &number(down)).replace("{members}", &number(members)),
@@ -56,7 +55,6 @@ impl Question {
 }
 
 /// A question's script, for a cluster of this size.
-#[must_use]
 pub fn script(text: &str, members: usize) -> Script {
     let script = Script::builder().var("members", members).var("quorum", quorum(members));
     script.include(text).build().with_timeout(Duration::from_secs(10))

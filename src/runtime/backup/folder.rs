@@ -21,7 +21,6 @@ pub struct Folder {
 }
 
 impl Folder {
-    #[must_use]
     pub fn new(cluster: ClusterName, dir: PathBuf) -> Self {
         Self { cluster, dir, fetched: Mutex::default() }
     }

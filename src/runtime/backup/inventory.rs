@@ -22,13 +22,11 @@ use crate::{
 };
 
 /// Lists the backups in `dir` and on all nodes.
-#[must_use]
 pub fn list(nodes: &Nodes, dir: &Path) -> BackupStatus {
     with_nodes(local(&nodes.cluster.name, nodes.locked, dir, Scope::All), nodes, Scope::All)
 }
 
 /// Finds the last good backup. Logs in to the nodes only if the cluster file has a schedule.
-#[must_use]
 pub fn status(nodes: &Nodes, dir: &Path) -> BackupStatus {
     let local = local(&nodes.cluster.name, nodes.locked, dir, Scope::Latest);
     if nodes.etcd.backup.is_some() { with_nodes(local, nodes, Scope::Latest) } else { local }

@@ -24,7 +24,6 @@ pub struct Rehearsal {
 }
 
 impl Rehearsal {
-    #[must_use]
     pub fn summary(&self) -> String {
         let Self { node, revision, keys, lacks_v2_keys } = self;
         let result = keys.and_then(|keys| usize::try_from(keys).ok()).map_or_else(

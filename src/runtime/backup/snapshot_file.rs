@@ -69,7 +69,6 @@ pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
 }
 
 /// Whether the file begins like a snapshot or a database.
-#[must_use]
 pub fn is_database(path: &Path) -> bool {
     path.is_file() && File::open(path).is_ok_and(|file| Database::has_magic(&file))
 }

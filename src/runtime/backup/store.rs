@@ -28,7 +28,6 @@ use crate::{
 const PARTIAL_PREFIX: &str = ".quorate-partial-";
 const WRITEBACK_BYTES: u64 = 8 << 20;
 
-#[must_use]
 pub fn default_dir(cluster_file: &Path) -> PathBuf {
     cluster_file.with_file_name("backups")
 }

@@ -46,7 +46,6 @@ pub struct Backup {
 
 impl Backup {
     /// Describes the verified file in one clause.
-    #[must_use]
     pub fn summary(&self) -> String {
         let Metadata { node, content, .. } = &self.metadata;
         format!("revision {} from {node}, SHA-256 verified", content.revision)

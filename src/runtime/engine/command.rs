@@ -76,7 +76,6 @@ pub enum RunCommand {
 
 impl RunCommand {
     /// Whether the run may change machines after this command.
-    #[must_use]
     pub fn is_approval(&self) -> bool {
         matches!(
             self,

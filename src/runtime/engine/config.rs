@@ -85,19 +85,16 @@ pub struct ReviewedPlan {
 
 impl RunConfig {
     /// Whether the run makes the cluster match its file, unlike a check or a restart.
-    #[must_use]
     pub fn applies_file(&self) -> bool {
         self.intent == Intent::Up && self.request.operation == Operation::Apply
     }
 
     /// Reads the current contents of `cluster.lock`.
-    #[must_use]
     pub fn known_cluster(&self) -> Option<KnownCluster> {
         self.lock.as_ref()?.read()
     }
 
     /// The steps of this run, in execution order.
-    #[must_use]
     pub fn steps(&self) -> &'static [Step] {
         match self.intent {
             Intent::Up | Intent::Check => &Step::BOOTSTRAP,
@@ -107,13 +104,11 @@ impl RunConfig {
     }
 
     /// Whether the run may change nodes once the user approves.
-    #[must_use]
     pub fn is_mutating(&self) -> bool {
         matches!(self.intent, Intent::Up | Intent::Reset)
     }
 
     /// Builds the run's first event.
-    #[must_use]
     pub fn start_event(&self, frame: &str) -> RunStarted {
         let identity = Identity::predict(&self.cluster);
         let members = self.cluster.members.iter().filter_map(|m| {

@@ -39,7 +39,6 @@ pub struct Overview {
 }
 
 impl Overview {
-    #[must_use]
     pub fn new(config: &RunConfig, mut surveys: BTreeMap<MemberName, SurveyedNode>) -> Self {
         preflight::cross_node::forget_unreached_peers(&config.cluster, &mut surveys);
         let known = config.known_cluster();
@@ -66,7 +65,6 @@ impl Overview {
     }
 
     /// Converts the planner's reason for stopping into a finding.
-    #[must_use]
     pub fn explain(&self, config: &RunConfig, reason: Reason) -> Diagnosis {
         let lock = config.lock.as_ref().map(|lock| lock.path());
         let mut finding = reconcile::reason(
@@ -132,7 +130,6 @@ fn inputs<'a>(
 }
 
 /// Runs all preflight checks. Returns the earliest certificate expiry and the findings.
-#[must_use]
 pub fn before_run(
     config: &RunConfig,
     overview: &Overview,
@@ -250,7 +247,6 @@ fn complete_consents(found: &mut [Diagnosis]) {
 }
 
 /// Describes the existing cluster, if its members or IDs differ from those the file predicts.
-#[must_use]
 pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Observation> {
     let existing = overview.assessment.existing.as_ref()?;
     let calculated = Identity::predict(&config.cluster);
@@ -280,7 +276,6 @@ pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Obser
 }
 
 /// The plan with its number, as `quorate plan --live` shows it for a review.
-#[must_use]
 pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> RunEvent {
     with_plan_text(config, overview, |plan| RunEvent::Numbered {
         plan: plan.number(),
@@ -290,7 +285,6 @@ pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> RunEvent {
 }
 
 /// Stops the run if the plan has changed since it was reviewed.
-#[must_use]
 pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Diagnosis> {
     let reviewed = config.reviewed.as_ref()?;
     with_plan_text(config, overview, |plan| {
@@ -329,7 +323,6 @@ fn with_plan_text<T>(
 }
 
 /// Returns the findings of verification and the outcome of the run.
-#[must_use]
 pub fn after_run(
     config: &RunConfig,
     run: &RunProgress,

@@ -63,7 +63,6 @@ impl Job {
         Self::Survey { delay: Duration::ZERO, unreachable: Vec::new(), hash_revision: None };
 
     /// Whether the job changes a node, and so must not be interrupted.
-    #[must_use]
     pub fn is_mutating(&self) -> bool {
         matches!(self, Self::Apply(_) | Self::Undo(_) | Self::Fetch { .. })
     }

@@ -70,7 +70,6 @@ impl Node {
         Some(result)
     }
 
-    #[must_use]
     pub fn name(&self) -> &MemberName {
         &self.name
     }

@@ -26,7 +26,6 @@ use crate::{
 };
 
 /// Returns the next action for each idle node. Empty if all nodes are waiting or done.
-#[must_use]
 pub fn schedule(config: &RunConfig, run: &RunProgress) -> Vec<(MemberName, NextAction)> {
     let next = run
         .nodes

@@ -93,7 +93,6 @@ struct Causes {
 
 impl StatusReader {
     /// Creates a reader. Without a `connector`, SSH is never used.
-    #[must_use]
     pub fn new(
         cluster: Arc<Cluster>,
         vault: Arc<Vault>,

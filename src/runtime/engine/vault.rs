@@ -147,19 +147,16 @@ impl Vault {
         Self { applications, ..self }
     }
 
-    #[must_use]
     pub fn applications(&self) -> &[Standing] {
         &self.applications
     }
 
     /// Whether the nodes' files are only placeholders, which must never be installed.
-    #[must_use]
     pub fn lacks_certificates(&self) -> bool {
         self.listing.lacks_certificates
     }
 
     /// The member list in `cluster.lock`.
-    #[must_use]
     pub fn listed_members(&self) -> &[KnownMember] {
         self.members_with_tls.get().unwrap_or(&self.listing.members)
     }
@@ -170,13 +167,11 @@ impl Vault {
     }
 
     /// The whole cluster file.
-    #[must_use]
     pub fn spec(&self) -> &Spec {
         &self.spec
     }
 
     /// The cluster file's etcd settings.
-    #[must_use]
     pub fn etcd(&self) -> &Arc<Etcd> {
         &self.spec.etcd
     }
@@ -236,7 +231,6 @@ impl Vault {
     }
 
     /// The client addresses that their members' certificates lack, as `ADDRESS (MEMBER), …`.
-    #[must_use]
     pub fn uncertified_client_addresses(&self) -> Option<String> {
         let missing = self.node_files.iter().filter_map(|(name, files)| {
             let address = files.client_address?;
@@ -248,33 +242,28 @@ impl Vault {
     }
 
     /// The files to install on each node.
-    #[must_use]
     pub fn node_files(&self) -> &BTreeMap<MemberName, NodeFiles> {
         &self.node_files
     }
 
     /// The files to install on a member's node.
-    #[must_use]
     pub fn files_for(&self, member: &MemberName) -> Option<&NodeFiles> {
         self.node_files.get(member)
     }
 
     /// A member's certificates and private key.
-    #[must_use]
     pub fn tls(&self, member: &MemberName) -> Option<(&NodeFiles, &Secret)> {
         let files = self.node_files.get(member)?;
         Some((files, self.keys.get(&files.key.path)?))
     }
 
     /// The client certificate and key for a member's node, if clients have a separate CA.
-    #[must_use]
     pub fn client(&self, member: &MemberName) -> Option<(&ClientFiles, &Secret)> {
         let client = self.node_files.get(member)?.client.as_ref()?;
         Some((client, self.keys.get(&client.key.path)?))
     }
 
     /// The certificate and key of etcd's user root, if the cluster has them, and the CA that signs them.
-    #[must_use]
     pub fn root_user(&self) -> Option<(&str, &RootUserFiles, &Secret)> {
         let files = self.node_files.values().next()?;
         let root_user = files.root_user.as_ref()?;
@@ -305,7 +294,6 @@ impl Vault {
     }
 
     /// Returns the script to send, with its placeholder replaced by the file's content.
-    #[must_use]
     pub fn fill_placeholder(&self, script: &Script) -> Secret {
         let peer_files = self.peer_files.lock().unwrap_or_else(PoisonError::into_inner);
         let content = script.inline_file.as_ref().and_then(|file| {

@@ -38,7 +38,6 @@ pub fn spans(chapters: &[Chapter]) -> impl Iterator<Item = (&Chapter, Range<u64>
 }
 
 /// The index of the chapter that shows the run at `ms`; `None` if that moment is cut.
-#[must_use]
 pub fn index_at(chapters: &[Chapter], ms: u64) -> Option<usize> {
     // A poster repeats a moment of a later chapter.
     let showing = spans(chapters).enumerate().filter(|(_, (_, span))| span.contains(&ms));

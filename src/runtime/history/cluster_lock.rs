@@ -40,7 +40,6 @@ pub struct ClusterLock {
 }
 
 impl ClusterLock {
-    #[must_use]
     pub fn new(cluster: ClusterId, mut members: Vec<LockedMember>) -> Self {
         members.sort();
         Self {
@@ -85,7 +84,6 @@ impl From<LockedMember> for KnownMember {
 }
 
 /// Returns the lock file's path: `prod.lock` for `prod.toml`.
-#[must_use]
 pub fn lock_path(cluster_file: &Path) -> PathBuf {
     cluster_file.with_extension("lock")
 }

@@ -22,7 +22,6 @@ struct ClientsFile {
     clients: Vec<toml::Value>,
 }
 
-#[must_use]
 pub fn path(cluster_file: &Path) -> PathBuf {
     cluster_file.with_extension("clients")
 }

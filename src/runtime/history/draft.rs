@@ -30,7 +30,6 @@ pub fn save(text: &str) -> io::Result<()> {
 }
 
 /// Loads and sanitizes the saved draft, if any.
-#[must_use]
 pub fn load() -> Option<String> {
     let mut text = String::new();
     fs::File::open(draft_path().ok()?)

@@ -48,13 +48,11 @@ impl From<Narration> for Excerpt {
 }
 
 impl Excerpt {
-    #[must_use]
     pub fn has_bounds(&self) -> bool {
         self.from.is_some() || self.to.is_some()
     }
 
     /// Whether the first frame can depend on a chapter anywhere in the log.
-    #[must_use]
     pub fn needs_whole_log(&self) -> bool {
         let Narration { chapter, poster } = &self.narration;
         self.has_bounds() || poster.is_some() || chapter.iter().any(|entry| entry.cut)
@@ -98,7 +96,6 @@ impl Excerpt {
 }
 
 /// Separates the poster, if there is one, from the chapters that follow the run's order.
-#[must_use]
 pub fn split_poster(chapters: &[Chapter]) -> (Option<&Chapter>, &[Chapter]) {
     match chapters {
         [poster, rest @ ..] if poster.key == POSTER_KEY => (Some(poster), rest),

@@ -35,7 +35,6 @@ pub enum Ending {
 }
 
 impl Ending {
-    #[must_use]
     pub fn label(self) -> &'static str {
         match self {
             Self::Done(By::Person) => "by hand",
@@ -46,7 +45,6 @@ impl Ending {
 }
 
 impl ExerciseRecord {
-    #[must_use]
     pub fn new(
         id: ExerciseId,
         title: String,
@@ -56,19 +54,16 @@ impl ExerciseRecord {
         Self { id, title, nodes, started_at, hints: Vec::new(), steps_passed: 0, end: None }
     }
 
-    #[must_use]
     pub fn is_done(&self) -> bool {
         matches!(self.end, Some((Ending::Done(_), _)))
     }
 
     /// The most help that was opened for a step, or with `None` for a fault as a whole.
-    #[must_use]
     pub fn help_for(&self, step: Option<usize>) -> Option<Hint> {
         self.hints.iter().filter(|(own, _)| *own == step).map(|(_, hint)| *hint).max()
     }
 
     /// The help in a few words, such as `2 hints, 1 command`; `None` if there was none.
-    #[must_use]
     pub fn help_summary(&self) -> Option<String> {
         let whole = self.help_for(None);
         let whole = whole.map(|hint| if hint == Hint::Hint { "a hint" } else { "the answer" });
@@ -95,7 +90,6 @@ impl ExerciseRecord {
 }
 
 /// Who repaired a fault, given the next run that succeeded.
-#[must_use]
 pub fn repaired_by(run: &RunView) -> By {
     let steps = [Step::Members, Step::Certificates, Step::Install, Step::Configure, Step::Start];
     let changed = steps.into_iter().any(|step| run.changed(step).next().is_some());
@@ -103,7 +97,6 @@ pub fn repaired_by(run: &RunView) -> By {
 }
 
 /// Lists the exercises in `runs`, oldest first.
-#[must_use]
 pub fn list(runs: &[Run]) -> Vec<ExerciseRecord> {
     let mut records = Vec::new();
     for run in runs {
@@ -129,7 +122,6 @@ fn in_progress(records: &mut [ExerciseRecord]) -> Option<&mut ExerciseRecord> {
 }
 
 /// The exercise that is set up at this point of a recorded run. Its start time is not known.
-#[must_use]
 pub fn in_replay(run: &RunView) -> Option<ExerciseRecord> {
     let mut records = Vec::new();
     let mut is_set_up = false;

@@ -26,7 +26,6 @@ pub fn remember(name: &ClusterName, file: &Path) -> io::Result<()> {
 }
 
 /// Returns the path of a known cluster's file.
-#[must_use]
 pub fn file_of(name: &str) -> Option<PathBuf> {
     let name: ClusterName = name.parse().ok()?;
     let file = fs::File::open(state_dir().ok()?.join("clusters").join(name.as_str())).ok()?;
@@ -38,7 +37,6 @@ pub fn file_of(name: &str) -> Option<PathBuf> {
 }
 
 /// Returns every known cluster with the path of its file.
-#[must_use]
 pub fn all() -> Vec<(ClusterName, PathBuf)> {
     let Ok(files) = state_dir().and_then(|dir| fs::read_dir(dir.join("clusters"))) else {
         return Vec::new();

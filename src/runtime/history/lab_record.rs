@@ -56,7 +56,6 @@ fn path(lab: &Digest) -> io::Result<PathBuf> {
 }
 
 /// A record that is missing or damaged is empty, so nothing counts as confirmed.
-#[must_use]
 pub fn read(lab: &Digest) -> LabRecord {
     let text = path(lab).and_then(fs::read_to_string).unwrap_or_default();
     serde_json::from_str(&text).unwrap_or_default()

@@ -10,13 +10,11 @@ use super::{exercises, paths::state_dir, run_log_reader, runs};
 use crate::{cluster::ClusterName, logic::run_view::RunView};
 
 /// Returns the final state of the cluster's most recent run, if any.
-#[must_use]
 pub fn last_run(cluster: &ClusterName) -> Option<RunView> {
     logs(cluster)?.iter().rev().find_map(|log| replay(log))
 }
 
 /// The name of the exercise that the cluster's last visit has left unfinished.
-#[must_use]
 pub fn open_exercise(cluster: &ClusterName) -> Option<String> {
     let last = exercises::so_far(runs::newest_first(logs(cluster)?.last()?)).pop()?;
     last.end.is_none().then_some(last.id.name)

@@ -86,7 +86,6 @@ impl Narration {
     }
 
     /// Gives each chapter its title and caption, and drops those to skip or to cut.
-    #[must_use]
     pub fn annotate(&self, chapters: &[Chapter]) -> Vec<Chapter> {
         let mut occurrences: HashMap<&str, usize> = HashMap::new();
         let mut narrated: Vec<Chapter> = Vec::new();
@@ -116,7 +115,6 @@ impl Narration {
 }
 
 /// A narration file with an entry for each chapter, for a presenter to fill in.
-#[must_use]
 pub fn template(chapters: &[Chapter]) -> String {
     let mut text = "# Captions for a recorded run. A chapter can also have:\n\
                     #   cut = true     removes it\n\

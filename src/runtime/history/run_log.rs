@@ -86,7 +86,6 @@ impl RunLog {
         Self { preface, ..self }
     }
 
-    #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -31,7 +31,6 @@ const CHUNK_BYTES: usize = 1 << 16;
 const SEEK_CHUNK_BYTES: usize = 1 << 12;
 
 /// Splits `events` into chapters.
-#[must_use]
 pub fn chapters(events: &[Record]) -> Vec<Chapter> {
     let mut chapters = super::chapters::ChapterBuilder::default();
     for record in events {
@@ -41,7 +40,6 @@ pub fn chapters(events: &[Record]) -> Vec<Chapter> {
 }
 
 /// Parses one line of an untrusted log.
-#[must_use]
 pub fn parse_event(line: &str) -> Option<Record> {
     read::event(line.as_bytes())
 }
@@ -122,43 +120,36 @@ impl RunLogReader {
     }
 
     /// The first run's start event.
-    #[must_use]
     pub fn started(&self) -> &RunStarted {
         &self.started
     }
 
     /// The time of the last event, relative to the start of the run.
-    #[must_use]
     pub fn end_ms(&self) -> u64 {
         self.scan.ms
     }
 
     /// The run's outcome, if the log includes it.
-    #[must_use]
     pub fn ended(&self) -> Option<event::Ended> {
         self.scan.ended
     }
 
     /// The number of events indexed so far.
     #[expect(clippy::len_without_is_empty, reason = "one without any is refused")]
-    #[must_use]
     pub fn len(&self) -> usize {
         self.scan.events
     }
 
-    #[must_use]
     pub fn chapters(&self) -> &[Chapter] {
         &self.scan.chapters.all
     }
 
     /// The pauses between events that are longer than a second.
-    #[must_use]
     pub fn gaps(&self) -> &[Gap] {
         &self.scan.gaps
     }
 
     /// Describes the parts of the log that could not be read, one sentence each.
-    #[must_use]
     pub fn notes(&self) -> Vec<String> {
         let scan = &self.scan;
         let mut notes = Vec::new();
@@ -201,7 +192,6 @@ impl RunLogReader {
     }
 
     /// Whether indexing has reached the end of the log.
-    #[must_use]
     pub fn is_fully_indexed(&self) -> bool {
         self.scan.at_end
     }
@@ -215,13 +205,11 @@ impl RunLogReader {
     }
 
     /// Returns the state after all events up to and including `ms`.
-    #[must_use]
     pub fn state_at(&self, ms: u64) -> RunView {
         self.seek(ms).0
     }
 
     /// Returns the events at or after `from_ms`.
-    #[must_use]
     pub fn events(&self, from_ms: u64) -> Events {
         match from_ms.checked_sub(1) {
             // Only the snapshot's offset is needed, not its state.
@@ -235,7 +223,6 @@ impl RunLogReader {
     }
 
     /// Returns the view at `ms`, and the records after it.
-    #[must_use]
     pub fn seek(&self, ms: u64) -> (RunView, Events) {
         let snapshot = self.snapshot(ms);
         let mut events = self.reader(snapshot);

@@ -30,24 +30,20 @@ pub struct Run {
 
 impl Run {
     /// The time `ms` milliseconds into the run; `None` if the log has no valid start time.
-    #[must_use]
     pub fn time(&self, ms: u64) -> Option<Timestamp> {
         add_ms(&self.started.at, ms)
     }
 
-    #[must_use]
     pub fn succeeded(&self) -> bool {
         matches!(self.state.ended, Some(Ended::Well | Ended::WithFindings))
     }
 
     /// Whether the run removed the cluster.
-    #[must_use]
     pub fn is_reset(&self) -> bool {
         self.started.intent == Intent::Reset && self.succeeded()
     }
 
     /// Compares tokens and addresses, because clusters can share a name, and IDs can change.
-    #[must_use]
     pub fn has_same_cluster(&self, other: &RunStarted) -> bool {
         let is_shared = |address| other.members.iter().any(|m| m.address == address);
         self.started.token == other.token
@@ -60,7 +56,6 @@ fn add_ms(at: &str, ms: u64) -> Option<Timestamp> {
 }
 
 /// Splits events into runs, oldest first.
-#[must_use]
 pub fn split(events: &[Record]) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
     let mut start_ms = 0;

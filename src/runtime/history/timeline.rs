@@ -39,7 +39,6 @@ struct Skip {
 impl Timeline {
     /// Creates a timeline for a run that ends at `end_ms`. If set, `idle` caps each pause, in
     /// milliseconds.
-    #[must_use]
     pub fn new(gaps: &[Gap], end_ms: u64, idle: Option<u64>) -> Self {
         let Some(idle) = idle else { return Self { end_ms, ..Self::default() } };
         let mut skipped_before = 0;
@@ -54,7 +53,6 @@ impl Timeline {
     }
 
     /// Plays only these chapters, and moves their starts to playback time.
-    #[must_use]
     pub fn with_chapters(mut self, mut chapters: Vec<Chapter>) -> (Self, Vec<Chapter>) {
         let mut start_ms = 0;
         for (chapter, span) in spans(&chapters) {
@@ -71,7 +69,6 @@ impl Timeline {
     }
 
     /// Converts run time to playback time. For a moment that is cut, returns the end of the cut.
-    #[must_use]
     pub fn to_playback_ms(&self, run_ms: u64) -> u64 {
         match self.clips.iter().rfind(|clip| clip.first_ms <= run_ms) {
             Some(clip) if run_ms > clip.last_ms => clip.end_ms,
@@ -82,7 +79,6 @@ impl Timeline {
     }
 
     /// Converts playback time to run time.
-    #[must_use]
     pub fn to_run_ms(&self, playback_ms: u64) -> u64 {
         let Some(clip) = self.clips.iter().rfind(|clip| clip.start_ms <= playback_ms) else {
             return self.lengthen(playback_ms);
@@ -110,7 +106,6 @@ impl Timeline {
     }
 
     /// The total playback time.
-    #[must_use]
     pub fn duration_ms(&self) -> u64 {
         self.clips.last().map_or_else(|| self.shorten(self.end_ms), |clip| clip.end_ms)
     }

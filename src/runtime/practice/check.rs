@@ -36,7 +36,6 @@ pub struct Check {
 pub const MACHINES_LABEL: &str = "machines";
 
 /// Runs all checks on this computer.
-#[must_use]
 pub fn check(options: &Options) -> Vec<Check> {
     if let Some(unsupported) = check_platform(platform::CURRENT) {
         return vec![unsupported];
@@ -60,7 +59,6 @@ pub fn check(options: &Options) -> Vec<Check> {
 }
 
 /// Fails where no machines can run at all.
-#[must_use]
 pub fn check_platform(platform: &dyn Platform) -> Option<Check> {
     let remedy =
         "let scripts/try run them in a container, or use one virtual machine with Debian or Ubuntu";
@@ -154,7 +152,6 @@ fn check_packages(mode: Mode, missing: &[tools::Package]) -> Check {
 }
 
 /// Lists the commands that need root, each with its purpose, to show before sudo prompts.
-#[must_use]
 pub fn privileged_commands(options: &Options) -> Vec<(String, &'static str)> {
     let dir = options.dir.display();
     let install: Vec<_> = tools::missing_tools(Mode::Sudo).iter().map(|p| p.name).collect();

@@ -125,7 +125,6 @@ pub enum Error {
 
 impl Error {
     /// Whether the command line was invalid, in which case nothing was changed.
-    #[must_use]
     pub fn is_usage(&self) -> bool {
         matches!(
             self,

@@ -30,7 +30,6 @@ pub enum Mode {
 
 impl Mode {
     /// Existing machines keep their mode. New ones use root if it is available.
-    #[must_use]
     pub fn of(options: &Options) -> Self {
         if namespace::owner().is_some() {
             return Self::Rootless;
@@ -64,7 +63,6 @@ pub fn ensure_manageable(options: &Options) -> Result<(), Error> {
 }
 
 /// Returns the ID of the user who owns the machines in `dir`, unless that is the caller.
-#[must_use]
 pub fn other_owner(dir: &Path) -> Option<u32> {
     LabDir::open(dir).map(|lab_dir| lab_dir.owner()).filter(|owner| *owner != caller_uid())
 }
@@ -77,14 +75,12 @@ fn user_dir() -> Option<PathBuf> {
 }
 
 /// The folder in which to look for machines: the user's own if it has any, or else the system's.
-#[must_use]
 pub fn existing_dir() -> PathBuf {
     user_dir().filter(|dir| is_practice_dir(dir)).unwrap_or_else(|| DEFAULT_DIR.into())
 }
 
 /// The folder in which to start machines: where the caller has some, or else where they can be
 /// created.
-#[must_use]
 pub fn default_dir(without_root: bool) -> PathBuf {
     let system = Path::new(DEFAULT_DIR);
     let can_use_system = || match (without_root, is_practice_dir(system)) {

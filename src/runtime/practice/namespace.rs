@@ -30,7 +30,6 @@ fn root_outside(uid_map: &str) -> Option<u32> {
 
 /// Returns a command that runs `program` in the namespaces of the machines in `dir`, or in new ones
 /// if the machines are off. The network is still this computer's, for downloads.
-#[must_use]
 pub fn in_namespace(dir: &Path, program: &Path) -> Command {
     let mut command = Command::new("env");
     // A user's PATH lacks root's programs, such as pivot_root.

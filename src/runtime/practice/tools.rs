@@ -41,7 +41,6 @@ pub fn required_tools(mode: Mode) -> impl Iterator<Item = Package> {
 }
 
 /// Returns the required packages that are not installed.
-#[must_use]
 pub fn missing_tools(mode: Mode) -> Vec<Package> {
     required_tools(mode).filter(|p| !is_installed(p.provides)).collect()
 }

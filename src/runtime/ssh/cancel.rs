@@ -22,7 +22,6 @@ impl Cancel {
         self.0.1.notify_all();
     }
 
-    #[must_use]
     pub fn is_cancelled(&self) -> bool {
         *self.0.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -53,7 +52,6 @@ impl Cancel {
     }
 
     /// Sleeps for `duration` or until cancellation. Returns `true` if canceled.
-    #[must_use]
     pub fn sleep(&self, duration: Duration) -> bool {
         let guard = self.0.0.lock().unwrap_or_else(PoisonError::into_inner);
         let waited = self.0.1.wait_timeout_while(guard, duration, |cancelled| !*cancelled);

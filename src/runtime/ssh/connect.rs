@@ -31,7 +31,6 @@ pub struct HostSpec {
 impl HostSpec {
     /// Builds the spec for a member's node, with the cluster's `login` as the default. New host
     /// keys need confirmation.
-    #[must_use]
     pub fn for_member(login: &Login, member: &Member) -> Self {
         let login = member.login.or(login);
         Self {
@@ -247,7 +246,6 @@ pub enum ConnectError {
 impl ConnectError {
     /// Whether a retry may help: the server did not respond, or the connection was lost, even after
     /// the login.
-    #[must_use]
     pub fn is_transient(&self) -> bool {
         match self {
             Self::Refused { .. }

@@ -29,7 +29,6 @@ set -- $?; printf '\\036MARK end %s\\n' \"$1\"; printf '\\036MARK end %s\\n' \"$
 ";
 
 /// Frames a script for `sh -s`. The buffer is zeroed when dropped.
-#[must_use]
 pub fn wrap(script: &[u8], delimiter: &Delimiter) -> Zeroizing<Vec<u8>> {
     let (before, after) =
         (PROLOGUE.replace("MARK", &delimiter.0), EPILOGUE.replace("MARK", &delimiter.0));
@@ -47,7 +46,6 @@ pub struct Delimiter(String);
 
 impl Delimiter {
     /// Creates the delimiter for a shell's script number `index`. `nonce` must be alphanumeric.
-    #[must_use]
     pub fn new(nonce: &str, index: u64) -> Self {
         Self(format!("{nonce}-{index}"))
     }
@@ -80,13 +78,11 @@ const RS: u8 = 0x1e;
 
 impl Reader {
     /// Creates a reader that expects script number `index` first.
-    #[must_use]
     pub fn new(nonce: &str, index: u64) -> Self {
         Self { nonce: nonce.to_owned(), index, in_script: false, pending: Vec::new() }
     }
 
     /// The index of the running or next expected script.
-    #[must_use]
     pub fn index(&self) -> u64 {
         self.index
     }

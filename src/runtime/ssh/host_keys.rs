@@ -72,14 +72,12 @@ const ALGORITHMS: [&str; 6] = [
 ];
 
 /// The name a host has in `known_hosts`.
-#[must_use]
 pub fn name(host: &str, port: u16) -> String {
     let host = host.to_ascii_lowercase();
     if port == 22 { host } else { format!("[{host}]:{port}") }
 }
 
 /// `SHA256:` and base64, as `ssh-keygen -l` prints it.
-#[must_use]
 pub fn fingerprint(key: &PublicKey) -> String {
     key.fingerprint(HashAlg::Sha256).to_string()
 }
@@ -103,7 +101,6 @@ impl KnownHosts {
 
     /// The host key algorithms to request, known ones first. All are listed, so that a changed key
     /// is reported as such instead of failing the negotiation.
-    #[must_use]
     pub fn preference(&self, name: &str) -> String {
         let known: BTreeSet<String> = self.key_types(name).collect();
         // `known_hosts` lists an RSA key as ssh-rsa, whichever hash it signs with.
@@ -115,7 +112,6 @@ impl KnownHosts {
     }
 
     /// Checks the `key` that the host `name` presented.
-    #[must_use]
     pub fn verdict(&self, name: &str, key: &PublicKey) -> Verdict {
         let verdict = self.exact_verdict(name, key);
         if verdict != Verdict::Unknown {
@@ -154,7 +150,6 @@ impl KnownHosts {
     }
 
     /// The first `@cert-authority` entry for the host, with which ssh would accept its certificate.
-    #[must_use]
     pub fn authority(&self, name: &str) -> Option<&EntryLocation> {
         let mut host_entries = self.0.iter().filter(|(_, e)| matches(e.host_patterns(), name));
         host_entries.find(|(_, e)| e.marker() == Some(&Marker::CertAuthority)).map(|(at, _)| at)

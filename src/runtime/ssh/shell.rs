@@ -115,7 +115,6 @@ impl Shell {
     }
 
     /// The number of queued input bytes.
-    #[must_use]
     pub fn unsent(&self) -> usize {
         self.unsent.len()
     }

@@ -85,7 +85,6 @@ const KEYWORDS: [&str; 14] = [
 
 impl Settings {
     /// ssh's defaults for `host`, ignoring all configuration files.
-    #[must_use]
     pub fn defaults(host: &str) -> Self {
         let ssh = home().join(".ssh");
         Self {
@@ -345,7 +344,6 @@ impl<'a> Tokens<'a> {
 }
 
 /// Replaces `~` by the user's home directory.
-#[must_use]
 pub fn expand_tilde(path: &str) -> PathBuf {
     let path = if path == "~" { "~/" } else { path };
     path.strip_prefix("~/").map_or_else(|| path.into(), |rest| home().join(rest))
@@ -371,7 +369,6 @@ fn includes_nothing(pattern: &str) -> bool {
     !files.flatten().any(|file| file.path().extension() == Some(OsStr::new("conf")))
 }
 
-#[must_use]
 pub fn home() -> PathBuf {
     std::env::home_dir().unwrap_or_else(|| "/".into())
 }

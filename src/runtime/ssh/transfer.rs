@@ -44,7 +44,6 @@ pub fn fetch(
 }
 
 /// Encodes `bytes` as lines of base64, for a here-document.
-#[must_use]
 pub fn encode_base64(bytes: &[u8]) -> String {
     let all = openssl::base64::encode_block(bytes);
     let mut lines = String::with_capacity(all.len() + all.len() / LINE_WIDTH + 1);
@@ -56,7 +55,6 @@ pub fn encode_base64(bytes: &[u8]) -> String {
 }
 
 /// Decodes base64 that has no line breaks; `None` if it is invalid.
-#[must_use]
 pub fn decode_base64(text: &str) -> Option<Vec<u8>> {
     openssl::base64::decode_block(text).ok()
 }

@@ -115,7 +115,6 @@ impl Take {
 }
 
 /// Renders the screen as it was `ms` milliseconds into the run.
-#[must_use]
 pub fn render_still(events: &[Record], ms: u64, options: &RenderOptions) -> Buffer {
     render_moment(new_model(options, false), events, ms, options)
 }
@@ -130,7 +129,6 @@ fn render_moment(mut model: Model, events: &[Record], ms: u64, options: &RenderO
 
 /// Like [`render_still`], with the chapter and its caption in place of the keys. For a time
 /// after the last chapter, renders its end.
-#[must_use]
 pub fn render_picture(
     events: &[Record],
     chapters: &[Chapter],

@@ -59,7 +59,6 @@ pub enum Detail {
 }
 
 /// Renders the report on all runs in `events` as Markdown.
-#[must_use]
 pub fn markdown(events: &[Record], detail: Detail) -> String {
     let runs = runs::split(events);
     let records: Vec<_> = runs.iter().map(|run| RunRecord::from_events(&run.events)).collect();

@@ -25,7 +25,6 @@ const CELL_HEIGHT: u32 = 180;
 const MARGIN: u32 = 140;
 
 /// Renders one frame. `title` is the text alternative for screen readers.
-#[must_use]
 pub fn still(buffer: &Buffer, title: &str) -> String {
     let mut svg = header(buffer, title, "");
     for (y, cells) in rows(buffer) {

@@ -23,7 +23,6 @@ use crate::{
 
 /// Renders the transcript as Markdown. It has the steps and results that the chapters show, or
 /// all if there are no chapters.
-#[must_use]
 pub fn markdown(events: &[Record], chapters: &[Chapter]) -> String {
     let Some(started) = super::start_event(events) else { return String::new() };
     let title = escape_markdown(&super::title(started));

@@ -97,7 +97,6 @@ fn retry_prefix(is_retry: bool) -> &'static str {
 }
 
 /// Prompts for a line on `/dev/tty`, even if stdin is redirected.
-#[must_use]
 pub fn line(text: &str) -> Option<String> {
     let mut terminal = terminal()?;
     write!(terminal, "{text}").and_then(|()| terminal.flush()).ok()?;

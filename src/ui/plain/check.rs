@@ -9,7 +9,6 @@ use crate::event::{RunState, Step, StepOutcome, TaskOutcome, state::NodeState, w
 const STEPS: [Step; 4] = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
 
 /// A table of nodes and steps. Each difference is listed once below it.
-#[must_use]
 pub fn report(state: &RunState, paint: Paint) -> String {
     let mut out = String::from("\n");
     let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);

@@ -18,22 +18,18 @@ use crate::{
 pub struct Paint(pub bool);
 
 impl Paint {
-    #[must_use]
     pub fn green(self, text: &str) -> String {
         self.paint("32", text)
     }
 
-    #[must_use]
     pub fn red(self, text: &str) -> String {
         self.paint("31", text)
     }
 
-    #[must_use]
     pub fn yellow(self, text: &str) -> String {
         self.paint("33", text)
     }
 
-    #[must_use]
     pub fn bold(self, text: &str) -> String {
         self.paint("1", text)
     }
@@ -44,7 +40,6 @@ impl Paint {
 }
 
 /// Formats an event, which must already be applied to `state`.
-#[must_use]
 pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool) -> Vec<String> {
     let row = |node: &str, step: &str, text: &str| {
         let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
@@ -160,7 +155,6 @@ fn format_stop(state: &RunView) -> String {
 }
 
 /// Announces the current change, with the members that are up before it.
-#[must_use]
 pub fn format_change(changes: &Changes, ms: u64, paint: Paint) -> Option<String> {
     let (number, row) = changes.current()?;
     let title = paint.bold(&format!("Change {number} of {}: {}", changes.len(), row.change.title));
@@ -231,7 +225,6 @@ fn format_step_outcome(
 }
 
 /// Formats a finding with its cause, evidence and remedy.
-#[must_use]
 pub fn format_finding(finding: &Finding, paint: Paint) -> Vec<String> {
     format_finding_after(finding, None, paint)
 }

@@ -20,7 +20,6 @@ use crate::{
 };
 
 /// Summarizes a run's outcome and duration in one line.
-#[must_use]
 pub fn outcome_line(state: &RunView) -> String {
     let Some(started) = &state.started else { return "The log is empty.".to_owned() };
     let name = &started.cluster;
@@ -124,13 +123,11 @@ fn has_quorum(state: &RunView) -> bool {
 }
 
 /// Summarizes the result of a check in one line.
-#[must_use]
 pub fn check_verdict(state: &RunView, ended: Ended) -> String {
     state.started.as_ref().map(|started| verdict(state, started, ended)).unwrap_or_default()
 }
 
 /// Formats the closing lines of a run's output. `table` is shown if a member has responded.
-#[must_use]
 pub fn summary(state: &RunView, ended: Ended, table: &str, paint: Paint) -> String {
     let mut out = String::new();
     let Some(started) = &state.started else { return out };
@@ -213,7 +210,6 @@ fn write_proofs(state: &RunView, table: &str, out: &mut String) {
 }
 
 /// Lists each verification check, with the number of members that passed it.
-#[must_use]
 pub fn proof_lines(state: &RunView) -> Vec<String> {
     let count = state.nodes.len();
     let members = || state.nodes.iter().filter_map(|n| Some((n, n.member.as_ref()?)));

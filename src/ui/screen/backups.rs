@@ -63,7 +63,6 @@ pub(crate) fn on_listed(cx: &mut Context, status: BackupStatus, now_unix: i64) {
 }
 
 /// The latest listing, and the current Unix time. `None` until the first one arrives.
-#[must_use]
 pub fn listing(cx: &Context) -> Option<(&BackupStatus, i64)> {
     let Listing { status, epoch_unix } = cx.backups.listing.as_ref()?;
     Some((status, epoch_unix + cx.now.as_secs().cast_signed()))

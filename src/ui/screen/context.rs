@@ -97,7 +97,6 @@ pub struct Capabilities {
 
 impl Capabilities {
     /// The capabilities of a run's screen, whether the run is live, replayed or exported.
-    #[must_use]
     pub fn for_intent(intent: Intent) -> Self {
         let drill = matches!(intent, Intent::Up | Intent::Check);
         Self {
@@ -284,7 +283,6 @@ impl Context {
     }
 
     /// Whether these are practice machines, even in a replay.
-    #[must_use]
     pub fn practice(&self) -> bool {
         match self.mode {
             RunMode::Live => false,
@@ -299,7 +297,6 @@ impl Context {
         self.practice() && chosen.unwrap_or(self.course.hides_commands)
     }
 
-    #[must_use]
     pub fn selected(&self) -> Option<&NodeState> {
         self.run.nodes.get(self.node)
     }
@@ -336,7 +333,6 @@ impl Context {
     }
 
     /// Milliseconds since the run began: by the clock while it runs, then by its last event.
-    #[must_use]
     pub fn run_ms(&self) -> u64 {
         if let Some(replay) = self.replay.as_ref().filter(|_| self.running()) {
             return self.run.ms.max(replay.run_ms());
@@ -348,14 +344,12 @@ impl Context {
     }
 
     /// Milliseconds since the run began, by the clock, even after the verdict.
-    #[must_use]
     pub fn clock_ms(&self) -> u64 {
         let elapsed = self.run_started_at.map(|started_at| self.now.saturating_sub(started_at));
         self.run.ms.max(u64::try_from(elapsed.unwrap_or_default().as_millis()).unwrap_or(u64::MAX))
     }
 
     /// The state of the cluster now, for the header, the picture and the member table.
-    #[must_use]
     pub fn cluster(&self) -> ClusterState {
         if let Some(earlier) = self.earlier_cluster() {
             return earlier.clone();
@@ -373,38 +367,32 @@ impl Context {
             .filter(|_| self.page == PageId::Run && self.running() && is_checking)
     }
 
-    #[must_use]
     pub fn running(&self) -> bool {
         self.run.started.is_some() && self.run.ended.is_none() && !self.engine_exited
     }
 
     /// Whether the run still accepts commands: even after its verdict, until the user leaves it.
-    #[must_use]
     pub fn accepts_commands(&self) -> bool {
         self.run.started.is_some() && !self.run.over && !self.engine_exited
     }
 
     /// What the user has done in this lab, including this run.
-    #[must_use]
     pub fn lab_work(&self) -> LabWork {
         self.live.earlier.clone().with(&self.run)
     }
 
     /// A path with `~` for the user's home directory.
-    #[must_use]
     pub fn path(&self, path: &Path) -> String {
         let relative = self.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
         relative.map_or_else(|| path.display().to_string(), |rest| format!("~/{}", rest.display()))
     }
 
     /// Formats a `known_hosts` location as `FILE line N`.
-    #[must_use]
     pub fn describe_location(&self, location: &EntryLocation) -> String {
         format!("{} line {}", self.path(&location.file), location.line)
     }
 
     /// The oldest etcd version that the nodes run or will run.
-    #[must_use]
     pub fn version(&self) -> Option<EtcdVersion> {
         let nodes = || self.run.nodes.iter();
         let running = nodes().filter_map(|n| n.member.as_ref()).map(|member| member.version).min();
@@ -413,7 +401,6 @@ impl Context {
     }
 
     /// The first step that not all nodes have finished.
-    #[must_use]
     pub fn step(&self) -> Option<Step> {
         // Preflight continues after the surveys while it waits for a member that is starting.
         let is_up = self.run.has_intent(Intent::Up);
@@ -436,14 +423,12 @@ impl Context {
     }
 
     /// The command-line argument that identifies this cluster: its name or its folder.
-    #[must_use]
     pub fn cluster_arg(&self) -> String {
         let name = || self.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
         self.practice_dir.as_ref().map_or_else(name, |dir| dir.display().to_string())
     }
 
     /// Whether the run succeeded, with or without findings.
-    #[must_use]
     pub fn succeeded(&self) -> bool {
         matches!(self.run.ended, Some(Ended::Well | Ended::WithFindings))
     }
@@ -456,13 +441,11 @@ impl Context {
     }
 
     /// Formats a time in the user's time zone, or in UTC if that is unknown.
-    #[must_use]
     pub fn local_time(&self, time: jiff::Timestamp, style: TimeStyle) -> String {
         local_time(time, self.offset.unwrap_or(Offset::UTC), style)
     }
 
     /// The local time `ms` milliseconds into the run, as `12:04:31`.
-    #[must_use]
     pub fn clock(&self, ms: u64) -> Option<String> {
         let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
         let time = started_at.checked_add(Duration::from_millis(ms)).ok()?;
@@ -470,13 +453,11 @@ impl Context {
     }
 
     /// The time of day when the run reached its verdict.
-    #[must_use]
     pub fn verdict_time(&self) -> Option<String> {
         self.clock(self.run.judged_ms?)
     }
 
     /// Whether a certificate on this computer had expired when the run began.
-    #[must_use]
     pub fn certificates_expired(&self) -> bool {
         let started_at =
             self.run.started.as_ref().and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
@@ -487,7 +468,6 @@ impl Context {
     }
 
     /// The day the first certificate expires, and how many days after the run that is.
-    #[must_use]
     pub fn certificate_expiry(&self) -> Option<(String, i64)> {
         let end = jiff::Timestamp::from_second(self.run.certificates_end?).ok()?;
         let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;

@@ -112,29 +112,24 @@ impl std::fmt::Debug for TextInput {
 }
 
 impl Dialog {
-    #[must_use]
     pub fn stop() -> Self {
         Self::Choose { kind: DialogKind::Stop, selected: 0 }
     }
 
-    #[must_use]
     pub fn start_run() -> Self {
         Self::Choose { kind: DialogKind::StartRun, selected: 0 }
     }
 
-    #[must_use]
     pub fn undo(node: usize, step: Step) -> Self {
         Self::Choose { kind: DialogKind::Undo { node, step }, selected: 0 }
     }
 
     /// Preselects yes, because the user has just chosen to build the machines.
-    #[must_use]
     pub fn install(packages: String) -> Self {
         Self::Choose { kind: DialogKind::Install { packages }, selected: 0 }
     }
 
     /// With `has_drill`, the first choice stops members one by one.
-    #[must_use]
     pub fn faults(faults: impl Iterator<Item = &'static Exercise>, has_drill: bool) -> Self {
         let drill = has_drill.then_some(Choice::StopOneByOne).into_iter();
         let choices = drill.chain(faults.map(Choice::InjectFault));
@@ -142,25 +137,21 @@ impl Dialog {
         Self::Choose { kind: DialogKind::InjectFault(choices), selected: 0 }
     }
 
-    #[must_use]
     pub fn move_aside(file: String) -> Self {
         Self::Choose { kind: DialogKind::MoveAside { file }, selected: 0 }
     }
 
     /// Asks whether to write a file that another node has.
-    #[must_use]
     pub fn remedy(node: MemberName, remedy: Remedy) -> Self {
         Self::Choose { kind: DialogKind::Remedy { node, remedy }, selected: 0 }
     }
 
     /// Only a new key can be accepted, not a changed or revoked one.
-    #[must_use]
     pub fn host_key(presented: PresentedHostKey) -> Self {
         Self::Choose { kind: DialogKind::HostKey(Box::new(presented)), selected: 0 }
     }
 
     /// The host key to compare, if the dialog asks about one.
-    #[must_use]
     pub fn presented_key(&self) -> Option<&PresentedHostKey> {
         match self {
             Self::Choose { kind: DialogKind::HostKey(presented), .. } => Some(presented),
@@ -168,12 +159,10 @@ impl Dialog {
         }
     }
 
-    #[must_use]
     pub fn is_stop(&self) -> bool {
         matches!(self, Self::Choose { kind: DialogKind::Stop, .. })
     }
 
-    #[must_use]
     pub fn prompt(id: u64, prompt: Prompt) -> Self {
         Self::Prompt(Box::new(PendingPrompt {
             id,
@@ -184,59 +173,49 @@ impl Dialog {
     }
 
     /// The user confirms by typing the member's name.
-    #[must_use]
     pub fn lose_quorum(node: MemberName) -> Self {
         let name = node.to_string();
         Self::Input { kind: DialogKind::LoseQuorum { node }, name, input: TextInput::default() }
     }
 
     /// The user confirms by typing the cluster's name.
-    #[must_use]
     pub fn undo_all(name: String) -> Self {
         Self::Input { kind: DialogKind::UndoAll, name, input: TextInput::default() }
     }
 
     /// The user confirms by typing the cluster's name.
-    #[must_use]
     pub fn restore(name: String) -> Self {
         Self::Input { kind: DialogKind::Restore, name, input: TextInput::default() }
     }
 
     /// The user confirms by typing the cluster's name.
-    #[must_use]
     pub fn start_over(name: String) -> Self {
         Self::Input { kind: DialogKind::StartOver, name, input: TextInput::default() }
     }
 
     /// The user confirms by typing the cluster's name.
-    #[must_use]
     pub fn change_ca(name: String) -> Self {
         Self::Input { kind: DialogKind::ChangeCa, name, input: TextInput::default() }
     }
 
     /// The user confirms by typing the cluster's name.
-    #[must_use]
     pub fn enable_tls(name: String) -> Self {
         Self::Input { kind: DialogKind::EnableTls, name, input: TextInput::default() }
     }
 
     /// The user confirms by typing the cluster's name.
-    #[must_use]
     pub fn disposable(name: String) -> Self {
         Self::Input { kind: DialogKind::Disposable, name, input: TextInput::default() }
     }
 
-    #[must_use]
     pub fn bookmark() -> Self {
         Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
     }
 
-    #[must_use]
     pub fn student() -> Self {
         Self::Input { kind: DialogKind::Student, name: String::new(), input: TextInput::default() }
     }
 
-    #[must_use]
     pub fn takes_text(&self) -> bool {
         if let Self::Input { .. } = self {
             return true;
@@ -245,7 +224,6 @@ impl Dialog {
     }
 
     /// The answers, the preselected one first.
-    #[must_use]
     pub fn choices(&self) -> &[Choice] {
         match self {
             Self::Choose { kind: DialogKind::Stop, .. } => {
@@ -296,7 +274,6 @@ impl Dialog {
     }
 
     /// The label of one of [`Self::choices`].
-    #[must_use]
     pub fn label(&self, choice: Choice) -> String {
         if let (Self::Choose { kind: DialogKind::PastedLists(lists), .. }, Choice::List(index)) =
             (self, choice)
@@ -317,7 +294,6 @@ impl Dialog {
     }
 
     /// The index of the selected choice.
-    #[must_use]
     pub fn selected(&self) -> usize {
         match self {
             Self::Choose { selected, .. } => *selected,

@@ -34,7 +34,6 @@ impl EditKind {
         Self::Schedule,
     ];
 
-    #[must_use]
     pub fn title(self) -> &'static str {
         match self {
             Self::AddMember => "Add a member",

@@ -15,7 +15,6 @@ pub(crate) fn shows_failure(cx: &Context) -> bool {
 }
 
 /// When the cluster's health was last checked, as `17:04:10`.
-#[must_use]
 pub fn checked_at(cx: &Context) -> Option<String> {
     if shows_failure(cx) && cx.live.shell.is_none() {
         return None;

@@ -11,13 +11,11 @@ pub(crate) fn is_for_kubeadm(cx: &Context) -> bool {
 }
 
 /// The cluster's etcd version, if kubeadm refuses it.
-#[must_use]
 pub(crate) fn refused(cx: &Context) -> Option<EtcdVersion> {
     cx.version().filter(|version| !kubeadm::accepts(*version))
 }
 
 /// kubeadm's error for an etcd version that it refuses, for the sidebar.
-#[must_use]
 pub(crate) fn refusal(version: Option<EtcdVersion>) -> Vec<String> {
     let refused = version.filter(|version| !kubeadm::accepts(*version));
     let lines = refused.map(|version| {

@@ -59,7 +59,6 @@ pub struct State {
 
 impl State {
     /// Starts with the exercises of earlier runs. The last one may be in progress.
-    #[must_use]
     pub fn resume(course: &'static Course, mut history: Vec<ExerciseRecord>) -> Self {
         let unfinished = history.pop_if(|record| record.end.is_none());
         let exercise = unfinished.and_then(|record| Attempt::resume(course, record));
@@ -67,38 +66,32 @@ impl State {
     }
 
     /// Starts with everything that the student has done in these runs.
-    #[must_use]
     pub fn after(course: &'static Course, lab: &[Run]) -> Self {
         let earlier = LabWork::of(lab.iter().map(|run| &run.state));
         Self { earlier, ..Self::resume(course, exercises::list(lab)) }
     }
 
     /// The exercise in progress, if it is an exam.
-    #[must_use]
     pub fn exam(&self) -> Option<&Attempt> {
         self.exercise.as_ref().filter(|attempt| attempt.exercise.is_exam())
     }
 
     /// Whether an exam keeps this run from knowing the cluster's state.
-    #[must_use]
     pub fn is_set_aside(&self) -> bool {
         self.exam().is_some() || self.awaits_check
     }
 
     /// The exercise in progress, if it is a fault.
-    #[must_use]
     pub fn fault(&self) -> Option<&Attempt> {
         self.exercise.as_ref().filter(|attempt| attempt.exercise.is_fault())
     }
 
     /// The exercise in progress, if it is a tutorial.
-    #[must_use]
     pub fn tutorial(&self) -> Option<&Attempt> {
         self.exercise.as_ref().filter(|attempt| attempt.exercise.is_tutorial())
     }
 
     /// Whether the user is still searching for the cause of a fault.
-    #[must_use]
     pub fn hides_cause(&self) -> bool {
         self.exercise.as_ref().is_some_and(Attempt::hides_cause)
     }
@@ -216,7 +209,6 @@ pub(crate) fn follow_recording(cx: &mut Context) {
 }
 
 /// Whether the planner has a change for the fault that the polls show.
-#[must_use]
 pub fn can_repair(cx: &Context) -> bool {
     outlook::current(cx).is_some_and(|outlook| outlook.can_repair)
 }
@@ -228,7 +220,6 @@ pub(crate) fn leader(cx: &Context) -> Option<MemberName> {
 }
 
 /// The latest status; `None` if no member could be queried, or not lately.
-#[must_use]
 pub fn status(cx: &Context) -> Option<&Status> {
     let (_, status) = cx.run.status.as_ref().filter(|_| is_visible(cx))?;
     (status.health() != Health::Unknown && cx.cluster().health != ClusterHealth::Unknown)
@@ -236,13 +227,11 @@ pub fn status(cx: &Context) -> Option<&Status> {
 }
 
 /// The last status, unless the cluster is healthy.
-#[must_use]
 pub fn if_unhealthy(cx: &Context) -> Option<&Status> {
     status(cx).filter(|status| status.health() != Health::Healthy)
 }
 
 /// The members that are down, excluding those that only lack a quorum.
-#[must_use]
 pub fn down_members(cx: &Context) -> Vec<&MemberStatus> {
     let members = || if_unhealthy(cx).into_iter().flat_map(|status| &status.members);
     let unresponsive: Vec<_> = members().filter(|member| member.response.is_err()).collect();
@@ -270,68 +259,57 @@ pub(crate) fn select_down_member(cx: &mut Context) {
 }
 
 /// The cluster's state and what it means, without the cause of a fault that the user is to find.
-#[must_use]
 pub fn sentences(cx: &Context, status: &Status) -> [String; 2] {
     if cx.live.hides_cause() { status.symptoms() } else { status.sentences() }
 }
 
 /// The [`sentences`] on one line.
-#[must_use]
 pub fn headline(cx: &Context, status: &Status) -> String {
     sentences(cx, status).join(" ").trim_end().to_owned()
 }
 
 /// Why the member is down; hidden while the user searches for an injected fault.
-#[must_use]
 pub fn down_cause<'a>(cx: &Context, member: &'a MemberStatus) -> Option<&'a DownCause> {
     member.cause.as_ref().filter(|_| !cx.live.hides_cause())
 }
 
 /// Why the member is not up, as a lower-case clause: its cause if known, or else the symptom.
-#[must_use]
 pub fn describe_problem(cx: &Context, member: &MemberStatus) -> Option<String> {
     down_cause(cx, member).map(|cause| cause.message.clone()).or_else(|| member.problem())
 }
 
 /// The tail of etcd's log on the member `name`, if it is down.
-#[must_use]
 pub fn etcd_log<'a>(cx: &'a Context, name: &str) -> &'a [String] {
     let down = down_members(cx).into_iter().find(|member| member.name == name);
     down.and_then(|member| member.cause.as_ref()).map_or(&[], |cause| &cause.log)
 }
 
 /// The latest status of the member `name`.
-#[must_use]
 pub fn member<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberStatus> {
     status(cx)?.members.iter().find(|member| member.name == name)
 }
 
 /// The database size limit in bytes: the smallest quota of any member.
-#[must_use]
 pub fn quota(cx: &Context) -> Option<u64> {
     status(cx)?.members.iter().filter_map(|member| member.quota_bytes).min()
 }
 
 /// When the latest status arrived, as `17:04:10`.
-#[must_use]
 pub fn last_poll_time(cx: &Context) -> Option<String> {
     cx.clock(cx.run.status.as_ref()?.0)
 }
 
 /// Whether members were down, and all are up again.
-#[must_use]
 pub fn recovered(cx: &Context) -> bool {
     cx.run.was_unhealthy && status(cx).is_some_and(|status| status.health() == Health::Healthy)
 }
 
 /// Whether polls feed the vital signs. A log has only the polls that found a change.
-#[must_use]
 pub fn has_vitals(cx: &Context) -> bool {
     cx.capabilities.refresh && !cx.live.is_recorded
 }
 
 /// What the member `name` last reported: to a poll, or else to the run.
-#[must_use]
 pub fn report<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberSeen> {
     let verified =
         || cx.run.nodes.iter().find(|node| node.plan.name.as_str() == name)?.member.as_ref();

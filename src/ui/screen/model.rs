@@ -53,20 +53,17 @@ impl Model {
         (self.pages.get_mut(self.cx.page), &mut self.cx)
     }
 
-    #[must_use]
     pub fn breadcrumbs(&self) -> Vec<(StepStatus, &'static str)> {
         self.current_page().breadcrumbs(&self.cx)
     }
 
     /// The lesson that `w` shows, if any. From there, the arrow keys lead to the others.
-    #[must_use]
     pub fn lesson(&self) -> Option<Step> {
         let current = self.current_page().lesson(&self.cx)?;
         Some(self.cx.lesson.unwrap_or(current))
     }
 
     /// The time until an idle screen needs a redraw; `None` if it never does.
-    #[must_use]
     pub fn redraw_after(&self) -> Option<Duration> {
         if let Some(replay) = &self.replay {
             return replay.redraw_after();
@@ -87,13 +84,11 @@ impl Model {
     }
 
     /// Whether `command` is currently enabled.
-    #[must_use]
     pub fn accepts(&self, command: Command) -> bool {
         key_hints(self).iter().any(|hint| hint.commands.contains(&command))
     }
 
     /// Whether letter keys insert text instead of running commands.
-    #[must_use]
     pub fn typing(&self) -> bool {
         match self.dialogs.front() {
             Some(dialog) => dialog.takes_text(),
@@ -121,7 +116,6 @@ impl Model {
         self.pages.connect.result_line(self)
     }
 
-    #[must_use]
     pub fn shell_has_focus(&self) -> bool {
         self.page == PageId::ByHand
             && self.pages.by_hand.in_shell
@@ -130,7 +124,6 @@ impl Model {
     }
 
     /// Whether the screen handles the mouse. In a shell, the user needs it to copy and paste.
-    #[must_use]
     pub fn takes_mouse(&self) -> bool {
         !self.mouse.is_off && !self.shell_has_focus()
     }

@@ -159,7 +159,6 @@ pub enum Exit {
 
 impl Exit {
     /// Whether another run follows on the same screen.
-    #[must_use]
     pub fn starts_run(self) -> bool {
         match self {
             Self::UndoAll

@@ -9,7 +9,6 @@ use crate::logic::{
 pub(crate) const COMPACT: Operation = Operation::Defragment(Defragment::Compact);
 
 /// The operations under *Make changes*, in menu order.
-#[must_use]
 pub fn menu(cx: &Context) -> Vec<Operation> {
     let restart = Operation::Restart { before_ms: cx.timestamp().as_millisecond() };
     let replace = cx.selected().map(|node| Operation::Replace(node.plan.name.clone()));
@@ -18,7 +17,6 @@ pub fn menu(cx: &Context) -> Vec<Operation> {
 }
 
 /// The title, and the operation's purpose or cost.
-#[must_use]
 pub fn label(operation: &Operation) -> (String, &'static str) {
     let (title, description) = match operation {
         Operation::Apply => ("Apply the cluster file", "after you have edited cluster.toml"),
@@ -43,7 +41,6 @@ pub fn label(operation: &Operation) -> (String, &'static str) {
 }
 
 /// The command line that repeats this run's operation.
-#[must_use]
 pub fn command(cx: &Context) -> String {
     let (operation, kind) = (&cx.request.operation, cx.run.operation_kind());
     let file = operation.snapshot().map(|snapshot| snapshot.file.path.to_string_lossy());

@@ -45,7 +45,6 @@ impl From<&Finding> for Problem {
 }
 
 /// Everything that stopped the run, findings first.
-#[must_use]
 pub fn problems(cx: &Context) -> Vec<Problem> {
     let run = &cx.run;
     let blockers =
@@ -94,14 +93,12 @@ pub fn problems(cx: &Context) -> Vec<Problem> {
 }
 
 /// Why preflight has failed on some nodes, for a run that continues without them.
-#[must_use]
 pub fn unchecked_nodes(cx: &Context) -> Vec<Problem> {
     let has_failed = |name: &MemberName| cx.run.node(name).is_some_and(NodeState::failed);
     problems(cx).into_iter().filter(|p| p.node.as_ref().is_some_and(has_failed)).collect()
 }
 
 /// The member of a running cluster whose host key has changed, as after a reinstallation.
-#[must_use]
 pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
     let is_running = cx.run.nodes.iter().any(|node| node.seen.as_ref().is_some_and(NodeSeen::runs));
     let changed = cx.run.diagnoses().into_iter().find(|found| found.key == "host-key-changed");
@@ -109,7 +106,6 @@ pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
 }
 
 /// Summarizes the run's changes so far, for the "Changed" row.
-#[must_use]
 pub fn describe_changes(cx: &Context) -> String {
     let run = &cx.run;
     if !run.went {
@@ -148,7 +144,6 @@ pub fn describe_changes(cx: &Context) -> String {
 }
 
 /// The headline if there is no particular problem.
-#[must_use]
 pub fn headline(cx: &Context) -> String {
     match cx.run.ended {
         Some(Ended::Stopped) => format!(

@@ -70,31 +70,26 @@ pub enum StateUpdate {
 
 impl State {
     /// The playback duration, in milliseconds.
-    #[must_use]
     pub fn length(&self) -> u64 {
         self.timeline.duration_ms()
     }
 
     /// The current position, converted to run time.
-    #[must_use]
     pub fn run_ms(&self) -> u64 {
         self.timeline.to_run_ms(self.position_ms).max(self.first_event_ms)
     }
 
     /// The index of the current chapter. The short lead-in counts as part of the first one.
-    #[must_use]
     pub fn chapter(&self) -> Option<usize> {
         let index = self.chapters.iter().rposition(|chapter| chapter.ms <= self.position_ms);
         index.or_else(|| (!self.chapters.is_empty()).then_some(0))
     }
 
-    #[must_use]
     pub fn current_chapter(&self) -> Option<&Chapter> {
         self.chapters.get(self.chapter()?)
     }
 
     /// The time until the next event or clock tick; `None` while paused.
-    #[must_use]
     pub fn redraw_after(&self) -> Option<Duration> {
         self.playing_since?;
         if self.following {
@@ -112,7 +107,6 @@ impl State {
 }
 
 /// A screen that replays a run; `playing` starts it at once.
-#[must_use]
 pub fn open(mut model: Model, state: State, run: RunView, playing: bool) -> Model {
     let day = run.started.as_ref().and_then(|started| {
         Some(model.local_time(started.at.parse().ok()?, TimeStyle::DayAndMinute))

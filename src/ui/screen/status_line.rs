@@ -8,7 +8,6 @@ use super::{
 };
 use crate::runtime::ssh::prompt::HostKeyStatus;
 
-#[must_use]
 pub fn status_line(model: &Model) -> String {
     if let Some(message) = &model.notice {
         return message.clone();
@@ -82,7 +81,6 @@ fn dialog_status(dialog: &Dialog) -> &'static str {
     }
 }
 
-#[must_use]
 pub fn unbound_key_message(model: &Model, command: Option<Command>) -> String {
     if (command, model.page) == (Some(Command::Pause), PageId::Guided) && model.overlay.is_none() {
         return "Guided pauses after each step anyway.".to_owned();

@@ -29,7 +29,6 @@ enum Inquiry {
 pub struct ScreenPrompter(Sender<Question>);
 
 /// A prompter, and the receiver for [`super::RunBackend`].
-#[must_use]
 pub fn prompter() -> (ScreenPrompter, Receiver<Question>) {
     let (sender, receiver) = channel();
     (ScreenPrompter(sender), receiver)
@@ -85,7 +84,6 @@ pub struct GatedPrompter {
 
 impl GatedPrompter {
     /// Prompts on `screen` while `enabled` is true.
-    #[must_use]
     pub fn new(screen: ScreenPrompter, enabled: Arc<AtomicBool>) -> Self {
         Self { screen, enabled }
     }

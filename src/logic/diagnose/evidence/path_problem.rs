@@ -39,7 +39,6 @@ impl PathProblem {
     }
 
     /// Whether `error` names the path, and is the error that this problem causes.
-    #[must_use]
     pub fn explains(&self, error: &str) -> bool {
         let messages: &[&str] = match self.kind {
             ProblemKind::ReadOnly => &["read-only file system"],

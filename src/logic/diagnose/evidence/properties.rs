@@ -138,7 +138,6 @@ impl Properties {
     }
 
     /// The owner and mode of a path: `root:root 700`.
-    #[must_use]
     pub fn permissions(&self, path: &str) -> Option<&str> {
         let key = (Kind::File, path.to_owned(), PERMISSIONS.to_owned());
         self.values.get(&key).map(|property| property.value.as_str())
@@ -146,7 +145,6 @@ impl Properties {
 
     /// Describes where all of `others` agree and this node differs: each source, with one
     /// line. What `error` mentions comes first.
-    #[must_use]
     pub fn differences(
         &self,
         others: &[&Self],

@@ -4,7 +4,6 @@ use similar::{ChangeTag, TextDiff};
 
 /// The lines in which two plans differ, except those with one of the plans' `numbers`, which differ
 /// as a result.
-#[must_use]
 pub fn differences(reviewed: &str, current: &str, numbers: [&str; 2]) -> Vec<String> {
     let has_plan_number = |line: &str| line.split_whitespace().any(|word| numbers.contains(&word));
     let diff = TextDiff::from_lines(reviewed, current);

@@ -13,7 +13,6 @@ use crate::logic::{
 };
 
 /// Returns each check's name and its probe, which prints the reason if it fails.
-#[must_use]
 pub(super) fn checks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
     vec![
         ("preflight.system", check_system(node)),

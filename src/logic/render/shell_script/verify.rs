@@ -14,7 +14,6 @@ pub(super) const PRINT_MEMBER_TABLE: &str =
 /// Returns each check's name and its probe. All run on one node, with the `etcdctl` from
 /// `/etc/profile.d/etcdctl.sh`. Endpoints are passed by variable, because flags conflict with
 /// variables since etcd 3.4.
-#[must_use]
 pub(super) fn checks(cluster: &Cluster) -> Vec<(&'static str, String)> {
     let identity = Identity::predict(cluster);
     let mut ids: Vec<_> = identity.members.values().map(|id| id.0.to_string()).collect();

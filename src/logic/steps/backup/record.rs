@@ -29,7 +29,6 @@ const MAX_PREDECESSORS: usize = 32;
 
 impl RestoreRecord {
     /// The latest restore of the file's cluster. `locked` is the ID in `cluster.lock`.
-    #[must_use]
     pub fn latest<'a>(
         cluster: &Cluster,
         surveys: &'a Surveys,
@@ -47,7 +46,6 @@ impl RestoreRecord {
     }
 
     /// The record for a new cluster of `members`, which replaces those in `lineage`.
-    #[must_use]
     pub fn new(
         members: &[&Member],
         surveys: &Surveys,
@@ -80,7 +78,6 @@ impl RestoreRecord {
 
     /// Whether the restored cluster is the file's cluster now. A node that was away may bring back
     /// an obsolete record, which must not outrank the cluster that the other nodes have.
-    #[must_use]
     pub fn is_current(&self, cluster: &Cluster, surveys: &Surveys) -> bool {
         let nodes = || surveys.values().map(|node| &node.facts);
         let is_replaced =
@@ -91,13 +88,11 @@ impl RestoreRecord {
     }
 
     /// Whether the node has the restored data.
-    #[must_use]
     pub fn is_applied(&self, facts: &Facts) -> bool {
         facts.owner().is_some_and(|(_, id)| id == self.cluster)
     }
 
     /// Whether the node's data may be moved aside without asking again.
-    #[must_use]
     pub fn supersedes(&self, facts: &Facts) -> bool {
         let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
         let is_listed =
@@ -154,7 +149,6 @@ fn recorded_revision(
 }
 
 /// The highest known revision on nodes with data of one of these clusters.
-#[must_use]
 pub fn highest_revision(surveys: &Surveys, clusters: &[ClusterId]) -> Option<u64> {
     let nodes = surveys.values().map(|node| &node.facts);
     nodes

@@ -44,7 +44,6 @@ pub(in crate::logic::steps) fn functions(
 }
 
 /// Uploads the snapshot, and restores it beside the data in use.
-#[must_use]
 pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot) -> Task {
     let upload = format!("{STATE_DIR}/restore.db");
     let probe = staged_variables(node, record)
@@ -64,7 +63,6 @@ pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot
 }
 
 /// Stops etcd, moves its data aside, and puts the staged data in its place.
-#[must_use]
 pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
     let probe = Script::builder()
         .line(format!(
@@ -91,7 +89,6 @@ pub(in crate::logic::steps) fn exchange(
 }
 
 /// Clears the alarms that came with the snapshot. A database that is still full raises its alarm again.
-#[must_use]
 pub fn finish(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
     // Once any node has the final record, an alarm is the cluster's own, not the snapshot's.
     let (title, disarm) = if record.pending.is_some() {
@@ -120,7 +117,6 @@ pub fn finish(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
 
 /// Returns a script that checks for room, and one that restores the snapshot into a scratch etcd.
 /// `nonce` keeps concurrent rehearsals apart.
-#[must_use]
 pub fn rehearsal(cluster: &Cluster, facts: &Facts, snapshot: &Snapshot, nonce: u32) -> [Script; 2] {
     let bytes = snapshot.file.bytes as u64;
     let scratch = format!("/var/tmp/quorate-restore.{nonce}");

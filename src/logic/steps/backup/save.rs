@@ -25,7 +25,6 @@ pub(crate) fn path(node: &NodeContext<'_>, occasion: &str) -> String {
 }
 
 /// Saves a snapshot on the node. The scripts contain no time, so that a reviewed plan stays valid.
-#[must_use]
 pub fn before_upgrade(node: &NodeContext<'_>) -> Task {
     let probe = format!(
         "find {}*_before-upgrade.db -newerct '-5 seconds' 2>/dev/null | grep -q . || \
@@ -43,7 +42,6 @@ pub fn before_upgrade(node: &NodeContext<'_>) -> Task {
 }
 
 /// Writes a snapshot to standard output.
-#[must_use]
 pub fn stream(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
     let save = if facts.running.is_some() {
         include_str!("stream.sh")
@@ -54,7 +52,6 @@ pub fn stream(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
 }
 
 /// Prints the revision of a member that serves no clients. etcd may hold the lock on the original.
-#[must_use]
 pub fn read_revision(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
     with_scratch_file(cluster, etcd, facts, "cp \"$db\" \"$file\" && revision_of \"$file\"\n")
 }
@@ -70,7 +67,6 @@ fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &s
 }
 
 /// Verifies and prints a node's backups, for [`BackupEntry::parse_list`](super::status::BackupEntry::parse_list).
-#[must_use]
 pub fn list(cluster: &Cluster, etcd: &Etcd, member: &Member, scope: Scope) -> Script {
     let (all, own) = (format!("{}_", cluster.name), format!("{}_{}_", cluster.name, member.name));
     Script::builder()
@@ -87,12 +83,10 @@ pub fn list(cluster: &Cluster, etcd: &Etcd, member: &Member, scope: Scope) -> Sc
 }
 
 /// Prints one file in the format of [`list`].
-#[must_use]
 pub fn describe_file(path: &str) -> Script {
     Script::new(format!("stat -L -c '%Y %s %n' -- {}\n", quote(path)))
 }
 
-#[must_use]
 pub fn read_file(path: &str) -> Script {
     Script::new(format!("cat -- {}\n", quote(path)))
 }

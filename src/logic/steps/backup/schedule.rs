@@ -25,13 +25,11 @@ fn status_file() -> String {
 }
 
 /// Prints the line that [`crate::logic::survey::records::TimerState`] parses.
-#[must_use]
 pub fn read_state() -> Script {
     Script::new(format!("cat {} 2>/dev/null || :\n", status_file()))
 }
 
 /// Installs the timer, or removes one that the cluster file no longer has.
-#[must_use]
 pub fn task(node: &NodeContext<'_>) -> Option<Task> {
     match &node.inputs.etcd.backup {
         Some(policy) => Some(install(node, policy)),
@@ -114,7 +112,6 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
 
 /// The `after` command as it runs. One that does not name the backup gets a disposable copy as its
 /// last argument: `cp -t DIR` needs that, and `tee -a LOG` would damage the original.
-#[must_use]
 pub fn after_command(policy: &BackupPolicy) -> Option<String> {
     let command = policy.after.as_ref()?;
     let names_backup = ["$1", "${1", "$@"].iter().any(|word| command.contains(word));
@@ -122,7 +119,6 @@ pub fn after_command(policy: &BackupPolicy) -> Option<String> {
 }
 
 /// Removes the timer. The backups stay.
-#[must_use]
 pub fn remove(step: Step) -> Task {
     let status = status_file();
     let probe =

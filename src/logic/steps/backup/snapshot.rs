@@ -21,7 +21,6 @@ pub struct Snapshot {
 
 /// Whether a file of this size lacks a snapshot's checksum, as `member/snap/db` does. A database
 /// consists of whole pages, and etcd tells the two apart in the same way.
-#[must_use]
 pub fn is_database_copy(bytes: u64) -> bool {
     bytes > 0 && bytes.is_multiple_of(512)
 }

@@ -20,12 +20,10 @@ const GRACE_SECS: i64 = 3600;
 
 impl TimerState {
     /// The warning for a node that lacks the timer in the cluster file.
-    #[must_use]
     pub fn missing(node: &MemberName) -> Diagnosis {
         found("backups-not-scheduled", Some(node), &[])
     }
 
-    #[must_use]
     pub fn warning(&self, node: &MemberName, now_unix: i64) -> Option<Diagnosis> {
         if let Some(reason) = &self.failure {
             return Some(found("scheduled-backup-failed", Some(node), &[("reason", reason)]));
@@ -60,7 +58,6 @@ pub struct BackupEntry {
 
 impl BackupEntry {
     /// Parses the output of [`super::save::list`].
-    #[must_use]
     pub fn parse_list(node: &MemberName, output: &str) -> Vec<Self> {
         let mut entries: Vec<Self> = Vec::new();
         for line in output.lines() {
@@ -74,7 +71,6 @@ impl BackupEntry {
     }
 
     /// Parses a file's modification time, size and path.
-    #[must_use]
     pub fn parse(node: &MemberName, line: &str) -> Option<Self> {
         let mut fields = line.splitn(3, ' ');
         let (taken_unix, bytes) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
@@ -93,14 +89,12 @@ impl BackupEntry {
     }
 
     /// The warning for a place whose newest backup is this one.
-    #[must_use]
     pub fn damage_warning(&self) -> Option<Diagnosis> {
         let values: [(_, &dyn Display); 2] = [("place", &self.place()), ("path", &self.path)];
         self.damaged.then(|| found("backup-damaged", self.node.as_ref(), &values))
     }
 
     /// Why this is not an ordinary backup of the current cluster.
-    #[must_use]
     pub fn caveat(&self) -> Option<&'static str> {
         let caveats = [
             (self.damaged, "damaged"),
@@ -111,27 +105,23 @@ impl BackupEntry {
     }
 
     /// The backup's age and place: `3 h ago, on icc-etcd-2`.
-    #[must_use]
     pub fn describe(&self, now_unix: i64) -> String {
         let origin = if self.earlier_cluster { ", of an earlier cluster" } else { "" };
         let age = age(now_unix.saturating_sub(self.taken_unix));
         format!("{age} ago, on {}{origin}", self.place())
     }
 
-    #[must_use]
     pub fn place(&self) -> &str {
         self.node.as_ref().map_or("this computer", MemberName::as_str)
     }
 
     /// Why a node saved this backup, from the end of its name. Empty for a manual one.
-    #[must_use]
     pub fn occasion(&self) -> &str {
         let name = self.path.strip_suffix(".db").filter(|_| self.node.is_some());
         name.and_then(|name| name.rsplit_once('_')).map_or("", |(_, occasion)| occasion)
     }
 
     /// The argument for `quorate restore`.
-    #[must_use]
     pub fn location(&self) -> String {
         self.node.as_ref().map_or_else(|| self.path.clone(), |node| format!("{node}:{}", self.path))
     }
@@ -161,7 +151,6 @@ pub struct NodeSchedule {
 }
 
 impl NodeSchedule {
-    #[must_use]
     pub fn new(
         node: &MemberName,
         timer: Option<&TimerState>,
@@ -176,13 +165,11 @@ impl NodeSchedule {
 }
 
 impl BackupStatus {
-    #[must_use]
     pub fn last_good(&self) -> Option<&BackupEntry> {
         self.backups.iter().find(|backup| !backup.doubtful)
     }
 
     /// When a new schedule makes the first backup; `None` if there is one, or should be by now.
-    #[must_use]
     pub fn first_due_unix(&self) -> Option<i64> {
         let is_new = self.backups.is_empty()
             && self.warnings.is_empty()
@@ -192,7 +179,6 @@ impl BackupStatus {
 
     /// A warning for each reason why nodes could not be asked about their schedule. `cluster` is
     /// the cluster's argument in a command.
-    #[must_use]
     pub fn unseen_warnings(&self, cluster: &str) -> Vec<Diagnosis> {
         let mut reasons: Vec<(&String, Vec<&MemberName>)> = Vec::new();
         for (node, reason) in &self.unreachable {
@@ -210,7 +196,6 @@ impl BackupStatus {
     }
 
     /// The first warning, with a count of the others. They usually have the same cause.
-    #[must_use]
     pub fn warning(&self) -> Option<String> {
         let (first, rest) = self.warnings.split_first()?;
         let more =
@@ -219,7 +204,6 @@ impl BackupStatus {
     }
 
     /// One sentence with the age of the last good backup.
-    #[must_use]
     pub fn headline(&self, now_unix: i64) -> String {
         let known = match (self.last_good(), self.first_due_unix()) {
             (Some(backup), _) => format!("Last backup: {}", backup.describe(now_unix)),

@@ -24,7 +24,6 @@ pub enum V2Api {
 
 impl V2Api {
     /// The API is on if the node's etcd has it now, or the cluster file asks for it.
-    #[must_use]
     pub fn of(facts: &Facts, etcd: &Etcd) -> Self {
         let on_node = match &facts.process {
             Some(process) => process.setting(VARIABLE),
@@ -45,14 +44,12 @@ impl V2Api {
     }
 
     /// The nodes with data decide, if there are any.
-    #[must_use]
     pub fn of_cluster<'a>(nodes: impl Iterator<Item = &'a SurveyedNode>) -> Self {
         let states =
             nodes.map(|node| (node.facts.data.is_some(), Self::of(&node.facts, &node.inputs.etcd)));
         states.max().map_or(Self::Off, |(_, state)| state)
     }
 
-    #[must_use]
     pub fn is_on(self) -> bool {
         self != Self::Off
     }

@@ -15,7 +15,6 @@ pub(crate) const LISTEN: &str = "ETCD_LISTEN_CLIENT_URLS";
 pub(crate) const ADVERTISE: &str = "ETCD_ADVERTISE_CLIENT_URLS";
 
 /// The client address that quorate has written into a node's file.
-#[must_use]
 pub fn on_node(facts: &Facts) -> Option<Address> {
     let url = env_file::value(facts, ADVERTISE).filter(|_| !facts.kept_keys.contains(ADVERTISE))?;
     let own = env_file::address(facts).filter(|_| !facts.is_foreign())?;

@@ -16,7 +16,6 @@ use crate::{
 };
 
 /// Returns a shell condition that is true once etcd has created its write-ahead log (WAL).
-#[must_use]
 pub fn has_wal(cluster: &Cluster) -> String {
     format!("[ -d {}/member/wal ]", quoted_data_dir(cluster))
 }
@@ -33,7 +32,6 @@ pub(crate) fn prelude(cluster: &Cluster) -> ScriptBuilder {
 ///
 /// Like the survey, the probe reads the IDs from the WAL, so a rerun never moves this cluster's
 /// data.
-#[must_use]
 pub fn probe_no_foreign_data(
     cluster: &Cluster,
     cluster_id: ClusterId,
@@ -49,7 +47,6 @@ pub fn probe_no_foreign_data(
 }
 
 /// Moves aside the data that [`probe_no_foreign_data`] finds.
-#[must_use]
 pub fn move_aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<MemberId>) -> Task {
     let change = prelude(cluster)
         .include(MOVE_DATA_ASIDE)
@@ -77,7 +74,6 @@ pub(crate) fn move_aside_command(cluster: &Cluster) -> String {
 }
 
 /// Creates the data directory, accessible only to the `etcd` user.
-#[must_use]
 pub fn create(cluster: &Cluster) -> Task {
     let dir = quoted_data_dir(cluster);
     let probe = prelude(cluster).include(include_str!("data_dir/probe.sh"));
@@ -110,7 +106,6 @@ pub(crate) fn move_functions(from: Option<&Path>) -> ScriptBuilder {
 }
 
 /// Deletes the temporary copies that an interrupted restore or move has left, if there are any.
-#[must_use]
 pub fn remove_leftovers(facts: &Facts) -> Option<Task> {
     let paths = Script::builder().args(&facts.leftovers);
     let probe = paths.clone().line(
@@ -125,7 +120,6 @@ pub fn remove_leftovers(facts: &Facts) -> Option<Task> {
 }
 
 /// Moves the data aside, for `reset`.
-#[must_use]
 pub fn reset(cluster: &Cluster) -> Task {
     let probe = format!(
         "[ ! -e {0}/member ] || {{ echo {0}/member is there; exit 1; }}\n",

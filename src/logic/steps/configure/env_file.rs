@@ -32,7 +32,6 @@ const JOINED_COMMENT: &str =
     "# Rewritten after the join, so that etcd refuses to start without its data.";
 
 /// Returns a member's base settings, in the order that the lessons use.
-#[must_use]
 pub fn settings(cluster: &Cluster, member: &Member) -> Vec<(&'static str, String)> {
     let local = format!("https://localhost:{}", crate::cluster::CLIENT_PORT);
     vec![
@@ -120,7 +119,6 @@ fn managed_pattern(facts: &Facts, inputs: &NodeInputs) -> Cow<'static, str> {
 }
 
 /// Whether a node's file differs from `[etcd.settings]`.
-#[must_use]
 pub fn lacks_settings(facts: &Facts, inputs: &NodeInputs) -> bool {
     let has_prefix =
         |line: &str| facts.settings_lines.iter().any(|actual| actual.starts_with(line));
@@ -130,7 +128,6 @@ pub fn lacks_settings(facts: &Facts, inputs: &NodeInputs) -> bool {
 }
 
 /// Remembers removed settings until etcd has restarted, because a run may be interrupted before that.
-#[must_use]
 pub fn record_removed_keys(node: &NodeContext<'_>) -> String {
     let names: Vec<_> = removed_keys(node.facts, node.inputs).map(String::as_str).collect();
     if names.is_empty() {
@@ -192,7 +189,6 @@ fn generated_settings(
 }
 
 /// Returns the settings that the node's file should contain.
-#[must_use]
 pub fn planned_settings(
     cluster: &Cluster,
     member: &Member,
@@ -218,7 +214,6 @@ fn with_overrides(
 }
 
 /// Whether a node's file already has managed settings that differ from the planned ones.
-#[must_use]
 pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeInputs) -> bool {
     let wanted = generated_settings(cluster, member, facts, inputs);
     let is_generated = |line: &String| {
@@ -255,13 +250,11 @@ fn meaning(key: &str, value: &str) -> Vec<String> {
 }
 
 /// The address from the advertised peer URL in a node's file.
-#[must_use]
 pub fn address(facts: &Facts) -> Option<Address> {
     Address::in_url(value(facts, "ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
 }
 
 /// The member's name in a node's file.
-#[must_use]
 pub fn name(facts: &Facts) -> Option<MemberName> {
     value(facts, "ETCD_NAME")?.parse().ok()
 }
@@ -272,7 +265,6 @@ pub(crate) fn value<'a>(facts: &'a Facts, key: &str) -> Option<&'a str> {
 }
 
 /// Whether a node has no data although its settings show that it joined this cluster.
-#[must_use]
 pub fn lost_its_data(node: &NodeContext<'_>) -> bool {
     node.facts.data.is_none() && has_joined(node.member, node.facts)
 }
@@ -347,14 +339,12 @@ pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> ScriptBuilder
 }
 
 /// Returns a probe that exits with [`OUTDATED`] if the member could still bootstrap a new cluster.
-#[must_use]
 pub fn probe_joined(member: &Member) -> String {
     let variables = Script::builder().var("own_entry", own_entry(member)).var("outdated", OUTDATED);
     variables.include(include_str!("env_file/probe_joined.sh")).into()
 }
 
 /// Returns a script that records in the settings that the member has joined.
-#[must_use]
 pub fn mark_joined(member: &Member) -> String {
     other_lines("ETCD_INITIAL_CLUSTER(_STATE)?", "")
         .var("own_entry", own_entry(member))
@@ -364,7 +354,6 @@ pub fn mark_joined(member: &Member) -> String {
 }
 
 /// Returns a script that removes the managed settings and keeps a dated copy of the file.
-#[must_use]
 pub fn remove_managed(facts: &Facts, inputs: &NodeInputs) -> String {
     unmanaged_lines(facts, inputs)
         .include(DURABLE)
@@ -373,7 +362,6 @@ pub fn remove_managed(facts: &Facts, inputs: &NodeInputs) -> String {
 }
 
 /// Returns a probe that fails if the file contains managed settings.
-#[must_use]
 pub fn probe_unconfigured(facts: &Facts, inputs: &NodeInputs) -> String {
     let pattern = managed_pattern(facts, inputs);
     format!(

@@ -45,7 +45,6 @@ etcdctl \"$@\"
 }
 
 /// The content of [`PROFILE`].
-#[must_use]
 pub fn profile(node: &NodeContext<'_>) -> String {
     // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.
     let defaults_to_v2 = node
@@ -89,7 +88,6 @@ fn can_replace_wrapper() -> ScriptBuilder {
 }
 
 /// Writes the profile and the wrapper. A user's own etcdctl at the wrapper's path is left in place.
-#[must_use]
 pub fn task(node: &NodeContext<'_>) -> Task {
     let (profile, wrapper) = (profile(node), wrapper_script(node));
     let probe = Script::builder()
@@ -121,7 +119,6 @@ fn remove_script() -> ScriptBuilder {
 }
 
 /// Removes the profile and the wrapper, for `reset`.
-#[must_use]
 pub fn reset() -> Task {
     let probe = can_replace_wrapper()
         .line(format!("[ ! -e {PROFILE} ] || {{ echo '{PROFILE} is there'; exit 1; }}"))

@@ -149,7 +149,6 @@ fn admit_first(place: &str, rule: Rule) -> String {
 }
 
 /// Names whoever can no longer connect once the old rules are gone, and the lines that would admit them.
-#[must_use]
 pub fn shut_out(
     cluster: &Cluster,
     plan: &FirewallPlan,
@@ -181,7 +180,6 @@ pub fn shut_out(
 }
 
 /// Says which old rules a run has left, and how to get rid of them.
-#[must_use]
 pub fn left_over(cluster: &Cluster, surveys: &Surveys) -> Option<Diagnosis> {
     let plan = &surveys.values().next()?.inputs.firewalls;
     if let Some(node) = &plan.unproved {

@@ -73,7 +73,6 @@ impl FirewallPlan {
     }
 
     /// `listed` is the member list of the existing cluster, if there is one.
-    #[must_use]
     pub fn new(
         cluster: &Cluster,
         policy: Option<&FirewallPolicy>,
@@ -131,7 +130,6 @@ impl FirewallPlan {
     }
 
     /// The node's firewall, if quorate keeps its rules there.
-    #[must_use]
     pub fn managed<'a>(&'a self, node: &MemberName, facts: &'a Facts) -> Option<NodeFirewall<'a>> {
         let (needs, firewall) = self.managed.get(node).zip(facts.firewall.as_ref())?;
         Some(NodeFirewall { plan: self, needs, firewall })
@@ -143,13 +141,11 @@ impl FirewallPlan {
     }
 
     /// Whether the plan opens the firewall at `address` to a member.
-    #[must_use]
     pub fn opens(&self, address: IpAddr) -> bool {
         self.closed.contains(&address)
     }
 
     /// The entries of the member list that have a rule.
-    #[must_use]
     pub fn entries(&self) -> BTreeSet<MemberId> {
         self.listed.iter().map(|(id, _)| *id).collect()
     }
@@ -166,7 +162,6 @@ impl FirewallPlan {
 
     /// The rules of clients and metrics addresses that go, and those of the members for which `leaves`
     /// holds, unless a rule in the file admits the same source. A member's counts as a client's.
-    #[must_use]
     pub fn shut_out(&self, leaves: impl Fn(MemberId) -> bool) -> BTreeSet<Rule> {
         let leaving = self.listed.iter().filter(|(id, rule)| leaves(*id) && !self.keeps(*rule));
         let leaving = leaving.map(|(_, rule)| Rule::Client(rule.source()));
@@ -219,7 +214,6 @@ impl<'a> NodeFirewall<'a> {
     }
 
     /// The rules that the node needs now, and lacks.
-    #[must_use]
     pub fn missing(self) -> Placed<'a> {
         let present: BTreeSet<_> = self.present().collect();
         self.required().into_iter().filter(|placed| !present.contains(placed)).collect()
@@ -227,7 +221,6 @@ impl<'a> NodeFirewall<'a> {
 
     /// The rules that the node has or gets, and no longer needs after the entries for which
     /// `is_gone` holds have left or moved.
-    #[must_use]
     pub fn stale(self, is_gone: impl Fn(MemberId) -> bool) -> Placed<'a> {
         let wanted = self.wanted(is_gone);
         let is_stale = |(place, rule): &(&str, Rule)| {
@@ -237,7 +230,6 @@ impl<'a> NodeFirewall<'a> {
     }
 
     /// Whether the node loses the rule everywhere, and not only in a zone that is out of use.
-    #[must_use]
     pub fn loses(self, rule: Rule, is_gone: impl Fn(MemberId) -> bool) -> bool {
         !self.wanted(is_gone).contains(&rule) && !self.plan.keeps(rule)
     }

@@ -157,7 +157,6 @@ pub(crate) fn unmask_unit(step: Step) -> Task {
 
 /// Parses a line from apt's status fd into the overall percentage and a message. The format is
 /// `dlstatus:1:20.5:Retrieving file 1 of 2` (apt's README.progress-reporting).
-#[must_use]
 pub fn parse_progress(line: &str) -> Option<(u8, String)> {
     let (kind, rest) = line.split_once(':')?;
     // Downloading covers 0 to 50%, and dpkg covers the rest.

@@ -13,14 +13,12 @@ use crate::{
 };
 
 /// Whether etcd's disk is full, and has enough space once apt's package cache is clean.
-#[must_use]
 pub fn cleaning_helps(facts: &Facts) -> bool {
     let free = facts.disk.as_ref().map(|(free, _)| *free);
     free.is_some_and(|free| free < MIN_FREE_KIB && free + facts.apt_cache_kib >= MIN_FREE_KIB)
 }
 
 /// Cleans apt's package cache if that frees enough space. Must run before any download.
-#[must_use]
 pub fn task(node: &NodeContext<'_>) -> Option<Task> {
     let probe = data_dir::prelude(node.cluster)
         .var("min_free_kib", MIN_FREE_KIB)

@@ -46,7 +46,6 @@ Restart=on-abnormal
 /// Writes the drop-in. A cluster works without it, so `check` does not require it.
 ///
 /// Runs before the packages are installed, because their installation reloads systemd anyway.
-#[must_use]
 pub fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster, node.member);
     let check_content = probe_content(PATH, &Digest::of(content.as_bytes()));
@@ -78,7 +77,6 @@ fn remove_script(cluster: &Cluster, member: &Member) -> ScriptBuilder {
 }
 
 /// Removes the drop-in, for `reset`.
-#[must_use]
 pub fn reset(cluster: &Cluster, member: &Member) -> Task {
     let probe = format!("[ ! -e {PATH} ] || {{ echo '{PATH} is there'; exit 1; }}\n");
     Task::new(

@@ -65,7 +65,6 @@ pub struct Deb {
 const LIST_PACKAGES: &str = include_str!("peer_copy/list_packages.sh");
 
 /// Returns a read-only script that checks whether a peer has the missing item.
-#[must_use]
 pub fn query_script(missing: &MissingItem) -> Script {
     match missing {
         MissingItem::Packages => Script::new(LIST_PACKAGES),
@@ -79,7 +78,6 @@ pub fn query_script(missing: &MissingItem) -> Script {
 
 /// Parses the output of [`query_script`] into the copy and, for a file, its content in base64. Returns
 /// `None` if the output is incomplete or invalid.
-#[must_use]
 pub fn parse_offer(
     missing: &MissingItem,
     from: &MemberName,
@@ -140,7 +138,6 @@ fn is_safe_word(word: &str) -> bool {
 }
 
 /// Whether `path` is one of apt's configuration files (apt.conf(5)).
-#[must_use]
 pub fn is_apt_config(path: &str) -> bool {
     path == "/etc/apt/apt.conf"
         || path.strip_prefix("/etc/apt/apt.conf.d/").is_some_and(is_safe_word)
@@ -148,7 +145,6 @@ pub fn is_apt_config(path: &str) -> bool {
 
 impl PeerCopy {
     /// The member to copy from.
-    #[must_use]
     pub fn donor(&self) -> &MemberName {
         match self {
             Self::Packages { from, .. } | Self::File { from, .. } => from,
@@ -156,7 +152,6 @@ impl PeerCopy {
     }
 
     /// The remedy to offer to the user. `text` is the file's sanitized content.
-    #[must_use]
     pub fn remedy(&self, text: &[String]) -> Remedy {
         match self {
             Self::Packages { from, debs } => {
@@ -174,7 +169,6 @@ impl PeerCopy {
 }
 
 /// Hides the user name and password in each proxy URL of a line.
-#[must_use]
 pub fn redact_credentials(line: &str) -> String {
     let is_delimiter = |c: char| c.is_whitespace() || matches!(c, '"' | '\'' | ';');
     line.split_inclusive(is_delimiter)

@@ -52,13 +52,11 @@ pub struct RelayedArchive {
 }
 
 /// The file name of an upstream release archive.
-#[must_use]
 pub fn archive_name(version: EtcdVersion, arch: &str) -> String {
     format!("etcd-v{version}-linux-{arch}.tar.gz")
 }
 
 /// Looks up a file in a `SHA256SUMS` listing (sha256sum(1): `HASH NAME` or `HASH *NAME`).
-#[must_use]
 pub fn checksum<'a>(sums: &'a str, name: &str) -> Option<&'a str> {
     sums.lines().find_map(|line| {
         let (sum, file) = line.trim_end().split_once([' ', '\t'])?;
@@ -67,7 +65,6 @@ pub fn checksum<'a>(sums: &'a str, name: &str) -> Option<&'a str> {
 }
 
 /// The version-independent path of an etcd binary on a node.
-#[must_use]
 pub fn program(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs, name: &str) -> String {
     let dir =
         if inputs.release(cluster, facts).is_some() { "/opt/etcd/current" } else { "/usr/bin" };
@@ -75,7 +72,6 @@ pub fn program(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs, name: &str
 }
 
 /// The file that the node's etcd has to run from.
-#[must_use]
 pub fn executable(node: &NodeContext<'_>) -> String {
     program_path(node.release(), "etcd")
 }
@@ -106,7 +102,6 @@ pub(in crate::logic::steps) fn missing_release(
 }
 
 /// The release that a node lacks, and the URL of the archive for its architecture.
-#[must_use]
 pub fn missing_archive(
     cluster: &Cluster,
     facts: &Facts,
@@ -124,7 +119,6 @@ fn architecture(facts: &Facts) -> Option<&'static str> {
 
 /// Returns a preflight script that checks whether a node can download its release. Only one node
 /// downloads the whole archive.
-#[must_use]
 pub fn trial_download(
     cluster: &Cluster,
     member: &Member,
@@ -301,7 +295,6 @@ fn uses_release(node: &NodeContext<'_>) -> bool {
 
 /// Uninstalls the releases, for `reset`. They are deleted, since they can be downloaded again.
 /// Directories that quorate did not create are kept.
-#[must_use]
 pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
     if !uses_release(node) {
         return Vec::new();

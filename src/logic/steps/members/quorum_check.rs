@@ -19,7 +19,6 @@ use crate::{
 ///   the output of `member list`.
 /// - `url_of ID` prints the client URL at which this node reaches a voter.
 /// - `answers URL` succeeds if the member serves a linearizable read, which needs a quorum.
-#[must_use]
 pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> String {
     let etcdctl =
         match inputs.assignment.as_ref().filter(|assignment| assignment.kind.stages_files()) {

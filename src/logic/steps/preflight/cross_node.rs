@@ -18,7 +18,6 @@ const SKEW_WARNING_MS: i64 = 1_000;
 const MAX_SKEW_MS: i64 = 30_000;
 
 /// Checks for clock skew, shared or cloned machines, mixed etcd versions and simultaneous reboots.
-#[must_use]
 pub fn check_across_nodes(
     cluster: &Cluster,
     nodes: &BTreeMap<MemberName, SurveyedNode>,

@@ -13,7 +13,6 @@ use crate::logic::{
 
 /// Whether a local unit file would start the wrong etcd, or prevent masking the unit during
 /// installation (see `mask` in systemctl(1)).
-#[must_use]
 pub fn has_conflicting_unit(node: &NodeContext<'_>) -> bool {
     let release = node.release().is_some();
     match node.facts.obstacles.unit {

@@ -4,7 +4,6 @@ use super::OperationKind;
 
 impl OperationKind {
     /// The heading above the planned changes.
-    #[must_use]
     pub fn plan_heading(self) -> &'static str {
         match self {
             Self::Restart => "The members restart, one at a time",
@@ -18,7 +17,6 @@ impl OperationKind {
     }
 
     /// The heading above the changes while they run.
-    #[must_use]
     pub fn progress_heading(self) -> &'static str {
         match self {
             Self::Restart => "Restarting the members",
@@ -32,7 +30,6 @@ impl OperationKind {
     }
 
     /// The words before a count of members, as in `restoring 3 members`.
-    #[must_use]
     pub fn verb(self) -> &'static str {
         match self {
             Self::Apply => "applying the cluster file to",
@@ -48,7 +45,6 @@ impl OperationKind {
     }
 
     /// The subcommand that starts the operation, and continues it after a stop.
-    #[must_use]
     pub fn subcommand(self) -> &'static str {
         match self {
             Self::Apply | Self::Other => "up",

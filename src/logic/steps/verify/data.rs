@@ -38,13 +38,11 @@ impl<'a> Comparison<'a> {
         Self { positions: all.collect(), ..self }
     }
 
-    #[must_use]
     pub fn includes(&self, name: &MemberName) -> bool {
         self.hashes.iter().any(|(own, _)| *own == name)
     }
 
     /// The members whose hash differs from one that a quorum shares.
-    #[must_use]
     pub fn outvoted(&self) -> Vec<&'a MemberName> {
         let votes = |hash| self.hashes.iter().filter(|(_, other)| *other == hash).count();
         let mut hashes = self.hashes.iter().map(|(_, hash)| *hash);
@@ -76,7 +74,6 @@ impl<'a> Comparison<'a> {
     }
 
     /// Returns `None` if all hashes are equal.
-    #[must_use]
     pub fn finding(&self, cluster: &ClusterName) -> Option<Diagnosis> {
         let (_, first) = self.hashes.first()?;
         self.hashes.iter().find(|(_, hash)| hash != first)?;

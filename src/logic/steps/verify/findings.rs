@@ -24,7 +24,6 @@ const MAX_FSYNC_P99_US: u64 = 10_000;
 const MIN_FSYNC_SAMPLES: u64 = 100;
 
 /// Returns the problems found by verification. It passed if none has [`Severity::Stop`].
-#[must_use]
 pub fn findings(state: &RunState, measurements: &Measurements) -> Vec<Diagnosis> {
     let Some(started) = &state.started else { return Vec::new() };
     let members = || state.nodes.iter().filter(|node| !node.is_outside());
@@ -71,7 +70,6 @@ fn is_explained(state: &RunState, name: &MemberName) -> bool {
 
 /// Whether quorate can use the test key. With authentication enabled, a healthy cluster may deny
 /// that.
-#[must_use]
 pub fn has_key_access(state: &RunState) -> bool {
     !any_member_reports(state, AUTH_ENABLED)
 }
@@ -151,7 +149,6 @@ fn alarm_finding(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Di
 }
 
 /// Whether the node's fsync latency is provably above etcd's limit.
-#[must_use]
 pub fn has_slow_disk(node: &NodeState) -> bool {
     // Bucket bounds double, so only half the upper bound is certain.
     node.fsync

@@ -16,7 +16,6 @@ use crate::{
 };
 
 /// Reports the gateways' users that have a role, while authentication is on.
-#[must_use]
 pub fn finding<'a>(cluster: &Cluster, nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> {
     let lends = |facts: &&Facts| {
         facts.process.as_ref().is_some_and(gateway_user::is_lent)

@@ -22,7 +22,6 @@ pub struct Revisions {
 
 impl Revisions {
     /// `None` before etcd 3.4, which lacks these metrics (`mvcc/metrics.go`).
-    #[must_use]
     pub fn from_metrics(metrics: &str) -> Option<Self> {
         let gauge = |name| super::gauge(metrics, name);
         let current = gauge("etcd_debugging_mvcc_current_revision")?;
@@ -33,7 +32,6 @@ impl Revisions {
 }
 
 /// Reports a long history, unless a member has compacted it or is set to.
-#[must_use]
 pub fn never_compacted<'a>(
     measurements: impl Iterator<Item = &'a Measurement>,
     mut nodes: impl Iterator<Item = &'a Facts>,

@@ -72,19 +72,16 @@ pub enum FailedRequest {
 }
 
 /// The share of the quota in use, in percent, if it is more than 80.
-#[must_use]
 pub fn nearly_full(db_bytes: u64, quota_bytes: Option<u64>) -> Option<u64> {
     let percent = db_bytes.saturating_mul(100).checked_div(quota_bytes?)?;
     (percent > 80).then_some(percent)
 }
 
 /// Whether the database has reached its quota. etcd raises its alarm only at the next write.
-#[must_use]
 pub fn is_at_quota(db_bytes: u64, quota_bytes: Option<u64>) -> bool {
     nearly_full(db_bytes, quota_bytes) >= Some(100)
 }
 
-#[must_use]
 pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) -> Vec<Diagnosis> {
     let Some(started) = state.started.as_ref().filter(|run| run.intent != Intent::Members) else {
         return Vec::new();
@@ -172,13 +169,11 @@ fn check_space(
     Some(nearly_full_finding(cluster, usage.max()?))
 }
 
-#[must_use]
 pub fn nearly_full_finding(cluster: &ClusterName, percent: u64) -> Diagnosis {
     found("database-nearly-full", None, &[("percent", &percent), ("name", cluster)])
 }
 
 /// The finding for a learner that was added, but has never run.
-#[must_use]
 pub fn unstarted_learner(cluster: &ClusterName, learner: &KnownMember) -> Diagnosis {
     let url = learner.peer_urls.join(", ");
     found("learner-never-started", None, &[("url", &url), ("id", &learner.id), ("name", cluster)])

@@ -13,7 +13,6 @@ use crate::{
 
 /// Reports members of quorate's that restrict nothing on their peer port. `have_name` says whether
 /// all their certificates have [`PEER_NAME`].
-#[must_use]
 pub fn open<'a>(
     cluster: &Cluster,
     etcd: &Etcd,

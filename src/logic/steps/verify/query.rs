@@ -25,7 +25,6 @@ pub enum Query<'a> {
 
 impl Query<'_> {
     /// Builds the request for the JSON gateway.
-    #[must_use]
     pub fn request(self, version: EtcdVersion) -> ApiRequest {
         match self {
             Self::Status => status(version),
@@ -40,7 +39,6 @@ impl Query<'_> {
     }
 
     /// Builds the `etcdctl` command to run on the member's node.
-    #[must_use]
     pub fn etcdctl(self, address: Address, [cert, key]: [&str; 2]) -> String {
         let endpoint = SocketAddr::new(address.ip(), CLIENT_PORT);
         format!(
@@ -52,7 +50,6 @@ impl Query<'_> {
     }
 
     /// Like [`Self::etcdctl`], with the paths and URLs of an etcd that quorate did not set up.
-    #[must_use]
     pub fn foreign_etcdctl(self, facts: &Facts) -> String {
         local_etcd::process_ctl(facts)
             .line(format!("process_ctl -w json {}", self.etcdctl_args()))
@@ -71,7 +68,6 @@ impl Query<'_> {
 }
 
 /// Pads the test value beyond one packet, to detect networks that drop only large packets.
-#[must_use]
 pub fn pad_beyond_mtu(value: &str) -> String {
     format!("{value} {}", "-".repeat(2_000))
 }

@@ -20,7 +20,6 @@ pub struct Position {
 impl Position {
     /// Whether this member has revisions that `other` cannot reach by applying the entries between
     /// them. Members are asked at different times, but an entry adds at most one revision.
-    #[must_use]
     pub fn is_ahead_of(self, other: Self) -> bool {
         self.revision.saturating_sub(other.revision) > self.index.saturating_sub(other.index)
     }
@@ -38,7 +37,6 @@ impl Stall {
     pub const ALL: [Self; 2] = [Self::LogBehindDatabase, Self::Unexplained];
 
     /// Explains two requests that timed out, from the member's position before each.
-    #[must_use]
     pub fn explain(first: Option<Position>, second: Option<Position>) -> Self {
         // Each revision takes an entry, so a log that is shorter did not produce this database.
         let has_skipped = first.zip(second).is_some_and(|(first, second)| {
@@ -50,7 +48,6 @@ impl Stall {
     }
 
     /// The marker in [`MemberSeen::errors`].
-    #[must_use]
     pub fn marker(self) -> &'static str {
         match self {
             Self::LogBehindDatabase => "the Raft log is behind the database",
@@ -58,7 +55,6 @@ impl Stall {
         }
     }
 
-    #[must_use]
     pub fn of(member: &MemberSeen) -> Option<Self> {
         let is_reported = |stall: &Self| member.errors.iter().any(|error| error == stall.marker());
         Self::ALL.into_iter().find(is_reported)
@@ -66,7 +62,6 @@ impl Stall {
 }
 
 /// The finding for the members that are stalled, among all `members` that have answered.
-#[must_use]
 pub fn finding(cluster: &ClusterName, members: &[&MemberSeen]) -> Option<Diagnosis> {
     let stalled: Vec<_> = members.iter().filter(|seen| Stall::of(seen).is_some()).collect();
     let names: Vec<_> = stalled.iter().map(|seen| &seen.node).collect();

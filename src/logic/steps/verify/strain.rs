@@ -36,7 +36,6 @@ const SLOW_SYNC_SECS: f64 = 1.024;
 const MAX_QUOTED_CHARS: usize = 200;
 
 /// Returns the script whose output [`NodeStrain::parse`] reads.
-#[must_use]
 pub fn script(active_pid: Option<u32>) -> Script {
     Script::builder().args(active_pid).include(include_str!("strain.sh")).build()
 }
@@ -52,7 +51,6 @@ pub struct StrainMetrics {
 }
 
 impl StrainMetrics {
-    #[must_use]
     pub fn parse(metrics: &str) -> Self {
         const ROUND_TRIPS: &str = "etcd_network_peer_round_trip_time_seconds";
         // Each peer's histogram is a scan of these lines.
@@ -83,7 +81,6 @@ impl StrainMetrics {
 
     /// Whether the node's recent log is worth a login. The counters never go down, so one incident
     /// counts for an hour.
-    #[must_use]
     pub fn show_strain(&self, now_unix: u64) -> bool {
         let hours = self.started_unix.map(|started| now_unix.saturating_sub(started) / 3600);
         !self.slow_peers.is_empty() || hours.is_some_and(|hours| self.incidents > hours)
@@ -126,7 +123,6 @@ pub struct NodeStrain {
 
 impl NodeStrain {
     /// Returns `None` if etcd does not run on the node.
-    #[must_use]
     pub fn parse(output: &str) -> Option<Self> {
         let values = |key| output.lines().filter_map(move |line| line.strip_prefix(key));
         let log = values("log ").filter_map(|line| {
@@ -224,13 +220,11 @@ fn quote(node: &MemberName, line: &str) -> String {
 }
 
 /// One finding for each machine that is too slow.
-#[must_use]
 pub fn machine_findings(members: &[InspectedMember<'_>]) -> Vec<Diagnosis> {
     members.iter().filter_map(|member| member.machine_finding(members)).collect()
 }
 
 /// Names the members that answer and show no strain, but had trouble reaching each other.
-#[must_use]
 pub fn network_finding(members: &[InspectedMember<'_>]) -> Option<Diagnosis> {
     let calm: Vec<_> = members.iter().filter(|m| m.id.is_some() && m.node.is_calm()).collect();
     let (mut pairs, mut evidence) = (Vec::new(), Vec::new());

@@ -19,7 +19,6 @@ pub struct CourseError {
 }
 
 impl Location {
-    #[must_use]
     pub fn whole(file: &str) -> Self {
         Self { file: file.to_owned(), line: None }
     }
@@ -29,7 +28,6 @@ impl Location {
     }
 
     /// `problem` can quote the course, so it is sanitized, as is the file's name.
-    #[must_use]
     pub fn error(self, problem: impl AsRef<str>) -> CourseError {
         let clean = |text| crate::base::sanitize::truncated_line(text, 400);
         let location = Self { file: clean(&self.file), line: self.line };

@@ -24,7 +24,6 @@ pub const MAX_EXERCISES: usize = 100;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CourseFiles(BTreeMap<String, String>);
 
-#[must_use]
 pub fn in_exercise(folder: &str, file: &str) -> String {
     format!("{EXERCISES}/{folder}/{file}")
 }

@@ -29,7 +29,6 @@ pub struct Exam {
 
 impl Exam {
     /// The nodes that the student builds on.
-    #[must_use]
     pub fn nodes<'a>(&self, cluster: &'a Cluster) -> &'a [Member] {
         cluster.members.get(..self.members).unwrap_or(&cluster.members)
     }
@@ -73,7 +72,6 @@ impl Exam {
 
     /// Lets root on the student's nodes log in to each other. `outputs` has what the setup script
     /// has printed on each of them.
-    #[must_use]
     pub fn connect_script(outputs: &[(&Member, String)]) -> Script {
         let (mut users, mut hosts, mut config) = (Vec::new(), Vec::new(), Vec::new());
         for (Member { name, address, .. }, output) in outputs {
@@ -95,7 +93,6 @@ impl Exam {
     }
 
     /// The solution, for the first of [`Self::nodes`].
-    #[must_use]
     pub fn solution_script(&self, cluster: &Cluster, member: &Member) -> Script {
         // As in the student's shell. Other scripts run under `umask 077`.
         self.prelude(cluster, member)

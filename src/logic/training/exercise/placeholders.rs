@@ -10,7 +10,6 @@ pub struct Placeholders(Vec<(&'static str, String)>);
 
 impl Placeholders {
     /// The values for a shell on `node`, which is one of `members`.
-    #[must_use]
     pub fn new(
         node: &MemberName,
         members: &[(&MemberName, Address)],
@@ -29,7 +28,6 @@ impl Placeholders {
         Self(values)
     }
 
-    #[must_use]
     pub fn fill(&self, text: &str) -> String {
         self.0.iter().fold(text.to_owned(), |text, (name, value)| text.replace(name, value))
     }

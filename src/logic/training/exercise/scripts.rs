@@ -49,7 +49,6 @@ impl Exercise {
     }
 
     /// Runs when the exercise is done or given up.
-    #[must_use]
     pub fn cleanup_script(&self, cluster: &Cluster, member: &Member) -> Option<Script> {
         if let Some(exam) = &self.exam {
             let own = exam.prelude(cluster, member).subshell(self.cleanup, "");
@@ -63,7 +62,6 @@ impl Exercise {
 
     /// The check of each step, with its index. Of the first `reached` steps, those that
     /// count once are left out.
-    #[must_use]
     pub fn checks(
         &self,
         cluster: &Cluster,

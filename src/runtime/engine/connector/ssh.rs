@@ -56,7 +56,6 @@ pub struct SshConnector {
 
 impl SshConnector {
     /// Uses `login` unless the member overrides it, and asks `prompter` for what is missing.
-    #[must_use]
     pub fn new(login: Login, prompter: Arc<dyn Prompter>, accept_new: bool) -> Self {
         let prompter = Arc::new(PasswordCache::new(prompter));
         let off = (Vec::new(), String::new());
@@ -106,7 +105,6 @@ impl SshConnector {
         Self { guard, ..self }
     }
 
-    #[must_use]
     pub fn network(&self) -> &Network {
         &self.network
     }
@@ -157,7 +155,6 @@ impl SshConnector {
     }
 
     /// Whether the user has answered a prompt, so that a login that has failed may work now.
-    #[must_use]
     pub fn has_prompted(&self) -> bool {
         self.prompter.has_prompted.load(Ordering::Relaxed)
     }

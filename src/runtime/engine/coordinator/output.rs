@@ -30,7 +30,6 @@ impl OutputBatcher {
     }
 
     /// When the next batch is due.
-    #[must_use]
     pub(super) fn next_deadline(&self) -> Option<Instant> {
         self.0.values().map(|batch| batch.due).min()
     }

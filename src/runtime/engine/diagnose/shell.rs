@@ -22,7 +22,6 @@ pub struct ShellDiagnosis {
 }
 
 impl ShellDiagnosis {
-    #[must_use]
     pub fn new(node: MemberName) -> Self {
         Self { node, partial: Vec::new() }
     }

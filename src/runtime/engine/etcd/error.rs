@@ -43,7 +43,6 @@ pub enum RequestError {
 
 impl RequestError {
     /// The member's certificate has expired, so no client can open a new connection.
-    #[must_use]
     pub fn has_expired(&self) -> bool {
         matches!(self, Self::Certificate { by_member: false, fault: TlsFault::Expired, .. })
     }

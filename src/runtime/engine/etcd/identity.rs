@@ -57,13 +57,11 @@ impl TlsIdentity {
     }
 
     /// Whether there is a separate client certificate.
-    #[must_use]
     pub fn has_client(&self) -> bool {
         self.client.is_some()
     }
 
     /// Whether members may reject this identity because they still trust the old CA.
-    #[must_use]
     pub fn has_old_ca(&self) -> bool {
         self.old_ca
     }
@@ -82,13 +80,11 @@ impl TlsIdentity {
         Self { client: None, ..self }
     }
 
-    #[must_use]
     pub fn endpoint(&self, member: &Member, port: Port) -> Endpoint {
         Endpoint::listed(member, port, &self.listed)
     }
 
     /// Whether another node than the member's own can connect with this identity.
-    #[must_use]
     pub fn can_reach(&self, member: &Member, port: Port) -> bool {
         let Endpoint { has_tls, address, .. } = self.endpoint(member, port);
         address.ip() == member.address.ip() && (!has_tls || self.member.is_some())

@@ -28,7 +28,6 @@ pub const POLL_INTERVAL: Duration = Duration::from_secs(2);
 pub const RECHECK_DELAY: Duration = Duration::from_millis(500);
 
 /// Whether the user may start `step` manually on a node.
-#[must_use]
 pub fn may_begin(
     config: &RunConfig,
     run: &RunProgress,
@@ -40,7 +39,6 @@ pub fn may_begin(
 }
 
 /// What a node does next for the step that the user does there, or still watches.
-#[must_use]
 pub fn next_action(run: &RunProgress, progress: &NodeProgress) -> Option<NextAction> {
     let open = progress.open_manual_step().filter(|_| !run.stopping);
     let watch = open.or(progress.kept_manual_step()).filter(|watch| watch.due)?;
@@ -169,14 +167,12 @@ fn watch_event(node: &MemberName, step: Step) -> Entry {
 }
 
 impl NodeProgress {
-    #[must_use]
     pub fn is_in_manual_step(&self, step: Step) -> bool {
         let watch = self.open_manual_step();
         watch.is_some_and(|watch| watch.step == step && watch.mode != ManualMode::Probe)
     }
 
     /// Whether the node has an unfinished manual step.
-    #[must_use]
     pub fn has_open_manual_step(&self) -> bool {
         self.manual_step.is_some() && self.kept_manual_step().is_none()
     }

@@ -73,7 +73,6 @@ impl RunProgress {
     }
 
     /// Whether another run came first, and nothing was changed.
-    #[must_use]
     pub fn lost_lock_race(&self) -> bool {
         self.has_lock_conflict() && !self.locks.ever_held_all
     }

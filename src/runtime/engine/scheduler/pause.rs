@@ -24,7 +24,6 @@ pub enum ChangeLimit {
 }
 
 impl ChangeLimit {
-    #[must_use]
     pub fn includes(self, serial: usize) -> bool {
         [Self::All, Self::One(serial), Self::ByHand(serial)].contains(&self)
     }
@@ -32,13 +31,11 @@ impl ChangeLimit {
 
 impl RunProgress {
     /// Whether the user has allowed quorate to run the tasks of `step` on this node.
-    #[must_use]
     pub fn allows(&self, node: &MemberName, step: Step) -> bool {
         self.is_changing() && !self.is_changing_by_hand()
             || self.run_until.get(node).is_some_and(|last| step <= *last)
     }
 
-    #[must_use]
     pub fn is_changing_by_hand(&self) -> bool {
         self.is_changing() && matches!(self.change_limit, ChangeLimit::ByHand(_))
     }
@@ -61,13 +58,11 @@ impl RunProgress {
     }
 
     /// Whether the user has a checklist open.
-    #[must_use]
     pub fn is_watched(&self) -> bool {
         self.nodes.values().any(|node| node.manual_step.is_some())
     }
 
     /// Whether the user is still busy with the current round, or looks at its checklist.
-    #[must_use]
     pub fn is_in_manual_round(&self) -> bool {
         let has_failed =
             self.nodes.iter().any(|(name, node)| self.takes_part(name) && node.failed());
@@ -83,7 +78,6 @@ impl RunProgress {
     }
 
     /// Where the changes wait for the user.
-    #[must_use]
     pub fn pause(&self) -> Option<Pause> {
         let change = self.paused_change.clone();
         match &self.phase {

@@ -222,7 +222,6 @@ impl NodeProgress {
         !(self.busy || self.given_up || self.canceled)
     }
 
-    #[must_use]
     pub fn failed(&self) -> bool {
         self.given_up || self.ended.values().any(|o| *o == StepOutcome::Failed)
     }
@@ -230,7 +229,6 @@ impl NodeProgress {
 
 impl RunProgress {
     /// Starts every node at the run's first step.
-    #[must_use]
     pub fn new(config: &RunConfig) -> Self {
         let first = config.steps().first().copied().unwrap_or(Step::Preflight);
         let names = config.cluster.members.iter().map(|m| m.name.clone());
@@ -252,18 +250,15 @@ impl RunProgress {
     }
 
     /// Whether all participating nodes have finished `step` without failing.
-    #[must_use]
     pub fn all_ended(&self, step: Step) -> bool {
         self.participants().all(|s| s.ended.contains_key(&step) && !s.failed())
     }
 
     /// Whether each participating node has finished `step` or failed.
-    #[must_use]
     pub fn all_past(&self, step: Step) -> bool {
         self.participants().all(|s| s.ended.contains_key(&step) || s.failed())
     }
 
-    #[must_use]
     pub fn unreachable(&self) -> Vec<MemberName> {
         self.nodes
             .iter()
@@ -277,7 +272,6 @@ impl RunProgress {
     }
 
     /// The surveys of the nodes that were reached.
-    #[must_use]
     pub fn surveys(&self) -> BTreeMap<MemberName, SurveyedNode> {
         let nodes = self.nodes.iter();
         nodes
@@ -315,7 +309,6 @@ impl RunProgress {
     }
 
     /// Whether a member's address in the cluster differs from the one in the cluster file.
-    #[must_use]
     pub fn has_moved(&self, config: &RunConfig, node: &MemberName) -> bool {
         let surveyed = self.nodes.get(node).and_then(|progress| progress.surveyed.as_ref());
         let member = config.cluster.member(node);
@@ -349,7 +342,6 @@ impl RunProgress {
     }
 
     /// Whether a cluster exists, and `node` is not one of its members.
-    #[must_use]
     pub fn is_outside(&self, node: &MemberName) -> bool {
         // Without a quorum the membership is unknown, so an interrupted setup continues.
         let known = self.existing.as_ref().filter(|existing| existing.members.is_some());
@@ -565,7 +557,6 @@ impl NodeProgress {
     }
 
     /// Whether etcd was started and is not ready yet. Its peer port answers already.
-    #[must_use]
     pub fn is_starting_etcd(&self) -> bool {
         self.step == Step::Start
             && self.busy

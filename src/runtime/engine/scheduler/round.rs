@@ -24,29 +24,24 @@ impl Round {
 
 impl RunProgress {
     /// All nodes were surveyed, and no finding blocks the run.
-    #[must_use]
     pub fn preflight_passed(&self) -> bool {
         !matches!(self.phase, Phase::Preflight)
     }
 
     /// Whether `up` has found an existing cluster, so that the planner decides every change.
-    #[must_use]
     pub fn reconciles(&self) -> bool {
         self.is_changing() || matches!(self.phase, Phase::Verifying)
     }
 
     /// Whether an existing cluster has changes left.
-    #[must_use]
     pub fn is_changing(&self) -> bool {
         matches!(self.phase, Phase::Deciding | Phase::Round(_))
     }
 
-    #[must_use]
     pub fn round(&self) -> Option<&Round> {
         if let Phase::Round(round) = &self.phase { Some(round) } else { None }
     }
 
-    #[must_use]
     pub fn steps<'a>(&'a self, config: &'a RunConfig) -> &'a [Step] {
         match &self.phase {
             Phase::Deciding => &[],
@@ -56,14 +51,12 @@ impl RunProgress {
     }
 
     /// Whether a node has work in the current phase.
-    #[must_use]
     pub fn takes_part(&self, node: &MemberName) -> bool {
         let in_round = self.round().is_some_and(|round| round.nodes.contains_key(node));
         (in_round || !self.is_changing()) && !self.absent.contains(node)
     }
 
     /// Whether tasks may change something now. On an existing cluster, only those of a round do.
-    #[must_use]
     pub fn applies_tasks(&self, config: &RunConfig) -> bool {
         config.is_mutating() && matches!(self.phase, Phase::Steps | Phase::Round(_))
     }

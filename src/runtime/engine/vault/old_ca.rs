@@ -20,13 +20,11 @@ impl OldCa {
         }
     }
 
-    #[must_use]
     pub(crate) fn is_known(&self) -> bool {
         self.0.get().is_some()
     }
 
     /// Returns a PEM bundle of `new` and the old CA, if there is one.
-    #[must_use]
     pub(crate) fn bundle_with<'a>(&self, new: &'a str) -> Cow<'a, str> {
         self.0.get().map_or(Cow::Borrowed(new), |old| Cow::Owned(format!("{new}{old}")))
     }

@@ -27,7 +27,6 @@ pub(super) fn render(questions: &[&str]) -> String {
 
 /// The numbers of the questions without an answer. With the `expected` count, that includes
 /// questions that were deleted; without it, a report that has no questions gives `None`.
-#[must_use]
 pub fn unanswered(report: &str, expected: Option<usize>) -> Option<Vec<usize>> {
     // The count comes from the file. No course has more questions.
     const MAX_QUESTIONS: usize = 999;
@@ -40,7 +39,6 @@ pub fn unanswered(report: &str, expected: Option<usize>) -> Option<Vec<usize>> {
 
 /// Fills what is blank in `report` from an `earlier` one: the answers to the same questions, and
 /// the name in the table at the top.
-#[must_use]
 pub fn carry_over(report: &str, earlier: &str) -> String {
     let (own, old) = (Form::read(report, None), Form::read(earlier, None));
     let mut lines = own.lines.clone();
@@ -64,7 +62,6 @@ pub fn carry_over(report: &str, earlier: &str) -> String {
 }
 
 /// Whether `earlier` is a report with text that someone has typed, and that `report` lacks.
-#[must_use]
 pub fn has_other_text(earlier: &str, report: &str) -> bool {
     let old = Form::read(earlier, None);
     let comparison = checksums::compare(earlier);

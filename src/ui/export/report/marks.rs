@@ -77,7 +77,6 @@ pub enum Relation {
 
 impl Row {
     /// Verifies `report`. `demo` is the start of the recorded run.
-    #[must_use]
     pub fn verify(file: &str, report: &str, demo: &RunStarted) -> Self {
         match verify::verify(report, demo) {
             Ok(verdict) => Self::from_verdict(file, report, &verdict),
@@ -86,7 +85,6 @@ impl Row {
     }
 
     /// The row of a file that is no report.
-    #[must_use]
     pub fn unreadable(file: &str, reason: &str) -> Self {
         let file = sanitize::line(file.as_bytes());
         Self { file, problems: vec![clean(reason)], ..Self::default() }
@@ -122,7 +120,6 @@ impl Row {
     }
 
     /// Whether a teacher has to look into it: it does not verify, or shares a cluster with another name.
-    #[must_use]
     pub fn is_suspect(&self) -> bool {
         !self.verified || self.same_cluster.iter().any(|own| own.relation == Relation::OtherName)
     }
@@ -184,7 +181,6 @@ fn clean(text: &str) -> String {
 }
 
 /// Sorts the rows by name, with the nameless ones last, and links those from the same cluster.
-#[must_use]
 pub fn compare(rows: impl Iterator<Item = Row>) -> Vec<Row> {
     let mut rows: Vec<_> = rows.collect();
     rows.sort_by_cached_key(|row| (row.student.is_none(), row.name_key(), row.file.clone()));

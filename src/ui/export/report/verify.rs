@@ -49,13 +49,11 @@ pub struct Verdict {
 
 impl Verdict {
     /// Whether every check that could be made has passed.
-    #[must_use]
     pub fn has_passed(&self) -> bool {
         self.failures().is_empty()
     }
 
     /// A clause for each check that has failed.
-    #[must_use]
     pub fn failures(&self) -> Vec<String> {
         let mut failures = Vec::new();
         if self.is_demo {
@@ -193,7 +191,6 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
 }
 
 /// Whether two reports name the same cluster ID.
-#[must_use]
 pub fn is_same_cluster(report: &str, other: &str) -> bool {
     let id = |report: &str| {
         report.lines().filter_map(cells).find_map(|row| match row.as_slice() {

@@ -71,7 +71,6 @@ pub struct Animation {
 
 impl Animation {
     /// `still` is shown wherever the animation does not play.
-    #[must_use]
     pub fn new(still: Buffer) -> Self {
         let strip = |(_, cells)| {
             let mut strip = Strip::default();
@@ -89,7 +88,6 @@ impl Animation {
     }
 
     /// Renders the animation. `loop_ms` stretches or compresses it to that length.
-    #[must_use]
     pub fn finish(self, title: &str, loop_ms: Option<u64>) -> String {
         let total_ms = self.end_ms + END_PAUSE_MS;
         let mut css = String::new();

@@ -71,7 +71,6 @@ impl Default for State {
 
 impl State {
     /// The SSH user; empty if ssh decides. A name that is still being edited does not count yet.
-    #[must_use]
     pub fn user(&self) -> &str {
         self.form.original.as_deref().map_or_else(|| self.form.text(0), str::trim)
     }
@@ -91,7 +90,6 @@ pub(crate) fn needs_user_input(login: &LoginResult) -> bool {
 }
 
 /// Whether any login needs something from the user.
-#[must_use]
 pub fn has_prompts(cx: &Context) -> bool {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
     let login = |address: &Address| cx.nodes.logins.get(address);

@@ -88,7 +88,6 @@ impl Default for State {
 }
 
 /// Everything that can be selected, from top to bottom.
-#[must_use]
 pub fn focus_order(cx: &Context) -> Vec<Focus> {
     let mut items = vec![Focus::Folder];
     if let Folder::Read(..) = &cx.certificates.folder {
@@ -109,13 +108,11 @@ pub fn focus_order(cx: &Context) -> Vec<Focus> {
 }
 
 /// The selected item.
-#[must_use]
 pub fn current_focus(cx: &Context) -> Focus {
     focus_order(cx).get(cx.certificates.focus_index).copied().unwrap_or(Focus::Button)
 }
 
 /// The folder's contents, once it has been read.
-#[must_use]
 pub fn folder_contents(cx: &Context) -> Option<&FolderContents> {
     match &cx.certificates.folder {
         Folder::Read(_, contents) => Some(contents),
@@ -124,7 +121,6 @@ pub fn folder_contents(cx: &Context) -> Option<&FolderContents> {
 }
 
 /// The number of failed cells and of warnings. A member without a certificate fails every check.
-#[must_use]
 pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
     let cells = |column: &Column, verdict| {
         let matching = column.rows.iter().filter(|row| row.verdict == verdict).count();
@@ -136,7 +132,6 @@ pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
 }
 
 /// Whether every member's certificate has `localhost` and 127.0.0.1, as generated ones do.
-#[must_use]
 pub fn have_loopback_names(cx: &Context) -> bool {
     let has_them = |column: &Column| {
         column.cell(Check::Loopback).is_some_and(|cell| cell.verdict == Verdict::Ok)
@@ -149,7 +144,6 @@ pub fn have_loopback_names(cx: &Context) -> bool {
 }
 
 /// The cell explained on the page: the selected one, or else the worst.
-#[must_use]
 pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
     let contents = folder_contents(cx)?;
     if let Focus::Row(row) = current_focus(cx) {
@@ -187,7 +181,6 @@ pub fn source(cx: &Context) -> Result<Source, String> {
 }
 
 /// The paths as written in the cluster file; bare names are files next to it.
-#[must_use]
 pub fn paths(source: &Source) -> TlsPaths {
     match source {
         Source::InPlace(paths) | Source::Imported(paths) => paths.clone(),

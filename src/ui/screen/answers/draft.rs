@@ -58,7 +58,6 @@ pub struct Draft {
 
 impl Draft {
     /// The current answers; `None` if they are all still the defaults.
-    #[must_use]
     pub fn from_context(cx: &Context) -> Option<Self> {
         let done = wizard::page_index(cx.page).unwrap_or_default();
         let initial = Context { etcd: cx.etcd.defaults(), ..Context::default() };
@@ -95,7 +94,6 @@ impl Draft {
     }
 
     /// The cluster's name, or "a cluster" if it has none yet.
-    #[must_use]
     pub fn name(&self) -> &str {
         self.etcd_field(0).filter(|name| !name.is_empty()).unwrap_or("a cluster")
     }

@@ -70,13 +70,11 @@ impl Default for State {
 
 impl State {
     /// The folder for the cluster file, as typed.
-    #[must_use]
     pub fn folder(&self) -> &str {
         self.form.text(FOLDER_FIELD)
     }
 
     /// The data directory on the nodes, as typed.
-    #[must_use]
     pub fn data_dir(&self) -> &str {
         self.form.text(DATA_FIELD)
     }
@@ -175,7 +173,6 @@ pub fn section(cx: &Context, cluster: &Cluster) -> Result<cluster::Etcd, String>
 }
 
 /// The cluster's name, or "a cluster" if it has none yet.
-#[must_use]
 pub fn name(cx: &Context) -> &str {
     match cx.etcd.form.text(NAME_FIELD) {
         "" => "a cluster",
@@ -184,7 +181,6 @@ pub fn name(cx: &Context) -> &str {
 }
 
 /// The IDs that etcd will give the cluster and its members, if the answers are valid.
-#[must_use]
 pub fn predict_ids(cx: &Context) -> Option<Identity> {
     cluster(cx).ok().map(|cluster| Identity::predict(&cluster))
 }

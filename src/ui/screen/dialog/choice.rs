@@ -48,7 +48,6 @@ impl Choice {
         Self::List(6),
     ];
 
-    #[must_use]
     pub fn title(self) -> &'static str {
         match self {
             Self::KeepGoing => "Keep going",

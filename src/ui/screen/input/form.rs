@@ -25,13 +25,11 @@ pub struct Field {
 }
 
 impl Field {
-    #[must_use]
     pub fn new(label: &'static str, text: &str) -> Self {
         Self { label, input: Input::new(text.to_owned()), path: false }
     }
 
     /// A field for a folder on this computer.
-    #[must_use]
     pub fn path(label: &'static str, text: &str) -> Self {
         Self { path: true, ..Self::new(label, text) }
     }
@@ -41,7 +39,6 @@ impl Field {
     }
 
     /// The text, trimmed.
-    #[must_use]
     pub fn text(&self) -> &str {
         self.input.value().trim()
     }
@@ -67,30 +64,25 @@ impl Default for Form {
 }
 
 impl Form {
-    #[must_use]
     pub fn new(columns: usize, fields: Vec<Field>) -> Self {
         Self { fields, columns: columns.max(1), focus: 0, original: None }
     }
 
-    #[must_use]
     pub fn editing(&self) -> bool {
         self.original.is_some()
     }
 
     /// Whether the button is selected.
-    #[must_use]
     pub fn on_button(&self) -> bool {
         self.focus >= self.fields.len()
     }
 
     /// The index of the focused row.
-    #[must_use]
     pub fn row(&self) -> usize {
         self.focus / self.columns
     }
 
     /// The trimmed text of the field at `index`.
-    #[must_use]
     pub fn text(&self, index: usize) -> &str {
         self.fields.get(index).map_or("", Field::text)
     }
@@ -110,7 +102,6 @@ impl Form {
         true
     }
 
-    #[must_use]
     pub fn letter_keys(&self) -> LetterKeys {
         if self.editing() {
             LetterKeys::Type
@@ -144,14 +135,12 @@ impl Form {
     }
 
     /// The path being edited, up to the cursor.
-    #[must_use]
     pub fn path_prefix(&self) -> Option<String> {
         let field = self.fields.get(self.focus).filter(|field| field.path && self.editing())?;
         Some(field.input.value().chars().take(field.input.cursor()).collect())
     }
 
     /// The key hint for Tab while a field is being edited.
-    #[must_use]
     pub fn tab_label(&self) -> &'static str {
         if self.path_prefix().is_some() { "complete" } else { "next field" }
     }

@@ -22,7 +22,6 @@ pub struct KeyHint {
 }
 
 impl KeyHint {
-    #[must_use]
     pub fn new(commands: &'static [Command], label: impl Into<Cow<'static, str>>) -> Self {
         Self { commands, label: label.into(), help: &[] }
     }
@@ -33,19 +32,16 @@ impl KeyHint {
     }
 
     /// The label of one command in the help. Empty if the page has none.
-    #[must_use]
     pub fn help_for(&self, command: Command) -> &str {
         let own = self.commands.iter().zip(self.help).find(|(known, _)| **known == command);
         own.map_or(&self.label, |(_, help)| help)
     }
 
-    #[must_use]
     pub fn arrows_up_down(label: &'static str) -> Self {
         Self::new(&[Command::Up, Command::Down], label)
     }
 
     /// The key names for the hint line, such as `↑↓` or `Enter`.
-    #[must_use]
     pub fn keys(&self) -> String {
         let shown = match self.commands {
             [Command::Member(_), ..] => return "1-5".to_owned(),
@@ -72,7 +68,6 @@ impl KeyHint {
 }
 
 /// The active key bindings of the topmost dialog, overlay or page.
-#[must_use]
 pub fn key_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(dialog) = model.dialogs.front() {
         return dialog.key_hints();
@@ -89,7 +84,6 @@ pub fn key_hints(model: &Model) -> Vec<KeyHint> {
 }
 
 /// The page's own key bindings, ignoring any overlay.
-#[must_use]
 pub fn hints_without_overlay(model: &Model) -> Vec<KeyHint> {
     with_global_hints(model, page_hints(model))
 }

@@ -172,7 +172,6 @@ pub const KEYS: &[KeyBinding] = &[
 ///
 /// Release and repeat events are ignored: the kitty protocol reports both, and holding Enter down
 /// must not skip a page.
-#[must_use]
 pub fn command_for(key: &KeyEvent, typing: bool) -> Option<Command> {
     if key.kind != KeyEventKind::Press {
         return None;
@@ -189,7 +188,6 @@ pub fn command_for(key: &KeyEvent, typing: bool) -> Option<Command> {
     KEYS.iter().find(|k| k.code == code && k.mods == mods).map(|k| k.command)
 }
 
-#[must_use]
 pub fn key_of(command: Command) -> Option<&'static KeyBinding> {
     KEYS.iter().find(|k| k.command == command)
 }

@@ -85,13 +85,11 @@ impl Attempt {
         })
     }
 
-    #[must_use]
     pub fn is_setting_up(&self) -> bool {
         self.phase == Phase::SettingUp
     }
 
     /// Whether this is a fault whose answer the user has not asked for.
-    #[must_use]
     pub fn hides_cause(&self) -> bool {
         self.exercise.is_fault() && self.record.help_for(None) < Some(Hint::Line)
     }
@@ -111,7 +109,6 @@ pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> 
 }
 
 /// Why no exercise can begin now.
-#[must_use]
 pub fn obstacle(cx: &Context) -> Option<&'static str> {
     match &cx.live.exercise {
         Some(attempt) if attempt.exercise.is_fault() => Some("Repair the current fault first."),
@@ -335,7 +332,6 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
 }
 
 /// Fills in the names and addresses for a shell on `node`.
-#[must_use]
 pub fn fill(cx: &Context, node: &MemberName, text: &str) -> String {
     let members: Vec<_> =
         cx.run.nodes.iter().map(|own| (&own.plan.name, own.plan.address)).collect();
@@ -343,7 +339,6 @@ pub fn fill(cx: &Context, node: &MemberName, text: &str) -> String {
 }
 
 /// What to do about the fault in progress, until the user asks for help.
-#[must_use]
 pub fn status_line(cx: &Context) -> Option<&'static str> {
     Some(match cx.live.fault()?.phase {
         Phase::SettingUp | Phase::AwaitingSymptom { .. } => {

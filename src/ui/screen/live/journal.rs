@@ -25,7 +25,6 @@ pub struct State {
 }
 
 /// Whether `l` shows etcd's journal on this page. Elsewhere, it shows quorate's output.
-#[must_use]
 pub fn is_available(cx: &Context) -> bool {
     let is_about_etcd =
         cx.page == PageId::Drill || cx.page == PageId::Cluster && !shows_failure(cx);
@@ -33,7 +32,6 @@ pub fn is_available(cx: &Context) -> bool {
 }
 
 /// Whether a large window may show the journal unasked. It would give a fault away.
-#[must_use]
 pub fn has_panel(cx: &Context) -> bool {
     is_available(cx) && !cx.live.hides_cause()
 }
@@ -81,7 +79,6 @@ pub(crate) fn on_read(
 }
 
 /// The selected node's journal; `None` until it has been read.
-#[must_use]
 pub fn tail(cx: &Context) -> Option<&Result<JournalTail, String>> {
     let (state, node) = (&cx.live.journal, &cx.selected()?.plan.name);
     state.tail.as_ref().filter(|_| state.node.as_ref() == Some(node))

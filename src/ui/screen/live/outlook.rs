@@ -36,7 +36,6 @@ pub struct State {
 }
 
 impl Outlook {
-    #[must_use]
     pub fn of(check: &RunView) -> Self {
         let can_repair = check.repair() != Repair::Nothing;
         Self { can_repair, needs_restore: check.fixes().contains(&Fix::Restore) }
@@ -82,7 +81,6 @@ pub(crate) fn on_checked(cx: &mut Context, outlook: Outlook) {
 }
 
 /// The outlook for the current fault; `None` if there is no fault, or while it is not known.
-#[must_use]
 pub fn current(cx: &Context) -> Option<Outlook> {
     super::if_unhealthy(cx)?;
     if let Some(attempt) = cx.live.fault() {
@@ -99,13 +97,11 @@ pub fn current(cx: &Context) -> Option<Outlook> {
 }
 
 /// Whether the outlook is still being worked out.
-#[must_use]
 pub fn is_pending(cx: &Context) -> bool {
     cx.capabilities.refresh && needs_check(cx) && current(cx).is_none()
 }
 
 /// Whether this replays an older version, which offered a repair for any fault outside an exercise.
-#[must_use]
 pub fn offered_repair_unchecked(cx: &Context) -> bool {
     cx.run.has_legacy_polls() && cx.live.fault().is_none()
 }

@@ -88,25 +88,21 @@ pub(super) fn on_probed(
 }
 
 /// What the check of the open step has found.
-#[must_use]
 pub fn finding(cx: &Context) -> Option<&str> {
     cx.live.shell.as_ref()?.finding.as_deref()
 }
 
 /// The tutorial or the exam that is done in this shell.
-#[must_use]
 pub fn tutorial(cx: &Context) -> Option<&'static Exercise> {
     cx.live.shell.as_ref()?.exercise.filter(|exercise| !exercise.is_fault())
 }
 
 /// The guided repair for this shell's fault, once the user knows the cause.
-#[must_use]
 pub fn guided_repair(cx: &Context) -> Option<Repair> {
     cx.live.shell.as_ref()?.exercise?.guided_repair()
 }
 
 /// The command that points etcdctl to a member that is up, if the shell's own does not answer.
-#[must_use]
 pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
     let own = super::member(cx, cx.live.shell.as_ref()?.node.as_str())?;
     let is_up = |node: &&NodeState| {
@@ -118,7 +114,6 @@ pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
 }
 
 /// The steps of a tutorial; or else those of a fault, and then the checks that every member has to pass.
-#[must_use]
 pub fn checklist(cx: &Context) -> Vec<Check> {
     let Some(shell) = &cx.live.shell else { return Vec::new() };
     let member = super::member(cx, shell.node.as_str());
@@ -144,7 +139,6 @@ pub fn checklist(cx: &Context) -> Vec<Check> {
 }
 
 /// The first step of the exercise that fails its check, with its index.
-#[must_use]
 pub fn open_step(cx: &Context) -> Option<(usize, &'static ExerciseStep)> {
     let shell = cx.live.shell.as_ref().filter(|_| !is_done(cx))?;
     let index = shell.passed?;
@@ -152,19 +146,16 @@ pub fn open_step(cx: &Context) -> Option<(usize, &'static ExerciseStep)> {
 }
 
 /// Fills in the names and addresses for this shell.
-#[must_use]
 pub fn fill(cx: &Context, text: &str) -> Option<String> {
     Some(exercise::fill(cx, &cx.live.shell.as_ref()?.node, text))
 }
 
 /// The command for the open step.
-#[must_use]
 pub fn next_command(cx: &Context) -> Option<String> {
     fill(cx, open_step(cx)?.1.command.as_ref()?)
 }
 
 /// Whether the tutorial is done, or else whether the shell's member is up.
-#[must_use]
 pub fn is_done(cx: &Context) -> bool {
     cx.live.shell.is_some() && checklist(cx).iter().all(|check| check.passed == Some(true))
 }

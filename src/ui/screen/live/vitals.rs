@@ -53,7 +53,6 @@ impl Vitals {
         self.samples.push_back(sample);
     }
 
-    #[must_use]
     pub fn samples(&self) -> &VecDeque<Sample> {
         &self.samples
     }

@@ -42,7 +42,6 @@ impl Default for Building {
 }
 
 /// Explains whether the demo's members have a quorum.
-#[must_use]
 pub fn verdict(up: &[bool; 5]) -> &'static str {
     match up.iter().filter(|up| **up).count() {
         5 => "5 of 5 up: there is a quorum. Two can fail, and writes still succeed.",
@@ -68,7 +67,6 @@ impl Building {
     }
 
     /// The estimated time left, once there is enough progress to tell.
-    #[must_use]
     pub fn time_left(&self, cx: &Context) -> Option<Duration> {
         let elapsed = cx.now.checked_sub(self.started_at?)?;
         let percent = u32::from(self.percent);

@@ -92,7 +92,6 @@ pub struct ByHand {
 pub struct Emulator(vt100::Parser);
 
 impl Emulator {
-    #[must_use]
     pub fn screen(&self) -> &vt100::Screen {
         self.0.screen()
     }
@@ -275,20 +274,17 @@ impl ByHand {
     }
 
     /// The node that the step is done on.
-    #[must_use]
     pub fn node<'a>(&self, cx: &'a Context) -> Option<&'a NodeState> {
         cx.run.node(self.node.as_ref()?)
     }
 
     /// The step's tasks on this node, in order.
-    #[must_use]
     pub fn tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
         let Some((node, step)) = self.node(cx).zip(self.step) else { return Vec::new() };
         node.tasks.iter().filter(|task| cx.run.is_planned(&node.plan.name, step, task)).collect()
     }
 
     /// The tasks on the checklist: all but quorate's own bookkeeping.
-    #[must_use]
     pub fn listed_tasks<'a>(&self, cx: &'a Context) -> Vec<&'a TaskState> {
         let is_listed = |task: &&TaskState| {
             !self.is_automatic(cx, task) || checklist_item(&task.plan.id).is_some()
@@ -314,7 +310,6 @@ impl ByHand {
     }
 
     /// The command for the first open task, if one line is enough.
-    #[must_use]
     pub fn next_command<'a>(&self, cx: &'a Context) -> Option<&'a str> {
         let task = self.open_task(cx).filter(|_| self.is_current(cx))?;
         Feedback(&task.says).command().or(self.checklist(cx)?.command(&task.plan.id.name))
@@ -330,20 +325,17 @@ impl ByHand {
     }
 
     /// The first task still to do.
-    #[must_use]
     pub fn open_task<'a>(&self, cx: &'a Context) -> Option<&'a TaskState> {
         self.tasks(cx).into_iter().find(|task| !task.holds)
     }
 
     /// The state of the checks, while the step is being checked.
-    #[must_use]
     pub fn watch_state<'a>(&self, cx: &'a Context) -> Option<&'a WatchState> {
         let watch = self.node(cx)?.watch.as_ref()?;
         (Some(watch.step) == self.step && cx.accepts_commands()).then_some(watch)
     }
 
     /// Whether the step has ended with all its tasks done, by hand or by quorate.
-    #[must_use]
     pub fn done(&self, cx: &Context) -> bool {
         let tasks = self.tasks(cx);
         // Verify changes nothing, so it is done as soon as every check passes.
@@ -361,7 +353,6 @@ impl ByHand {
     }
 
     /// The keys to press once the step is done.
-    #[must_use]
     pub fn continue_hint(&self) -> &'static str {
         match (self.in_shell && self.step.is_none(), &self.return_to) {
             (true, PageId::Cluster) => "Press F2, then Enter, to go back.",
@@ -372,7 +363,6 @@ impl ByHand {
     }
 
     /// How long the start of this member has been waiting for the others, such as `14 s`.
-    #[must_use]
     pub fn start_wait_time<'a>(&self, cx: &'a Context) -> Option<&'a str> {
         let mistakes =
             self.watch_state(cx).and(self.node.as_ref()).map(|node| cx.run.mistakes(node))?;
@@ -380,7 +370,6 @@ impl ByHand {
     }
 
     /// The problems found, the latest from the shell's output first.
-    #[must_use]
     pub fn problems<'a>(&'a self, cx: &'a Context) -> Vec<&'a Finding> {
         let Some(node) = self.node(cx) else { return Vec::new() };
         let findings = self.watch_state(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
@@ -391,7 +380,6 @@ impl ByHand {
     }
 
     /// The members still to be started, if this one is waiting for them.
-    #[must_use]
     pub fn unstarted_peers(&self, cx: &Context) -> Vec<MemberName> {
         if self.start_wait_time(cx).is_none() {
             return Vec::new();

@@ -55,7 +55,6 @@ pub(crate) fn needs_repair_shell(cx: &Context) -> bool {
 
 impl Cluster {
     /// The selected choice, if the menu has it.
-    #[must_use]
     pub fn selected(&self, cx: &Context) -> Option<ClusterAction> {
         menu::selected(&choices(cx), self.choice)
     }

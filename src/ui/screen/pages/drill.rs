@@ -54,7 +54,6 @@ pub enum DrillAction {
 }
 
 impl DrillAction {
-    #[must_use]
     pub fn title(&self) -> String {
         match self {
             Self::Stop(node) => format!("Stop {node}"),
@@ -88,7 +87,6 @@ fn active_drill(cx: &Context) -> Option<&DrillState> {
 }
 
 /// The actions in display order. On real machines, Leave comes first until a member is stopped.
-#[must_use]
 pub fn choices(cx: &Context) -> Vec<DrillAction> {
     let Some(drill) = active_drill(cx) else {
         let stop = live::leader(cx).map(DrillAction::Stop);
@@ -290,7 +288,6 @@ pub(crate) fn stop(node: MemberName, typed: Option<String>) -> Vec<Effect> {
     vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed }))]
 }
 
-#[must_use]
 pub fn no_quorum(cx: &Context) -> bool {
     cx.cluster().health == ClusterHealth::NoQuorum
 }

@@ -62,7 +62,6 @@ pub enum GuidedChoice {
 
 impl Guided {
     /// The step shown; Verify once all steps are done.
-    #[must_use]
     pub fn step(&self, cx: &Context) -> Step {
         if is_change(cx) {
             return change::step(cx);
@@ -72,7 +71,6 @@ impl Guided {
     }
 
     /// The choices, the most likely one first.
-    #[must_use]
     pub fn choices(&self, cx: &Context) -> Vec<GuidedChoice> {
         if is_change(cx) {
             return change::choices(cx);
@@ -118,7 +116,6 @@ impl Guided {
     }
 
     /// Whether quorate is running the step shown, or undoing one. Work by hand does not count.
-    #[must_use]
     pub fn is_running(&self, cx: &Context) -> bool {
         if is_change(cx) {
             return cx.run.guidance.pause().is_none();
@@ -449,7 +446,6 @@ fn steps(cx: &Context) -> &[Step] {
 }
 
 /// Finds a node that has finished `step`, preferring one done by hand. The flag is set if it was.
-#[must_use]
 pub fn first_done(cx: &Context, step: Step) -> Option<(&MemberName, bool)> {
     let mut nodes: Vec<_> = cx.run.nodes.iter().filter(|n| n.is_past(step)).collect();
     nodes.sort_by_key(|n| !n.by_hand.contains(&step));

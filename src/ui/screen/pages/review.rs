@@ -49,7 +49,6 @@ pub enum ReviewAction {
 
 impl ReviewAction {
     /// The button's label.
-    #[must_use]
     pub fn title(self, cx: &Context) -> String {
         let title = match self {
             Self::Replace => {
@@ -71,7 +70,6 @@ impl ReviewAction {
 impl Review {
     /// Whether to show only the list of steps. A new practice cluster without findings needs no
     /// detailed review.
-    #[must_use]
     pub fn is_short(&self, cx: &Context) -> bool {
         let is_new = !cx.run.was_running && cx.run.changes.is_empty() && cx.run.findings.is_empty();
         let is_setup = cx.run.has_intent(Intent::Up);
@@ -79,7 +77,6 @@ impl Review {
     }
 
     /// The available choices, in display order.
-    #[must_use]
     pub fn actions(&self, cx: &Context) -> Vec<ReviewAction> {
         if cx.request.operation.snapshot().is_some() {
             return vec![ReviewAction::Cancel, ReviewAction::RunAll, ReviewAction::Guided];
@@ -315,7 +312,6 @@ fn start_run() -> Vec<Effect> {
 }
 
 /// The costs of the plan with their remedies, and then the other warnings.
-#[must_use]
 pub fn preflight_warnings(cx: &Context) -> Vec<String> {
     let warnings = cx.run.findings.iter().filter(|f| f.severity == Severity::Look);
     let (costs, others): (Vec<_>, Vec<_>) = warnings.partition(|f| has_tag(&f.id, Tag::Cost));

@@ -41,7 +41,6 @@ pub struct Welcome {
 
 impl Welcome {
     /// The available choices, in display order.
-    #[must_use]
     pub fn choices(&self, cx: &Context) -> Vec<MenuItem> {
         let Self { unfinished, known, .. } = self;
         let known = known.iter().map(|k| MenuItem::KnownCluster(k.name.clone(), k.unfinished));
@@ -54,7 +53,6 @@ impl Welcome {
             .collect()
     }
 
-    #[must_use]
     pub fn selected(&self, cx: &Context) -> Option<MenuItem> {
         self.choices(cx).into_iter().nth(self.choice)
     }
@@ -87,7 +85,6 @@ impl Welcome {
     }
 
     /// The first check that keeps practice from starting.
-    #[must_use]
     pub fn blocking_check(&self) -> Option<&Check> {
         self.checks.iter().find(|check| check.verdict == Verdict::Wrong)
     }

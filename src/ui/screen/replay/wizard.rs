@@ -18,7 +18,6 @@ use crate::{
 };
 
 /// One entry for each page, to begin the log with.
-#[must_use]
 pub fn entries(cx: &Context) -> Vec<Entry> {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
     let nodes = members.into_iter().zip(etcd::machines(cx)).map(|((name, address), machine)| {

@@ -12,7 +12,6 @@ use crate::{
 };
 
 /// The summary, with a member table that fits the window.
-#[must_use]
 pub fn lines(model: &Model) -> Vec<String> {
     let Some(started) = &model.run.started else { return Vec::new() };
     let name = &started.cluster;

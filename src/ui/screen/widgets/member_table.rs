@@ -33,7 +33,6 @@ pub(crate) fn latest(cx: &Context) -> (Vec<KnownMember>, bool) {
 }
 
 /// The table with etcdctl's columns, or the narrow one if that is wider than `columns`.
-#[must_use]
 pub fn lines(run: &RunState, columns: usize) -> Vec<String> {
     format(members(run), columns)
 }

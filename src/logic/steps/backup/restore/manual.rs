@@ -31,7 +31,6 @@ fn user_task(name: &str, title: &str, probe: impl Into<String>, command: String)
 }
 
 /// Replaces [`super::stage`].
-#[must_use]
 pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot) -> Vec<Task> {
     let file = Script::builder()
         .include(shell::for_member(node, FAILURE))
@@ -92,7 +91,6 @@ fn restore_command(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Sn
 }
 
 /// Replaces `exchange`, the task from [`super::replace_data`].
-#[must_use]
 pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord, exchange: Task) -> Vec<Task> {
     let (data, staged) = (quoted_data_dir(node.cluster), staged_dir(node.cluster));
     let staged = quote(&staged);

@@ -23,7 +23,6 @@ const TRANSFER_TIMEOUT: Duration = Duration::from_mins(20);
 
 /// Prints the donor's packages, one after the other, as base64: from apt's cache, or downloaded into
 /// a temporary folder.
-#[must_use]
 pub fn send_packages(debs: &[Deb], to: &MemberName) -> Task {
     let mut change = Script::builder().include(include_str!("send_packages.sh"));
     for Deb { package, version, content } in debs {
@@ -44,7 +43,6 @@ pub fn send_packages(debs: &[Deb], to: &MemberName) -> Task {
 }
 
 /// Copies the packages into apt's cache, then installs them offline.
-#[must_use]
 pub fn receive_packages(from: &MemberName, debs: &[Deb]) -> Vec<Task> {
     debs.iter().map(|deb| copy_package(from, deb)).chain([install_offline(from, debs)]).collect()
 }
@@ -97,7 +95,6 @@ fn install_offline(from: &MemberName, debs: &[Deb]) -> Task {
 }
 
 /// Writes the donor's apt configuration file. Returns `None` for a copy of packages.
-#[must_use]
 pub fn copy_file(copy: &PeerCopy) -> Option<Task> {
     let PeerCopy::File { from, path, owner, mode, content } = copy else { return None };
     let probe = probe_content(path, &content.digest).line(format!(

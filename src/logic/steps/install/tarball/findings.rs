@@ -13,7 +13,6 @@ use crate::{
 };
 
 /// Checks that every node can get the release it needs.
-#[must_use]
 pub fn findings(
     cluster: &Cluster,
     files_by_node: &BTreeMap<MemberName, NodeFiles>,

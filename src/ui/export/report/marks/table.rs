@@ -17,7 +17,6 @@ const UNKNOWN: &str = "?";
 const MAX_COLUMN_WIDTH: usize = 30;
 
 /// If a row would be wider than `max_width`, each file's name goes below its row.
-#[must_use]
 pub fn table(rows: &[Row], max_width: usize) -> String {
     let cells: Vec<_> = rows.iter().map(cells).collect();
     let mut widths = COLUMNS.map(UnicodeWidthStr::width);

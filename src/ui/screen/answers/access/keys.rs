@@ -44,24 +44,20 @@ impl HostKeyState {
         }
     }
 
-    #[must_use]
     pub fn is_unconfirmed(&self) -> bool {
         self.presented.status == HostKeyStatus::New && !self.accepted
     }
 
     /// Whether a login is waiting for the key, and the user has not skipped it.
-    #[must_use]
     pub fn blocks_login(&self) -> bool {
         self.is_unconfirmed() && !self.skipped && !self.prompt_ids.is_empty()
     }
 
-    #[must_use]
     pub fn differs(&self) -> bool {
         self.is_unconfirmed() && self.matches_paste == Some(false)
     }
 
     /// Whether the key has a dialog: it is unconfirmed, changed or revoked.
-    #[must_use]
     pub fn has_details(&self) -> bool {
         self.is_unconfirmed()
             || matches!(
@@ -84,7 +80,6 @@ pub struct Row<'a> {
 }
 
 /// The table's rows: jump hosts first, then the members.
-#[must_use]
 pub fn rows(cx: &Context) -> Vec<Row<'_>> {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
     let keys_by_member: Vec<_> =
@@ -117,7 +112,6 @@ fn member_of(cx: &Context, presented: &PresentedHostKey) -> Option<MemberName> {
 }
 
 /// The member that ssh knows by this name or address.
-#[must_use]
 pub fn member_by_host(cx: &Context, host: &str) -> Option<MemberName> {
     find_member(cx, host, None)
 }
@@ -138,7 +132,6 @@ fn find_member(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option
 }
 
 /// Two members with the same key: one is a clone of the other, or both are the same machine.
-#[must_use]
 pub fn duplicate_keys(rows: &[Row<'_>]) -> Option<(String, String)> {
     let members: Vec<_> = rows
         .iter()
@@ -160,7 +153,6 @@ fn strip_port(host: &str) -> &str {
     inner.map_or(host, |(inner, _)| inner)
 }
 
-#[must_use]
 pub fn unconfirmed_count(cx: &Context) -> usize {
     cx.access.keys.values().filter(|key| key.is_unconfirmed()).count()
 }

@@ -77,7 +77,6 @@ pub(super) fn is_stale(cx: &Context, prompt: &Prompt) -> bool {
 }
 
 /// Whether a machine has refused the login, and no other login is still running.
-#[must_use]
 pub fn is_refused(cx: &Context) -> bool {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
     let logins = || members.iter().filter_map(|(_, address)| cx.nodes.logins.get(address));

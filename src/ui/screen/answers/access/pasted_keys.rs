@@ -23,7 +23,6 @@ pub struct PastedKey {
 }
 
 /// The key type in a word such as `(ED25519)` or `ssh-ed25519`.
-#[must_use]
 pub fn parse_key_type(word: &str) -> Option<&'static str> {
     let word = word.to_ascii_lowercase();
     ["ED25519", "ECDSA", "RSA", "DSA"]

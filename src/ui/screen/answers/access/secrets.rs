@@ -14,7 +14,6 @@ use crate::{
 };
 
 /// Whether letter keys type into the password field.
-#[must_use]
 pub fn is_typing_secret(cx: &Context) -> bool {
     cx.access.focus == Focus::Secret && !cx.access.secrets.is_empty() && cx.overlay.is_none()
 }

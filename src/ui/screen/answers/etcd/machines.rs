@@ -39,7 +39,6 @@ pub enum SurveyState<'a> {
 }
 
 /// One entry per valid row, in row order.
-#[must_use]
 pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
     let form = &cx.nodes.form;
     let members = (0..nodes::rows(form)).filter_map(|row| nodes::member(form, row).ok());
@@ -149,7 +148,6 @@ fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) 
 }
 
 /// Notes derived from the surveys, with warnings last.
-#[must_use]
 pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
     let mut notes = Vec::new();
     let Ok(cluster) = cluster(cx) else { return notes };

@@ -15,7 +15,6 @@ pub(crate) fn choices() -> Vec<Option<Application>> {
     Application::WITH_DATA.map(Some).into_iter().chain([None]).collect()
 }
 
-#[must_use]
 pub fn current(state: &State) -> Option<Application> {
     state
         .form

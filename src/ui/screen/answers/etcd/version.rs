@@ -30,7 +30,6 @@ impl VersionChoice {
     /// In the order shown on the page.
     pub const ALL: [Self; 3] = [Self::Recommended, Self::Package, Self::Release(None)];
 
-    #[must_use]
     pub fn title(self) -> String {
         match self {
             Self::Recommended => kubeadm::RECOMMENDED.to_string(),
@@ -40,7 +39,6 @@ impl VersionChoice {
     }
 
     /// The upstream release, if one is used.
-    #[must_use]
     pub fn version(self) -> Option<EtcdVersion> {
         match self {
             Self::Recommended => Some(kubeadm::RECOMMENDED),

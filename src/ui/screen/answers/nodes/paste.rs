@@ -92,7 +92,6 @@ fn parse_list(text: &str) -> PastedMembers {
     if pasted.rows.len() < addresses.len() { parse_paste(&addresses.join("\n")) } else { pasted }
 }
 
-#[must_use]
 pub fn parse_paste(text: &str) -> PastedMembers {
     // Word processors and web pages add invisible characters and their own hyphens.
     let text = text

@@ -46,7 +46,6 @@ pub fn member(form: &Form, row: usize) -> Result<(MemberName, Address), RowError
     Ok((name, address))
 }
 
-#[must_use]
 pub fn rows(form: &Form) -> usize {
     form.fields.len() / COLUMNS
 }
@@ -83,7 +82,6 @@ pub fn members(form: &Form) -> Result<Vec<(MemberName, Address)>, String> {
 }
 
 /// How many members can fail, and whether another number would be better.
-#[must_use]
 pub fn describe_tolerance(members: usize) -> String {
     let (needed, tolerance) = (quorum(members), fault_tolerance(members));
     match members {

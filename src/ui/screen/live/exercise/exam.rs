@@ -20,7 +20,6 @@ pub enum ExamChoice {
 }
 
 impl ExamChoice {
-    #[must_use]
     pub fn title(self) -> &'static str {
         match self {
             Self::Start => "Start the exam",
@@ -33,14 +32,12 @@ impl ExamChoice {
 
 impl Attempt {
     /// Whether an exam has passed its checks, even if the lab's cluster is not back yet.
-    #[must_use]
     pub fn has_passed(&self) -> bool {
         self.record.steps_passed >= self.exercise.steps.len()
     }
 }
 
 /// What quorate is doing on the exam's nodes; `None` while it is the student's turn.
-#[must_use]
 pub fn activity(cx: &Context) -> Option<&'static str> {
     let attempt = cx.live.exam()?;
     match attempt.phase {
@@ -55,7 +52,6 @@ pub fn activity(cx: &Context) -> Option<&'static str> {
 }
 
 /// Why the exam has not passed when it was last handed in.
-#[must_use]
 pub fn objection(cx: &Context) -> Option<String> {
     let attempt = cx.live.exam().filter(|attempt| attempt.phase == Phase::Running)?;
     let grade = attempt.grade.as_ref()?;

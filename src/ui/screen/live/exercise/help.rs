@@ -21,14 +21,12 @@ fn subject(cx: &Context) -> Option<(Option<usize>, Option<Hint>)> {
 }
 
 /// The help that `h` gives next.
-#[must_use]
 pub fn next(cx: &Context) -> Option<Hint> {
     let (_, opened) = subject(cx)?;
     [Hint::Hint, Hint::Line].into_iter().find(|help| Some(*help) > opened)
 }
 
 /// The key hint for `h`.
-#[must_use]
 pub fn next_label(cx: &Context) -> Option<&'static str> {
     Some(match next(cx)? {
         Hint::Hint => "hint",
@@ -51,13 +49,11 @@ pub(crate) fn on_command_typed(cx: &mut Context) -> Option<Effect> {
 }
 
 /// The most help that was opened for the open step of a tutorial.
-#[must_use]
 pub fn opened_for_step(cx: &Context) -> Option<Hint> {
     subject(cx)?.1
 }
 
 /// The hint or the answer of the fault in progress, with its label, once the user has asked.
-#[must_use]
 pub fn for_fault(cx: &Context) -> Option<String> {
     let attempt = cx.live.fault()?;
     let text = match attempt.record.help_for(None)? {

@@ -4,7 +4,6 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
 /// The bytes for a key; empty for keys that send nothing.
-#[must_use]
 pub fn encode_key(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
     if key.kind == KeyEventKind::Release {
         return Vec::new();
@@ -61,7 +60,6 @@ fn encode_function_key(n: u8) -> Vec<u8> {
 }
 
 /// Pasted text as sent to the shell: without escapes, and bracketed if the shell asks for it.
-#[must_use]
 pub fn encode_paste(text: &str, bracketed: bool) -> Vec<u8> {
     // An escape sequence could end the bracketed paste, and the shell would run what follows.
     let text = text.replace('\x1b', "").replace("\r\n", "\r").replace('\n', "\r");

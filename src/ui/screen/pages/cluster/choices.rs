@@ -64,7 +64,6 @@ pub enum ClusterAction {
 }
 
 impl ClusterAction {
-    #[must_use]
     pub fn title(self, cx: &Context) -> String {
         match self {
             Self::Renew => "Renew certificates".to_owned(),
@@ -183,7 +182,6 @@ fn describe_repair(cx: &Context) -> String {
 }
 
 /// The available choices, in display order: what needs doing, then the most used.
-#[must_use]
 pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     use ClusterAction as Action;
     if live::if_unhealthy(cx).is_some() {

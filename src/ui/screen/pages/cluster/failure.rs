@@ -73,20 +73,17 @@ pub enum FailureAction {
 
 impl FailurePanel {
     /// The problem shown, if there is one.
-    #[must_use]
     pub fn problem(&self, cx: &Context) -> Option<Problem> {
         problems(cx).into_iter().nth(self.problem)
     }
 
     /// Fixes for the failed node that copy a file or packages from another node.
-    #[must_use]
     pub fn remedies<'a>(&self, cx: &'a Context) -> &'a [Remedy] {
         let node = self.problem(cx).and_then(|f| f.node);
         node.and_then(|node| cx.run.node(&node)).map_or(&[], |node| &node.remedies)
     }
 
     /// The available choices, in display order.
-    #[must_use]
     pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
         let mut actions = Vec::new();
         let is_up_run = cx.run.has_intent(Intent::Up);
