@@ -1,4 +1,5 @@
-//! Connects the planner to the nodes: facts become an observation, and planned actions become tasks.
+//! Connects the planner to the nodes: facts become an observation, and planned actions become
+//! tasks.
 
 pub mod address;
 mod advice;
@@ -82,8 +83,8 @@ pub struct Inputs<'a> {
     pub applications: &'a [Standing],
     pub request: &'a Request,
     pub known: Option<&'a KnownCluster>,
-    /// Whether the cluster has a `cluster.lock` at all. A practice cluster has none. It also has only
-    /// one folder, so its file cannot be an outdated copy.
+    /// Whether the cluster has a `cluster.lock` at all. A practice cluster has none. It also has
+    /// only one folder, so its file cannot be an outdated copy.
     pub keeps_lock: bool,
     /// See [`FileVersion::digest`].
     pub digest: &'a Digest,
@@ -126,8 +127,8 @@ pub struct Assessment {
     pub replaced: Vec<ReplacedValue>,
     /// The values in which the cluster differs from its file.
     pub differences: Vec<Difference>,
-    /// The differences that a run with another copy of the file has caused. Applying this file would
-    /// undo that run.
+    /// The differences that a run with another copy of the file has caused. Applying this file
+    /// would undo that run.
     pub undone: Vec<Difference>,
     /// The cluster's last restore.
     pub restored: Option<RestoreRecord>,
@@ -142,8 +143,8 @@ pub struct Assessment {
 }
 
 impl Assessment {
-    /// Also adds the existing cluster and the firewall rules to each node's inputs, as its tasks
-    /// depend on them.
+    /// Interprets the surveys. Also adds the existing cluster and the firewall rules to each node's
+    /// inputs, as its tasks depend on them.
     pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
         let locked = inputs.known.map(|known| known.cluster);
         let existing = ExistingCluster::detect(inputs.cluster, all, locked).map(Arc::new);
@@ -164,7 +165,8 @@ impl Assessment {
         let differences: Vec<_> = differences.collect();
         let undone = file_version::undone(inputs, all, &differences);
         let observation = observer.observe(!undone.is_empty());
-        // A folder that would undo something has not caught up.
+        // An outdated copy of the file keeps its old serial in the lock, so that the next run still
+        // recognizes it as outdated.
         let seen = if observation.older_file {
             inputs.known.and_then(|known| known.file.clone())
         } else {
@@ -204,7 +206,11 @@ impl Assessment {
     /// The new content for `cluster.lock`, unless a restore or a move to TLS is unfinished. Until
     /// then, the old cluster ID in the lock tells `status` to ask the nodes.
     pub fn new_lock(&self) -> Option<&KnownCluster> {
-        self.known.as_ref().filter(|_| self.observed.restore.is_none() && !self.is_in_tls_move())
+        if self.observed.restore.is_some() || self.is_in_tls_move() {
+            None
+        } else {
+            self.known.as_ref()
+        }
     }
 
     pub fn is_in_tls_move(&self) -> bool {

@@ -40,21 +40,23 @@ pub(super) fn stage(situation: Situation<'_>, members: &[MemberEntry]) -> CaStag
     if all_done || !situation.rules.has(Rule::AcceptNewCaFirst) {
         return CaStage::OnlyNew;
     }
-    // Members that are not in the file cannot be given the new CA, and may be needed for the quorum.
-    let has_it =
+    // Members that are not in the file cannot be given the new CA, and may be needed for the
+    // quorum.
+    let has_new_ca =
         |member: &MemberEntry| situation.report(member.id).is_some_and(|answer| answer.has_new_ca);
-    let can_have_it = |member: &&MemberEntry| situation.data_of(member).is_some() || has_it(member);
-    let lacks_it =
-        |member: &MemberEntry| situation.report(member.id).is_some() && !can_have_it(&member);
-    let votes = members.iter().filter(|member| !member.learner).filter(can_have_it).count();
-    if members.iter().any(lacks_it) || votes < quorum(voters(members)) {
+    let can_get_new_ca =
+        |member: &&MemberEntry| situation.data_of(member).is_some() || has_new_ca(member);
+    let cannot_get_new_ca =
+        |member: &MemberEntry| situation.report(member.id).is_some() && !can_get_new_ca(&member);
+    let votes = members.iter().filter(|member| !member.learner).filter(can_get_new_ca).count();
+    if members.iter().any(cannot_get_new_ca) || votes < quorum(voters(members)) {
         return CaStage::AcceptBoth;
     }
     let nodes = || members.iter().filter_map(|member| situation.node(situation.data_of(member)?.0));
     if !nodes().all(|node| node.runs_with_new_ca || situation.is_locked_out(node)) {
         CaStage::AcceptBoth
     } else if nodes().any(|node| node.certificate == CertificateState::OldCa)
-        || !members.iter().all(|m| can_have_it(&m))
+        || !members.iter().all(|m| can_get_new_ca(&m))
     {
         // A member that is down may come back with a certificate from the old CA.
         CaStage::Replace
@@ -85,8 +87,9 @@ pub(super) fn is_refused(
     renewed && !accepts_newcomers(situation, members) && leader_refuses_new_ca(situation, members)
 }
 
-/// A member needs only its connection to the leader. Unless that is known to fail, a silent member
-/// may be serving, and its answer late. If no leader is known, any healthy member could be it.
+/// Whether the leader is known to refuse certificates from the new CA. A member needs only its
+/// connection to the leader, so otherwise a member that did not answer may be serving, and merely
+/// slow. If no leader is known, all healthy members must refuse them, as any could be the leader.
 fn leader_refuses_new_ca(situation: Situation<'_>, members: &[MemberEntry]) -> bool {
     let leads = |member: &MemberEntry| situation.report(member.id).is_some_and(|a| a.is_leader);
     let healthy = || members.iter().filter(|member| situation.is_healthy(member.id));

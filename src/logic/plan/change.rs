@@ -24,7 +24,7 @@ pub struct Change {
     pub pauses_writes: bool,
 }
 
-/// Run logs store these names.
+/// What a change does. Run logs store the variants' names, so they must not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeKind {
@@ -34,8 +34,8 @@ pub enum ChangeKind {
     /// Start one member that has its data.
     Start,
     RenewCertificates,
-    /// Write the settings of members that joined by other means, so that they never start without
-    /// their data.
+    /// Mark members as joined in their settings, so that etcd refuses to start if their data is
+    /// lost. Otherwise, such a member would vote with an empty log.
     ProtectVotes,
     /// Force a new cluster from the member with the newest data, after most disks were lost.
     ContinueAlone,
@@ -59,7 +59,8 @@ pub enum ChangeKind {
     Repair,
     /// Clear the NOSPACE alarm.
     Disarm,
-    /// Give the first node its old address back, and restart the others, which find it there.
+    /// Give the change's first node its old address as a second one, and restart the others, which
+    /// still dial that address.
     BringBackAddress,
     /// Two members swapped their addresses: one gives up its URL first.
     FreeAddress,
@@ -120,7 +121,8 @@ pub enum Action {
     Start,
     /// Start etcd with `--force-new-cluster`, which drops all other members.
     StartAlone,
-    /// Check the others' quorum, restart with the staged files, and roll back unless the member serves.
+    /// Check the others' quorum, restart with the staged files, and roll back unless the member
+    /// serves.
     Switch,
     /// Start etcd at boot.
     Enable,
@@ -212,7 +214,8 @@ impl ChangeKind {
         matches!(self, Self::PrepareTls | Self::MoveToTls) || self.settles_tls_move()
     }
 
-    /// Whether the change ends a move to TLS that has stopped members, one way or the other.
+    /// Whether the change is part of finishing or rolling back a move to TLS that has already
+    /// stopped members.
     pub fn settles_tls_move(self) -> bool {
         matches!(self, Self::HaltTlsMove | Self::RollBackTlsMove | Self::FinishTlsMove)
     }
@@ -299,7 +302,7 @@ impl ChangeKind {
             Self::FreeAddress => &[&[UpdateToPlaceholder]],
             Self::Restart => &[RESTART],
             Self::Upgrade => &[&[Download], &[SetPermissions, Rehearse, Switch]],
-            // The backup script has the data's path.
+            // The backup script contains the data directory's path, so it is written again.
             Self::MoveData => &[&[SetPermissions, Rehearse, Switch], &[ScheduleBackups]],
             Self::TakeOver => &[&[Download], &[WriteCaFiles, WriteCertificates, Action::CreateDataDir, Rehearse, Switch]],
             Self::Disarm => &[&[Disarm]],
@@ -343,8 +346,9 @@ impl Change {
     /// Whether a node takes part in an action. The node that gets its old address back keeps its
     /// files, which are valid for that address.
     pub fn applies(&self, action: Action, node: NodeIndex) -> bool {
-        let stays = self.kind == ChangeKind::BringBackAddress && self.nodes.first() == Some(&node);
-        action == Action::Start || stays == (action == Action::AddSecondAddress)
+        let gets_old_address =
+            self.kind == ChangeKind::BringBackAddress && self.nodes.first() == Some(&node);
+        action == Action::Start || gets_old_address == (action == Action::AddSecondAddress)
     }
 
     pub(super) fn for_member(kind: ChangeKind, member: &MemberEntry) -> Self {

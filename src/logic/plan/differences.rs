@@ -26,7 +26,7 @@ const DIFFERENCES: [Difference; 17] = [
     unfinished_restore,
     foreign_members,
     unprotected_votes,
-    // A new member contacts the others at their listed addresses.
+    // Addresses are updated before any join: a new member dials the others at their listed ones.
     changed_addresses,
     rotate_ca,
     unfinished_joins,
@@ -41,9 +41,10 @@ const DIFFERENCES: [Difference; 17] = [
     stale_firewall_rules,
 ];
 
-const FILES_ONLY: [Difference; 3] = [unprotected_votes, changed_files, stale_firewall_rules];
+/// The differences that can be resolved without a restart.
+const FILE_DIFFERENCES: [Difference; 3] = [unprotected_votes, changed_files, stale_firewall_rules];
 
-const DATABASE_ONLY: [Difference; 2] = [defragmentation, nospace_alarm];
+const DATABASE_DIFFERENCES: [Difference; 2] = [defragmentation, nospace_alarm];
 
 /// The first safe change, and the reasons that block the other candidates.
 #[derive(Default)]
@@ -85,8 +86,8 @@ pub(super) fn next(
     let mut next = NextChange::default();
     let differences: &[_] = match situation.request.scope {
         Scope::WholeFile | Scope::Members => &DIFFERENCES,
-        Scope::Files => &FILES_ONLY,
-        Scope::Database => &DATABASE_ONLY,
+        Scope::Files => &FILE_DIFFERENCES,
+        Scope::Database => &DATABASE_DIFFERENCES,
     };
     for difference in differences {
         difference(situation, members, &mut next);
@@ -138,15 +139,16 @@ fn foreign_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut
     }
 }
 
+/// Marks members as joined if their settings would still let them start, and vote, without data.
 fn unprotected_votes(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     if !situation.rules.has(Rule::JoinedNamesOnlyItself) {
         return;
     }
-    let own = |id| members.iter().any(|member| member.id == id);
+    let is_listed = |id| members.iter().any(|member| member.id == id);
     let nodes = situation.nodes().filter(|(_, node)| {
         node.install_source != InstallSource::Foreign
             && node.settings.initial != InitialState::Joined
-            && node.data.is_some_and(|data| own(data.member))
+            && node.data.is_some_and(|data| is_listed(data.member))
     });
     let nodes: Vec<_> = nodes.map(|(index, _)| index).collect();
     if !nodes.is_empty() {
@@ -163,11 +165,14 @@ fn unfinished_joins(situation: Situation<'_>, members: &[MemberEntry], next: &mu
             }
             continue;
         }
-        let own = |index: &NodeIndex| {
+        let belongs_to_member = |index: &NodeIndex| {
             situation.member_at(*index, members).is_some_and(|m| m.id == member.id)
         };
-        let node = member.node.filter(|index| situation.node(*index).is_some()).filter(own);
-        if let Some(index) = node.filter(|_| !member.started) {
+        let node =
+            member.node.filter(|index| situation.node(*index).is_some()).filter(belongs_to_member);
+        if !member.started
+            && let Some(index) = node
+        {
             let change =
                 Change::for_nodes(ChangeKind::FinishJoin, vec![index]).with_member(member.id);
             next.offer_with_release(situation, change);
@@ -184,19 +189,19 @@ fn changed_addresses(situation: Situation<'_>, members: &[MemberEntry], next: &m
     // Members that still have their old address move last, as they connect the others meanwhile.
     // The exception is a member that is already listed at its new address: it restarts there first.
     moved.sort_by_key(|(index, id)| {
-        let is_called =
+        let is_listed_at_new_address =
             situation.report(*id).is_some_and(|answer| answer.location == MemberLocation::Moved);
-        (situation.node(*index).is_some_and(|node| node.second_address), !is_called)
+        (situation.node(*index).is_some_and(|node| node.second_address), !is_listed_at_new_address)
     });
-    let taken = |index| members.iter().find(|member| member.node == Some(index));
-    for &(index, id) in moved.iter().filter(|(index, _)| taken(*index).is_none()) {
+    let listed_at = |index| members.iter().find(|member| member.node == Some(index));
+    for &(index, id) in moved.iter().filter(|(index, _)| listed_at(*index).is_none()) {
         next.offer(
             situation,
             Change::for_nodes(ChangeKind::MoveAddress, vec![index]).with_member(id),
         );
     }
     // The remaining members have swapped URLs. Dead members are removed instead of moved.
-    for other in moved.iter().filter_map(|(index, _)| taken(*index)) {
+    for other in moved.iter().filter_map(|(index, _)| listed_at(*index)) {
         if situation.data_of(other).is_some() {
             next.offer(situation, Change::for_member(ChangeKind::FreeAddress, other));
         }
@@ -257,8 +262,8 @@ fn missing_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut
             next.obstacle(Reason::NotReached(index));
             continue;
         }
-        let learns = situation.version().is_none_or(EtcdVersion::knows_learners);
-        let kind = if learns { ChangeKind::JoinAsLearner } else { ChangeKind::JoinAsVoter };
+        let knows_learners = situation.version().is_none_or(EtcdVersion::knows_learners);
+        let kind = if knows_learners { ChangeKind::JoinAsLearner } else { ChangeKind::JoinAsVoter };
         next.offer_with_release(situation, Change::for_nodes(kind, vec![index]));
     }
 }
@@ -322,7 +327,8 @@ fn changed_versions(situation: Situation<'_>, members: &[MemberEntry], next: &mu
     }
 }
 
-/// Skips members that are catching up: before 3.5.23, that can corrupt their data.
+/// Compacts if requested, and then defragments each healthy voter. Members that are catching up are
+/// skipped: before etcd 3.5.23, defragmenting them can corrupt their data.
 fn defragmentation(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     if situation.request.compact {
         return next.offer(situation, Change::for_nodes(ChangeKind::Compact, Vec::new()));
@@ -366,7 +372,8 @@ fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut N
     }
 }
 
-/// Is the last restart, so that the data directory is the only thing that such a restart changes.
+/// Moves data directories. This comes after all other restarts, so that the data directory is the
+/// only thing that changes in this one.
 fn changed_data_dir(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for (index, node) in leader_last(situation, members) {
         let is_settled = node.settings.up_to_date && !node.needs_repair;
@@ -377,8 +384,11 @@ fn changed_data_dir(situation: Situation<'_>, members: &[MemberEntry], next: &mu
 }
 
 fn stale_firewall_rules(situation: Situation<'_>, _: &[MemberEntry], next: &mut NextChange) {
-    // Each member that leaves may make more rules stale, and a plan closes the firewalls only once.
-    if let Some(change) = firewall::close(situation).filter(|_| next.obstacle.is_none()) {
+    // A blocked change may still remove a member, and so make more rules stale. A plan closes the
+    // firewalls only once, so it waits until nothing is blocked.
+    if next.obstacle.is_none()
+        && let Some(change) = firewall::close(situation)
+    {
         next.offer(situation, change);
     }
 }
@@ -405,7 +415,7 @@ fn removal(situation: Situation<'_>, member: &MemberEntry) -> Change {
         data.is_some_and(|data| data.member != member.id && situation.is_healthy(data.member));
     Change::for_member(
         ChangeKind::Remove,
-        &MemberEntry { node: member.node.filter(|_| !is_taken), ..*member },
+        &MemberEntry { node: if is_taken { None } else { member.node }, ..*member },
     )
 }
 
@@ -415,6 +425,8 @@ fn remove_if_agreed(situation: Situation<'_>, member: &MemberEntry, next: &mut N
     }
 }
 
+/// Records why the cluster is not healthy although no change is left, such as a member that is
+/// down.
 fn unsettled(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     if situation.observed.corrupt {
         next.obstacle(Reason::Corrupt);

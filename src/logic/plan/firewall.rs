@@ -1,6 +1,6 @@
 //! When firewalls change: they open before any other change, and close after the last.
 //!
-//! So a member can be reached for as long as it is in the member list.
+//! This way, a member is reachable for as long as it is in the member list.
 
 use std::collections::BTreeMap;
 
@@ -19,12 +19,13 @@ use crate::cluster::MemberId;
 pub struct Firewalls {
     pub with_missing_rules: Vec<NodeIndex>,
     pub with_stale_rules: Vec<NodeIndex>,
-    /// The nodes that have stale rules once this entry of the member list has left or moved.
+    /// For each entry of the member list, the nodes whose rules become stale once that member has
+    /// left or moved.
     pub stale_without: BTreeMap<MemberId, Vec<NodeIndex>>,
 }
 
 impl Firewalls {
-    /// Expects the stale rules of an entry that leaves or moves.
+    /// Updates the forecast for a member that leaves or moves: the rules for its address are stale.
     pub(super) fn release(&mut self, member: MemberId) {
         self.with_stale_rules.extend(self.stale_without.remove(&member).into_iter().flatten());
         self.with_stale_rules.sort_unstable();
@@ -32,7 +33,8 @@ impl Firewalls {
     }
 }
 
-/// The change that comes before `next`, or that may lift its obstacle. A setup opens the firewalls itself.
+/// The change that opens the firewalls, if it has to precede `next` or may remove the reason why
+/// `next` is blocked. A setup opens the firewalls itself.
 pub(super) fn open_before(
     situation: Situation<'_>,
     next: &Result<Option<Change>, Reason>,
@@ -48,7 +50,8 @@ pub(super) fn open_before(
         .then(|| Change::for_nodes(ChangeKind::OpenFirewall, nodes.clone()))
 }
 
-/// A member that has yet to restart at its new address still connects from the old one.
+/// The change that removes stale rules. It waits until every moved member has restarted at its new
+/// address, because until then the member connects from the old one.
 pub(super) fn close(situation: Situation<'_>) -> Option<Change> {
     let nodes = &situation.observed.firewalls.with_stale_rules;
     (!nodes.is_empty() && situation.nodes().all(|(_, node)| node.old_address.is_none()))

@@ -1,7 +1,8 @@
 //! Chooses the members that start first while there is no quorum.
 //!
-//! Raft keeps every write as long as no disk goes back in time. One that comes from a backup can help
-//! to elect a leader that lacks the last writes, unless each possible quorum has the newest data.
+//! Raft keeps every write as long as no member's disk is rolled back. A disk that was restored from
+//! a backup can help to elect a leader that lacks the last writes, unless every possible quorum
+//! includes the newest data.
 
 use std::cmp::Reverse;
 
@@ -9,8 +10,9 @@ use super::observed::{Data, Node, NodeIndex, Unit};
 
 pub(super) type Voter<'a> = (NodeIndex, &'a Node, Data);
 
-/// Sorts the members by how much the quorum needs them. `chosen` are part of it anyway. An unknown
-/// revision may be the highest, so only a known one that is higher than all others comes before it.
+/// Sorts `candidates` so that those that may have the newest writes come first. `chosen` are
+/// already part of the quorum, which has `needed` members. An unknown revision may be the highest,
+/// so only the highest known one precedes it, and only if that exceeds the revisions of `chosen`.
 pub(super) fn sort_newest_first(candidates: &mut [Voter<'_>], chosen: &[Voter<'_>], needed: usize) {
     candidates.sort_by_key(|(_, _, data)| Reverse(data.revision));
     let covered = chosen.iter().filter_map(|(_, _, data)| data.revision).max();
@@ -34,12 +36,14 @@ pub(super) fn can_outvote(active: &[Voter<'_>], member: &Voter<'_>, needed: usiz
 
 /// Whether `voter` may lack writes that `other` has.
 pub(super) fn may_be_older(voter: &Voter<'_>, other: &Voter<'_>) -> bool {
-    let ((index, _, data), (other_index, _, other_data)) = (voter, other);
+    let (index, _, data) = voter;
+    let (other_index, _, other_data) = other;
     index != other_index
-        && data.revision.zip(other_data.revision).is_none_or(|(own, theirs)| own < theirs)
+        && data.revision.zip(other_data.revision).is_none_or(|(revision, theirs)| revision < theirs)
 }
 
-/// An etcd that has been in a quorum since its start has not had its disk exchanged.
+/// Whether etcd is running and has found a quorum since it started. Its disk then cannot have been
+/// replaced with an older copy.
 fn has_kept_running((_, node, _): &Voter<'_>) -> bool {
     node.unit == Unit::Running
 }

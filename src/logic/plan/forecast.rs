@@ -19,7 +19,7 @@ use super::{
 };
 use crate::cluster::{ClusterId, MemberId};
 
-/// Breaks cycles; no real plan has this many changes.
+/// Stops a plan whose changes repeat forever. No real plan has this many changes.
 const MAX_CHANGES: usize = 200;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -93,20 +93,22 @@ pub fn plan(situation: Situation<'_>) -> Plan {
 /// A restore replaces every member, so what follows it does not depend on the cluster's state.
 fn whole_restore(situation: Situation<'_>, restore: Change) -> Vec<Change> {
     let finish = Change::for_nodes(ChangeKind::FinishRestore, restore.nodes.clone());
-    let untidy = situation.nodes().filter(|(_, node)| node.needs_housekeeping);
-    let repair = Change::for_nodes(ChangeKind::Repair, untidy.map(|(index, _)| index).collect());
+    let to_clean_up = situation.nodes().filter(|(_, node)| node.needs_housekeeping);
+    let repair =
+        Change::for_nodes(ChangeKind::Repair, to_clean_up.map(|(index, _)| index).collect());
     let stale = situation.observed.firewalls.with_stale_rules.clone();
     let close = Change::for_nodes(ChangeKind::CloseFirewall, stale);
     [restore, finish, repair, close].into_iter().filter(|change| !change.nodes.is_empty()).collect()
 }
 
-/// Until a move to TLS is settled, the nodes show two clusters, so nothing can be forecast from them.
+/// The changes that finish or roll back a move to TLS, beginning with `first`. The list is fixed:
+/// halfway through a move, the nodes have data of two clusters, so [`Forecast`] does not apply.
 fn end_of_tls_move(situation: Situation<'_>, first: Change) -> Vec<Change> {
     let then = |kind| Change { kind, ..first.clone() };
     let stale = situation.observed.firewalls.with_stale_rules.clone();
     let rest = match first.kind {
         ChangeKind::HaltTlsMove => vec![then(ChangeKind::RollBackTlsMove)],
-        // The members get the files that a takeover leaves to the repair after it.
+        // As after a takeover, a repair installs the remaining files, such as the backup timer.
         ChangeKind::FinishTlsMove => vec![
             Change::for_nodes(ChangeKind::Repair, situation.nodes().map(|(at, _)| at).collect()),
             Change::for_nodes(ChangeKind::CloseFirewall, stale),
@@ -223,15 +225,19 @@ impl Forecast<'_> {
             }
             Action::UpdateAddress | Action::UpdateToPlaceholder => {
                 if let Some(member) = self.entry(change.about) {
-                    let own = change.nodes.first().copied();
-                    member.node = own.filter(|_| action == Action::UpdateAddress);
+                    member.node = if action == Action::UpdateAddress {
+                        change.nodes.first().copied()
+                    } else {
+                        None
+                    };
                 }
             }
             _ => {
                 for index in change.nodes.iter().filter(|index| change.applies(action, **index)) {
                     if let Some(Some(node)) = self.observed.nodes.get_mut(*index) {
                         change_node(node, action, change);
-                        // Both CAs are then exactly those of the local file.
+                        // If the local CA file has both CAs, a node that trusts both matches that
+                        // file, which is what `Trust::New` means.
                         if self.observed.keeps_old_ca && node.trust == Trust::Both {
                             node.trust = Trust::New;
                         }
@@ -245,7 +251,8 @@ impl Forecast<'_> {
         }
     }
 
-    /// etcd denies nothing once every node has the root user's certificate.
+    /// Records that the node has the root user's certificate. Once every node has it, etcd's
+    /// authentication no longer denies quorate's requests.
     fn install_root_user(&mut self, index: NodeIndex) {
         if matches!(self.change.ca_stage, CaStage::AcceptBoth | CaStage::Keep) {
             return;
@@ -259,7 +266,7 @@ impl Forecast<'_> {
 
     fn change_membership(&mut self, action: Action, index: NodeIndex) {
         let entry = |id, started, learner| MemberEntry { id, node: Some(index), started, learner };
-        let own = self.member(index);
+        let member_id = self.member(index);
         match action {
             Action::AddLearner | Action::AddVoter => {
                 self.members.push(entry(
@@ -268,10 +275,14 @@ impl Forecast<'_> {
                     action == Action::AddLearner,
                 ));
             }
-            Action::Promote => self.entry(own).into_iter().for_each(|entry| entry.learner = false),
+            Action::Promote => {
+                if let Some(member) = self.entry(member_id) {
+                    member.learner = false;
+                }
+            }
             Action::StartAlone => {
-                self.observed.reports.retain(|answer| Some(answer.id) == own);
-                self.members = own.map(|id| entry(id, true, false)).into_iter().collect();
+                self.observed.reports.retain(|answer| Some(answer.id) == member_id);
+                self.members = member_id.map(|id| entry(id, true, false)).into_iter().collect();
             }
             Action::Start | Action::Switch | Action::StartNewMember => self.start(index),
             _ => {}

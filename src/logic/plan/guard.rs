@@ -21,7 +21,8 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
         kind if kind.moves_to_tls() => return tls_move::check(situation),
         _ => {}
     }
-    // A member that leaves its node has to join there again.
+    // A join needs the node's data disk. So does a removal, because the node then has to join
+    // again.
     let awaits_mount = |index: &&NodeIndex| situation.node(**index).is_some_and(|n| n.awaits_mount);
     if (change.kind.joins() || change.kind == ChangeKind::Remove)
         && let Some(index) = change.nodes.iter().find(awaits_mount)
@@ -67,7 +68,7 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
             check_add(situation, members).and_then(|()| check_new_voter(situation, members))
         }
         ChangeKind::Promote => check_new_voter(situation, members),
-        ChangeKind::FreeAddress => keep_one_in_place(situation, change.about, members)
+        ChangeKind::FreeAddress => keep_one_at_listed_address(situation, change.about, members)
             .and_then(|()| check_can_spare(situation, change.about, members)),
         ChangeKind::MoveAddress if change.nodes.iter().any(has_to_move) => {
             keep_old_address(situation, change, members)
@@ -150,7 +151,7 @@ fn keep_old_address(
 
 /// Keeps one peer at its listed address, since a moved member can reach the cluster only through
 /// such a peer.
-fn keep_one_in_place(
+fn keep_one_at_listed_address(
     situation: Situation<'_>,
     freed: Option<MemberId>,
     members: &[MemberEntry],
@@ -187,22 +188,22 @@ fn check_restart(
     if situation.nodes().count() < quorum(situation.observed.nodes.len()) {
         return Err(Reason::TooFewReached);
     }
-    let own = change.nodes.first().and_then(|index| situation.member_at(*index, members));
-    check_can_spare(situation, own.map(|member| member.id), members)
+    let restarting = change.nodes.first().and_then(|index| situation.member_at(*index, members));
+    check_can_spare(situation, restarting.map(|member| member.id), members)
 }
 
 /// The other voters must keep a quorum during the restart, which is impossible with one or two
 /// members.
 fn check_can_spare(
     situation: Situation<'_>,
-    own: Option<MemberId>,
+    restarting: Option<MemberId>,
     members: &[MemberEntry],
 ) -> Result<(), Reason> {
     let voters = voters(members);
     if voters <= 2 && situation.rules.has(Rule::InterruptSmallClusters) {
         return Ok(());
     }
-    require_healthy(healthy_voters(situation, members, own), quorum(voters))
+    require_healthy(healthy_voters(situation, members, restarting), quorum(voters))
 }
 
 /// Requires all members to be healthy: one that misses an upgrade could fall too many versions

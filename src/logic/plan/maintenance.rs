@@ -1,4 +1,5 @@
-//! Requests that leave no trace in an observation, so the planner tracks which ones are fulfilled.
+//! Tracks which parts of a request are done. An observation does not show that a backup or a
+//! compaction has happened, so the planner infers it from the finished changes.
 
 use super::{
     change::{Change, ChangeKind},

@@ -54,7 +54,7 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
 fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     // Halfway through a move to TLS, the nodes have the data of two clusters.
     let is_unconfirmed = situation.observed.unconfirmed && !tls_move::has_begun(situation);
-    if let Some(cluster) = situation.cluster().filter(|_| is_unconfirmed) {
+    if is_unconfirmed && let Some(cluster) = situation.cluster() {
         return Err(Reason::ConfirmCluster(cluster));
     }
     if situation.observed.older_file && situation.rules.has(Rule::RefuseOlderFile) {
@@ -117,7 +117,8 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     with_release(situation, change).map(Some)
 }
 
-/// A member whose certificate has expired may still serve over open connections, so it is not restarted.
+/// Replaces a start with a certificate renewal, for members whose only fault is an expired
+/// certificate. They may still serve over open connections, which a restart would close.
 fn renew_instead(situation: Situation<'_>, change: Change) -> Change {
     let only_expired = |node: &Node| {
         node.unit == Unit::Running
@@ -149,10 +150,11 @@ fn start_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Change {
         usable.partition(|(index, ..)| situation.is_running(*index));
     if situation.rules.has(Rule::HighestRevisionFirst) {
         let entry = |data: &Data| members.iter().find(|member| member.id == data.member);
-        running.retain(|(_, _, data)| entry(data).is_some_and(|own| !own.learner));
-        // Of equal revisions, those at their listed addresses come first: the others need them.
+        running.retain(|(_, _, data)| entry(data).is_some_and(|member| !member.learner));
+        // Among equal revisions, members at their listed addresses come first: moved members can
+        // reach the cluster only through them.
         down.sort_by_key(|(index, _, data)| {
-            entry(data).is_some_and(|own| own.node != Some(*index))
+            entry(data).is_some_and(|member| member.node != Some(*index))
         });
         let needed = quorum(voters(members));
         sort_newest_first(&mut down, &running, needed);
@@ -162,25 +164,28 @@ fn start_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Change {
     Change::for_nodes(ChangeKind::StartQuorum, nodes)
 }
 
-/// The node with the newest data, of those that could continue alone. Learners and removed members have no
-/// vote, and a member without any write may only just have joined. Data that etcd refuses is the
-/// last resort, if its database is readable.
+/// The node with the newest data, of those that could continue alone. Learners and removed members
+/// have no vote, and a member without any write may only just have joined. Data that etcd refuses
+/// is the last resort, if its database is readable.
 fn newest_survivor(situation: Situation<'_>) -> Result<NodeIndex, Reason> {
     let members = situation.last_known_members();
     let listed = |data: &Data| members.iter().find(|member| member.id == data.member);
-    let could = |data: &Data| {
+    let can_continue = |data: &Data| {
         (situation.is_accepted(data) || data.revision.is_some())
             && data.revision != Some(1)
-            && !listed(data).is_some_and(|own| own.learner)
+            && !listed(data).is_some_and(|member| member.learner)
     };
-    let left =
-        situation.nodes().filter_map(|(index, node)| Some((index, node.data.filter(could)?)));
+    let left = situation
+        .nodes()
+        .filter_map(|(index, node)| Some((index, node.data.filter(can_continue)?)));
     let mut left: Vec<_> = left.collect();
     if left.iter().any(|(_, data)| situation.is_accepted(data)) {
         left.retain(|(_, data)| situation.is_accepted(data));
     }
     let unknown = left.iter().find(|(_, data)| data.revision.is_none());
-    if let Some((index, _)) = unknown.filter(|_| left.len() > 1) {
+    if left.len() > 1
+        && let Some((index, _)) = unknown
+    {
         return Err(Reason::UnknownRevision(*index));
     }
     let newest = left

@@ -21,10 +21,11 @@ pub struct Observed {
     pub has_member_list: bool,
     /// This copy of the file would undo what another copy has changed since.
     pub older_file: bool,
-    /// The members' trust, if the file has another CA that this operation must not change to. The nodes
-    /// are then described as if their certificates matched the file.
+    /// The CAs that the members trust, if the file has a new CA but this operation must not rotate
+    /// to it. `nodes` then describes the certificates as if they matched the file.
     pub kept_trust: Option<Trust>,
-    /// The local CA file has the members' old CA beside the new one, so no stage drops it.
+    /// The local CA file has the members' old CA as well as the new one, so a CA rotation never
+    /// drops the old one.
     pub keeps_old_ca: bool,
     /// The release in the file. `None`: members keep their etcd, and new ones get the package.
     pub target_version: Option<EtcdVersion>,
@@ -34,19 +35,20 @@ pub struct Observed {
     pub corrupt: bool,
     /// `None` if no member answered a consistent read.
     pub access: Option<Access>,
-    /// The running members whose nodes lack the certificate for etcd's user root that the folder has.
+    /// The running members whose nodes lack the local certificate for etcd's user `root`.
     pub lacking_root_user: Vec<NodeIndex>,
     pub space: Space,
     /// In the order of the cluster file. `None`: not reached, or its data disk is not mounted.
     pub nodes: Vec<Option<Node>>,
-    /// Every running etcd that answered, directly or through another member, even if it is not in the
-    /// file.
+    /// Every running etcd that answered, directly or through another member, even if it is not in
+    /// the file.
     pub reports: Vec<MemberReport>,
     /// The first node whose data disk is in fstab, but not mounted.
     pub unmounted: Option<NodeIndex>,
     /// Set while a restore has begun to replace data, but is not finished.
     pub restore: Option<RestoreProgress>,
-    /// The nodes whose record says that the last restore is not finished. Others may have the final one.
+    /// The nodes whose restore record still marks the last restore as unfinished. Other nodes may
+    /// already have recorded its end.
     pub unrecorded_restore: Vec<NodeIndex>,
     /// The nodes that still serve data which an unfinished restore replaces.
     pub serving_old_data: Vec<NodeIndex>,
@@ -129,7 +131,8 @@ pub struct Node {
     pub awaits_mount: bool,
     /// Someone else's etcd runs here without certificates from a CA, for its clients or its peers.
     pub needs_tls: bool,
-    /// Set from the moment when a move to TLS stops the member, until it is finished or rolled back.
+    /// Set from the moment when a move to TLS stops the member, until it is finished or rolled
+    /// back.
     pub tls_move: Option<TlsProgress>,
 }
 
@@ -240,7 +243,8 @@ pub enum Trust {
     New,
 }
 
-/// A running etcd. One that has never found a quorum answers no client, so little is known about it.
+/// A running etcd. One that has never found a quorum answers no client, so little is known about
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberReport {
     pub id: MemberId,
@@ -318,6 +322,6 @@ pub enum Scope {
     Members,
     /// Only what needs no restart.
     Files,
-    /// Nothing: the operation only frees space in the database.
+    /// None of the file: the operation only frees space in the database.
     Database,
 }

@@ -21,7 +21,7 @@ pub enum Reason {
     UnknownRevision(NodeIndex),
     /// New members can join only once all members trust the new CA.
     OldCa,
-    /// A new member would need the file's new CA, to which only `up` changes.
+    /// A new member would need the file's new CA, but only `up` rotates the CA.
     CaChangePending,
     /// The operation needs a cluster, and none is set up.
     NoCluster,
@@ -106,15 +106,17 @@ pub enum Reason {
     RestoreInterrupted,
     /// Only the move to TLS can change a cluster without certificates from a CA.
     NoTls,
-    /// Only the move to TLS can end a move that has stopped members.
+    /// A move to TLS has stopped members. No other operation can run until it is finished or rolled
+    /// back.
     TlsMoveUnfinished,
     /// A move to TLS needs every member, and this node's does not serve.
     NeededForTlsMove(NodeIndex),
-    /// This member is not in the file, so the new cluster would lack it.
+    /// This member is not in the file, so a move to TLS would leave it out of the new cluster.
     LeftOutOfTlsMove(MemberId),
-    /// The new cluster would get the alarm too.
+    /// An alarm is set, and a move to TLS would copy it into the new cluster.
     AlarmBeforeTlsMove,
-    /// This node was not reached, and may have a write of the new cluster.
+    /// An unfinished move to TLS cannot be rolled back: this node was not reached, and may have
+    /// stored a write in the new cluster.
     NeededToSettle(NodeIndex),
     /// The move to TLS has failed, and the old cluster serves again.
     RolledBack,
@@ -134,7 +136,8 @@ impl Reason {
         Self::WaitsFor { member: member.id, node: member.node }
     }
 
-    /// Whether the cluster is unhealthy, although no change is blocked. Verification finds the details.
+    /// Whether the cluster is unhealthy, although no change is blocked. Verification finds the
+    /// details.
     pub fn is_symptom(self) -> bool {
         matches!(
             self,

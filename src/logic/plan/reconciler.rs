@@ -1,6 +1,7 @@
-//! The loop's decisions: given a fresh observation, which round runs next.
+//! The decisions of the reconcile loop: given a fresh observation, which round runs next.
 //!
-//! The engine and the simulation both observe, call [`Reconciler::decide`], and carry out the round.
+//! The engine and the simulation both observe, call [`Reconciler::decide`], and carry out the
+//! round.
 
 use super::{
     change::{Action, Change, ChangeKind},
@@ -80,8 +81,8 @@ impl Permit {
     }
 }
 
-/// Whoever starts a move to TLS agrees to either of its ends. A node that was not reached the first
-/// time may follow.
+/// Approving a move to TLS also approves halting, finishing or rolling it back. Each is permitted
+/// twice, because a node that was not reached the first time may need it later.
 fn permits_to_settle() -> impl Iterator<Item = Permit> {
     [ChangeKind::HaltTlsMove, ChangeKind::RollBackTlsMove, ChangeKind::FinishTlsMove]
         .repeat(2)
@@ -91,7 +92,7 @@ fn permits_to_settle() -> impl Iterator<Item = Permit> {
 
 impl Reconciler {
     pub fn new(plan: &Plan) -> Self {
-        // A change includes cleaning up after it.
+        // Approving a change also approves a repair of its nodes afterwards.
         let cleanup = |change: &Change| Change::for_nodes(ChangeKind::Repair, change.nodes.clone());
         // Members that were just restarted at unlisted addresses may need another start.
         let moves =
@@ -105,7 +106,9 @@ impl Reconciler {
         let moves_to_tls = plan.changes.iter().any(|change| change.kind.moves_to_tls());
         let mut permits: Vec<_> = permits.chain(starts).collect();
         permits.retain(|permit| !permit.kind.settles_tls_move());
-        permits.extend(permits_to_settle().filter(|_| moves_to_tls));
+        if moves_to_tls {
+            permits.extend(permits_to_settle());
+        }
         Self {
             permits,
             expected_blocker: plan.blocker,
@@ -124,10 +127,11 @@ impl Reconciler {
         next.map_or_else(Decision::Stop, |round| round.map_or(Decision::Done, Decision::Run))
     }
 
-    /// Call after a round has failed. Returns whether the run has to continue, because the members
-    /// are down until the planner has settled the change.
+    /// Call after a round has failed. Returns whether the run has to continue: after a failed move
+    /// to TLS, the members are down until the move is finished or rolled back.
     pub fn abandon(&mut self) -> bool {
-        let Some((change, _)) = self.current.take_if(|(own, _)| own.kind == ChangeKind::MoveToTls)
+        let Some((change, _)) =
+            self.current.take_if(|(change, _)| change.kind == ChangeKind::MoveToTls)
         else {
             return false;
         };
@@ -206,7 +210,8 @@ impl Reconciler {
                 {
                     return Err(Reason::NotReached(*node));
                 }
-                // A member that was added has to start, whatever has happened since.
+                // Check again before each round, except one that starts etcd: a member that was
+                // added has to start, whatever has happened since.
                 if situation.rules.has(Rule::AskAgain) && !actions.contains(&Action::Start) {
                     guard::check(situation, &change)?;
                 }
@@ -222,7 +227,8 @@ impl Reconciler {
             self.finished.push(change);
         }
         let mut request = situation.request.after(&self.finished);
-        // A restore that only had to be finished must not look like a new one afterwards.
+        // Drop the request for a restore unless one is still permitted. Otherwise, a run that only
+        // finishes an interrupted restore would then plan a new one.
         request.restore.take_if(|_| self.permits.iter().all(|p| p.kind != ChangeKind::Restore));
         // A move to TLS that has failed before any member stopped needs no rollback.
         if self.abandoned.is_some() && request.tls == Some(TlsRequest::Prepared) {

@@ -30,51 +30,56 @@ pub(super) fn change(
             && members.iter().any(|member| member.id == data.member && member.node == Some(*index))
     };
     let in_place = nodes.iter().filter(|voter| serves_at_listed_address(voter)).count();
-    // With too few such peers, only they can lead, and they may be behind. An old address that is
-    // still free is the better way then.
-    let is_enough = in_place + 1 >= needed || !moved().any(can_stay);
-    let can_meet = nodes.len() - moved().count() >= needed && in_place > 0 && is_enough;
-    if can_meet || moved().count() == 0 || !situation.rules.has(Rule::BringBackAddress) {
+    // With too few peers at listed addresses, only those can become the leader, and their logs may
+    // be behind. Bringing back an old address that is still free is safer then.
+    let is_enough = in_place + 1 >= needed || !moved().any(can_keep_old_address);
+    let can_form_quorum = nodes.len() - moved().count() >= needed && in_place > 0 && is_enough;
+    if can_form_quorum || moved().count() == 0 || !situation.rules.has(Rule::BringBackAddress) {
         return Ok(None);
     }
-    // The chosen member has to win the election, so it needs the newest log. If it loses, the next
-    // run tries another. A member that stopped while others run may have been removed.
-    let stays = moved().filter(|voter| can_stay(voter)).max_by_key(|(_, node, data)| {
-        (!node.second_address, node.unit.has_process(), data.revision)
-    });
+    // The anchor is the member that gets its old address back. It has to win the election, so it
+    // needs the newest log. If it loses, the next run tries another. A member that stopped while
+    // others run may have been removed.
+    let anchor =
+        moved().filter(|voter| can_keep_old_address(voter)).max_by_key(|(_, node, data)| {
+            (!node.second_address, node.unit.has_process(), data.revision)
+        });
     let is_swap = moved().any(|(_, node, _)| node.old_address != Some(OldAddress::Free));
-    if (is_swap || stays.is_none()) && (needed == 1 || in_place > 0) {
+    if (is_swap || anchor.is_none()) && (needed == 1 || in_place > 0) {
         return Ok(after_swap(nodes, needed, situation));
     }
-    // A restart at the new addresses would only lose track of the old ones.
-    let stays = *stays.ok_or(Reason::Disconnected)?;
-    let nodes = [stays.0].into_iter().chain(to_restart(
+    // Without an anchor, refuse: a restart would only overwrite the old addresses in the settings.
+    let anchor = *anchor.ok_or(Reason::Disconnected)?;
+    let nodes = [anchor.0].into_iter().chain(to_restart(
         situation,
         &nodes,
-        stays,
+        anchor,
         needed,
         serves_at_listed_address,
     ));
     Ok(Some(Change::for_nodes(ChangeKind::BringBackAddress, nodes.collect())))
 }
 
-/// The member that gets its old address back keeps its certificate: a new one would lack that address.
-fn can_stay((_, node, _): &Voter<'_>) -> bool {
+/// Whether a moved member can get its old address back. The address must be free, and the current
+/// certificate usable, because a new certificate would lack that address.
+fn can_keep_old_address((_, node, _): &Voter<'_>) -> bool {
     node.old_address == Some(OldAddress::Free) && node.certificate != CertificateState::Unusable
 }
 
-/// The members that restart at their new addresses, to find the one that gets its old address back.
+/// The members that restart at their new addresses and dial `anchor`, the member that gets its old
+/// address back.
 fn to_restart(
     situation: Situation<'_>,
     nodes: &[Voter<'_>],
-    stays: Voter<'_>,
+    anchor: Voter<'_>,
     needed: usize,
     serves_at_listed_address: impl Fn(&Voter<'_>) -> bool,
 ) -> Vec<NodeIndex> {
-    // A member that waits for a quorum may only lack the old address. A restart would give it
-    // settings that no member has run with, and cannot be rolled back, so that is the second attempt.
-    let is_first_attempt = !stays.1.second_address;
-    let others = nodes.iter().copied().filter(|(index, ..)| *index != stays.0);
+    // A member that waits for a quorum may find one as soon as the anchor has its old address. A
+    // restart would give that member settings that no member has run with, and cannot be rolled
+    // back, so only the second attempt restarts it.
+    let is_first_attempt = !anchor.1.second_address;
+    let others = nodes.iter().copied().filter(|(index, ..)| *index != anchor.0);
     let (up, mut down): (Vec<_>, Vec<_>) = others.partition(|(index, node, _)| {
         let can_answer = situation.is_running(*index)
             || is_first_attempt && situation.has_accepted_process(*index);
@@ -84,8 +89,9 @@ fn to_restart(
     down.sort_by_key(|(_, node, data)| (Reverse(data.revision), node.old_address.is_some()));
     let oldest = down.get(needed.saturating_sub(2)).and_then(|(_, _, data)| data.revision);
     down.retain(|(_, _, data)| data.revision.is_none() || data.revision >= oldest);
-    // Members start in any order, so each one beyond a quorum allows an election without the newest.
-    let chosen = [&[stays], up.as_slice()].concat();
+    // Members start in any order, so each one beyond a quorum allows an election without the
+    // newest.
+    let chosen = [&[anchor], up.as_slice()].concat();
     let missing = needed.saturating_sub(chosen.len());
     sort_newest_first(&mut down, &chosen, needed);
     while down.len() > missing {
@@ -95,15 +101,15 @@ fn to_restart(
             .iter()
             .chain(&down)
             .any(|voter| serves_at_listed_address(voter) || voter.1.second_address);
-        let mut exposed = nodes.iter().filter(|member| !is_hub || may_be_older(&stays, member));
+        let mut exposed = nodes.iter().filter(|member| !is_hub || may_be_older(&anchor, member));
         if !exposed.any(|member| can_outvote(&active, member, needed)) {
             break;
         }
         down.pop();
     }
-    // The member at its old address may be too far behind to lead. Any other leader needs the rest
-    // of its quorum at listed addresses, so that many stranded members keep their files for another
-    // attempt.
+    // The anchor may be too far behind to lead. Any other leader needs the rest of its quorum at
+    // listed addresses. So enough stranded members are left out of the restart, and keep their old
+    // settings and certificates for another attempt.
     let in_place = up.iter().chain(&down).filter(|voter| serves_at_listed_address(voter)).count();
     let listed = 1 + in_place + up.iter().filter(|(_, node, _)| node.second_address).count();
     for _ in listed + 1..needed {

@@ -53,8 +53,8 @@ fn check_versions(situation: Situation<'_>) -> Result<(), Reason> {
     Ok(())
 }
 
-/// Ends the replaced cluster, if it still has a quorum beside the restored one. Whatever clients
-/// write to it is lost.
+/// Stops the cluster that a restore replaces, if it still has a quorum alongside the restored one.
+/// Anything that clients write to the old cluster is lost.
 pub(super) fn stop_old_cluster(situation: Situation<'_>) -> Option<Change> {
     let nodes = &situation.observed.serving_old_data;
     (!nodes.is_empty()).then(|| Change::for_nodes(ChangeKind::StopOldCluster, nodes.clone()))

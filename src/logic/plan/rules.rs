@@ -26,11 +26,11 @@ rules! {
     /// Nodes are matched to members by the ID in their data. Otherwise, two members that swapped
     /// addresses are taken for each other.
     MatchByMemberId,
-    /// After a full stop, exactly a quorum starts first, with the highest revision in it. Otherwise, a
-    /// disk from a backup outvotes the last writes.
+    /// After a full stop, exactly a quorum starts first, with the highest revision in it.
+    /// Otherwise, a disk from a backup outvotes the last writes.
     HighestRevisionFirst,
-    /// Every running etcd that the lock or another member knows is asked, not only those in the file.
-    /// Otherwise, a file with new machines hides the members that still serve.
+    /// Every running etcd that the lock or another member knows is asked, not only those in the
+    /// file. Otherwise, a file with new machines hides the members that still serve.
     AskKnownMembers,
     /// A quorum is counted by the cluster's last known members, not by the file.
     CountKnownMembers,
@@ -52,46 +52,48 @@ rules! {
     StartWithoutTheRest,
     /// "No changes" requires that every member answers a consistent read.
     NoChangesIfSettled,
-    /// Expired certificates are renewed in any state. Otherwise, the members wait for a quorum to get
-    /// them, and the quorum waits for them.
+    /// Expired certificates are renewed in any state. Otherwise, the members wait for a quorum to
+    /// get them, and the quorum waits for them.
     RenewFirst,
     /// Data that etcd rejects counts as lost. Otherwise, its member is restarted forever.
     DamagedIsLost,
     /// A member restarts only if the others have a quorum.
     RestartWithQuorum,
-    /// One or two members may restart although that pauses writes; the plan says so. Otherwise, their
-    /// settings can never change.
+    /// One or two members may restart although that pauses writes; the plan says so. Otherwise,
+    /// their settings can never change.
     InterruptSmallClusters,
-    /// A member joins in the cluster's version, not in the file's. Otherwise, it can kill the others.
+    /// A member joins with the cluster's etcd version, not the file's. Otherwise, it can crash the
+    /// other members.
     JoinInClusterVersion,
-    /// An upgrade waits for members that are down. Otherwise, they come back two versions behind, and
-    /// cannot take part.
+    /// An upgrade waits for members that are down. Otherwise, they come back two versions behind,
+    /// and cannot take part.
     UpgradeAllMembers,
     /// A node with data of another cluster is refused. Otherwise, that data is moved aside.
     KeepOthersData,
     /// Two nodes with the same member's data: neither starts. Otherwise, both vote.
     OneNodePerMember,
-    /// Data of a higher revision than the cluster's stays where it is. Otherwise, after a member was
-    /// forced to start alone, the lost writes are moved aside too.
+    /// Data of a higher revision than the cluster's stays where it is. Otherwise, after a member
+    /// was forced to start alone, the lost writes are moved aside too.
     KeepNewerData,
     /// Changes are allowed during a NOSPACE alarm. Otherwise, the quota could never be raised.
     ChangeWithoutSpace,
-    /// A cluster file that is older than the last one used is refused. Otherwise, two people undo each
-    /// other's changes.
+    /// A cluster file that is older than the last one used is refused. Otherwise, two people undo
+    /// each other's changes.
     RefuseOlderFile,
-    /// After all members have moved, one of them gets its old address back. Otherwise, they never find
-    /// each other.
+    /// After all members have moved, one of them gets its old address back. Otherwise, they never
+    /// find each other.
     BringBackAddress,
     /// All members accept a new CA before any uses it. Otherwise, they refuse each other.
     AcceptNewCaFirst,
     /// Dead members are removed before any is added. Otherwise, etcd rejects the addition, or the
     /// quorum grows while members are missing.
     DeadLeaveFirst,
-    /// Firewalls admit the addresses from which members connect, and keep those that their machines
-    /// still have. Otherwise, a cluster lives on its open connections, until a member restarts.
+    /// Firewalls admit the source addresses from which members connect, and keep the rules for
+    /// addresses that their machines still have. Otherwise, the cluster works only over its open
+    /// connections, and fails when a member restarts.
     AdmitSourceAddresses,
-    /// Before a member moves, even a firewall that was opened by hand gets rules. Otherwise, it blocks
-    /// the member once the old address is removed.
+    /// Before a member moves, even a firewall that was opened by hand gets rules. Otherwise, it
+    /// blocks the member once the old address is removed.
     OpenFirewallsForMove,
     /// A move to TLS continues with the newest of the stopped members' data. Otherwise, the last
     /// writes are lost.

@@ -11,6 +11,8 @@ use super::{
 };
 use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 
+/// Everything that the planner decides from: the observed state, the user's request and the safety
+/// rules in effect.
 #[derive(Clone, Copy)]
 pub struct Situation<'a> {
     pub observed: &'a Observed,
@@ -117,11 +119,11 @@ impl<'a> Situation<'a> {
 
     /// The node with a member's data, and that data, if etcd accepts it.
     pub(super) fn data_of(self, member: &MemberEntry) -> Option<(NodeIndex, Data)> {
-        let own = |node: &Option<Node>| {
+        let member_data = |node: &Option<Node>| {
             node.as_ref().and_then(|node| node.data).filter(|data| data.member == member.id)
         };
-        let index = self.observed.nodes.iter().position(|node| own(node).is_some())?;
-        let data = own(self.observed.nodes.get(index)?)?;
+        let index = self.observed.nodes.iter().position(|node| member_data(node).is_some())?;
+        let data = member_data(self.observed.nodes.get(index)?)?;
         let expected = member.node == Some(index) || self.rules.has(Rule::MatchByMemberId);
         let ours = Some(data.cluster) == self.cluster();
         (expected && ours && self.is_accepted(&data)).then_some((index, data))
@@ -180,8 +182,8 @@ impl<'a> Situation<'a> {
 
     /// Whether the member answers and its peers accept its certificate.
     pub(super) fn is_up(self, id: MemberId) -> bool {
-        let own = |node: &Node| node.data.is_some_and(|data| data.member == id);
-        let node = self.nodes().find(|(_, node)| own(node));
+        let has_member_data = |node: &Node| node.data.is_some_and(|data| data.member == id);
+        let node = self.nodes().find(|(_, node)| has_member_data(node));
         self.report(id).is_some() && node.is_none_or(|(index, _)| self.is_running(index))
     }
 
@@ -206,8 +208,9 @@ impl<'a> Situation<'a> {
         if !self.rules.has(Rule::MatchByMemberId) {
             return members.iter().find(by_url).copied();
         }
-        let own = self.node(index).and_then(|node| node.data);
-        let by_data = members.iter().find(|member| own.is_some_and(|own| own.member == member.id));
+        let data = self.node(index).and_then(|node| node.data);
+        let by_data =
+            members.iter().find(|member| data.is_some_and(|data| data.member == member.id));
         let free =
             |member: &&MemberEntry| self.data_of(member).is_none_or(|(node, _)| node == index);
         by_data.or_else(|| members.iter().filter(free).find(by_url)).copied()
@@ -226,8 +229,9 @@ impl<'a> Situation<'a> {
         self.members_or_last_known().iter().filter_map(version).min()
     }
 
-    /// Whether a node without data may have lost it. Settings say `new` only until the first start,
-    /// and once members have been started, each has settings.
+    /// Whether a node without data may have lost it, rather than never started. The initial cluster
+    /// state is `new` only until the first start. Once there is a `cluster.lock`, every member has
+    /// had settings, so a node without any has lost them.
     pub(super) fn is_data_missing(self) -> bool {
         let never_started = |node: &Node| match node.settings.initial {
             InitialState::New => true,

@@ -92,7 +92,7 @@ fn without_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Option<S
     if can_lead && has_quorum(members) && lists.all(has_quorum) {
         return Some(State::Disconnected);
     }
-    // A learner may have been promoted since.
+    // A stopped learner counts too: it may have been promoted since this list was read.
     if members
         .iter()
         .any(|member| situation.stopped(member).is_some() && (!member.learner || fresh == 0))
@@ -130,7 +130,8 @@ pub(super) fn can_join(situation: Situation<'_>, member: &MemberEntry) -> Option
     (fresh && situation.rules.has(Rule::FinishWaitingJoin)).then_some(index)
 }
 
-/// Whether the member has run before. The list cannot tell: its source may have lost its data too.
+/// Whether the member has run before and lost its data. The list's `started` flag is unreliable:
+/// the member that supplied the list may have lost its data too.
 fn has_lost_data(situation: Situation<'_>, member: &MemberEntry, node: &Node) -> bool {
     let known = |lock: &Lock| lock.members.iter().any(|listed| listed.id == member.id);
     if node.data.is_some_and(|data| data.member == member.id) {

@@ -1,4 +1,4 @@
-//! Where a run may stop: only where that does not harm the cluster.
+//! The points at which a run can be stopped without harming the cluster.
 
 use super::{
     change::{Action, Change, ChangeKind},
@@ -6,7 +6,8 @@ use super::{
 };
 
 impl Action {
-    /// Whether the action leaves a member down, or the member list incomplete, until later ones follow.
+    /// Whether the action leaves a member down, or the member list incomplete, until later ones
+    /// follow.
     fn must_be_followed_up(self) -> bool {
         matches!(
             self,
@@ -35,12 +36,12 @@ impl Change {
         self.kind == ChangeKind::MoveData || actions.any(|action| action.must_be_followed_up())
     }
 
-    /// Whether the cluster is degraded until that later change is finished, too. Any join counts as
-    /// [`ChangeKind::FinishJoin`].
+    /// Whether this change leaves the cluster degraded until a change of the kind `later` has
+    /// finished on `node`. Callers pass any join as [`ChangeKind::FinishJoin`].
     pub(super) fn requires(&self, later: ChangeKind, node: Option<NodeIndex>) -> bool {
         let is_same_node = node.is_some_and(|node| self.nodes.contains(&node));
         match self.kind {
-            // A member without a node leaves before its successor joins if it has to.
+            // A removed member that has no node in the file may be replaced by a join on any node.
             ChangeKind::Remove => {
                 later == ChangeKind::FinishJoin && (is_same_node || self.nodes.is_empty())
             }
@@ -52,8 +53,9 @@ impl Change {
         }
     }
 
-    /// Whether the run has to reach its end. Anyone who stopped a finished restore would be told to
-    /// run it again, and lose the writes since. After a halt, neither cluster serves.
+    /// Whether the run has to reach its end after this change. A user who stopped after a restore
+    /// would be told to run it again, and would lose the writes made in between. After a move to
+    /// TLS is halted, neither the old nor the new cluster serves.
     pub(super) fn requires_the_rest(&self) -> bool {
         matches!(
             self.kind,

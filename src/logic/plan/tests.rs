@@ -88,7 +88,8 @@ fn planned(observed: &Observed) -> Plan {
 }
 
 fn plan_lines(observed: &Observed) -> Vec<String> {
-    let (cluster, plan) = (lab(), planned(observed));
+    let cluster = lab();
+    let plan = planned(observed);
     assert_eq!(plan.blocker, None);
     plan.changes
         .iter()

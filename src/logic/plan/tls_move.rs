@@ -1,7 +1,7 @@
 //! Plans the move of a cluster to TLS, and what follows if that move fails or is interrupted.
 //!
-//! The old cluster and the new one have the same data, so either may stay until one of them stores
-//! a write. The nodes' records alone decide which one does.
+//! The old cluster and the new one have the same data, so either can be kept until one of them
+//! stores a write. The choice depends only on the progress that the nodes have recorded.
 
 use super::{
     change::{Change, ChangeKind},
@@ -14,8 +14,8 @@ use super::{
 };
 use crate::cluster::quorum;
 
-/// Refuses every other operation on a cluster that needs the move, or is in the middle of it. Only a
-/// node that has missed the end of the move is left to `up`.
+/// Refuses other operations on a cluster that needs the move to TLS, or is in the middle of it. The
+/// exception: once the move is final, `up` finishes it on any node that missed the end.
 pub(super) fn before_other_changes(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     if !has_begun(situation) {
         let needs_tls = situation.nodes().any(|(_, node)| node.needs_tls);
@@ -27,7 +27,8 @@ pub(super) fn before_other_changes(situation: Situation<'_>) -> Result<Option<Ch
     Err(Reason::TlsMoveUnfinished)
 }
 
-/// Whether a node has finished the move. Only quorate writes such settings, and only for the new cluster.
+/// Whether any node has finished the move. Only quorate marks a member as joined in its settings,
+/// and only for the new cluster.
 fn is_final(situation: Situation<'_>) -> bool {
     situation.nodes().any(|(_, node)| {
         node.tls_move.is_none()
@@ -70,7 +71,8 @@ pub(super) fn change(
     Ok(Some(Change::for_nodes(kind, (0..count).collect()).with_version(version)))
 }
 
-/// All members stop, and the new cluster has only the members in the file.
+/// Checks that the move can begin. It stops all members and builds the new cluster from those in
+/// the file, so every member has to be in the file and serving.
 pub(super) fn check(situation: Situation<'_>) -> Result<(), Reason> {
     if let Some((node, cluster)) = state::foreign_data(situation) {
         return Err(Reason::ForeignData { node, cluster });

@@ -41,7 +41,9 @@ fn release(
             refusal
         };
     }
-    if let Some(installed) = node.installed_version.filter(|_| !kind.joins()) {
+    if !kind.joins()
+        && let Some(installed) = node.installed_version
+    {
         // The cluster's version may have gone up while this member was rolled back.
         let others_have_it =
             situation.members().is_some() && situation.reports().all(|a| a.version == wanted);
@@ -56,7 +58,8 @@ fn release(
     if wanted.is_some_and(fits) {
         return Ok(wanted);
     }
-    // An unknown package is checked again once it is installed, before the member is added.
+    // If the package's version is unknown, it is checked after the installation, before the member
+    // is added.
     if node.installed_version.or(node.candidate_version).is_none_or(fits) {
         Ok(None)
     } else {

@@ -1,4 +1,5 @@
-//! Makes a finding's advice fit its run: a complete command, and never one that has just been tried.
+//! Adapts a finding's remedy to the run: it suggests a complete command, and never one that has
+//! just been tried.
 
 use crate::{
     cluster::ClusterName,
@@ -24,7 +25,7 @@ impl Advice<'_> {
 
     pub fn adapt(&self, diagnosis: Diagnosis) -> Diagnosis {
         let mut diagnosis = diagnosis.for_cluster(self.cluster.as_str());
-        // The catalog's own commands are those of a plain `up`.
+        // The remedies in the catalog of findings already fit an `up` without flags.
         if *self.request == Request::default() {
             return diagnosis;
         }
@@ -33,7 +34,8 @@ impl Advice<'_> {
             diagnosis = diagnosis.with_remedy_of("quota-needed");
         }
         let mut rest = self.remaining();
-        // The finding names every member whose data differs. The others' data must stay.
+        // This finding names every member whose data differs. Earlier `--move-aside` consents are
+        // dropped, because the other members' data must stay.
         if diagnosis.id() == "data-differs" {
             rest.consents.move_aside.clear();
         }
@@ -44,7 +46,9 @@ impl Advice<'_> {
         diagnosis
     }
 
-    /// A second recovery would be refused, and a second restore would lose the writes since the first.
+    /// The request that continues the run. A finished recovery, restore or move to TLS continues as
+    /// `up`: a second recovery would be refused, and a second restore would lose the writes since
+    /// the first.
     fn remaining(&self) -> Request {
         let has = |kind| self.finished.contains(&kind);
         let mut request = self.request.clone();
@@ -65,7 +69,8 @@ mod tests {
 
     #[test]
     fn a_remedy_names_the_cluster() {
-        let (cluster, request) = ("pg".parse().unwrap(), Request::default());
+        let cluster = "pg".parse().unwrap();
+        let request = Request::default();
         let advice = Advice { cluster: &cluster, request: &request, finished: Vec::new() };
         let remedy = |diagnosis: Diagnosis| diagnosis.finding().remedy;
         assert!(remedy(advice.adapt(found("older-file", None, &[]))).contains("quorate up pg --"));

@@ -7,7 +7,8 @@ use crate::logic::{
     record::change::Subject,
 };
 
-/// Names each connected application whose way in the plan closes.
+/// Warns about each connected application that the plan would lock out, by changing the CA or the
+/// members' addresses. A CA rotation also gets a general warning for all clients.
 pub(super) fn costs(assessment: &Assessment, plan: &Plan) -> Vec<Diagnosis> {
     let observed = &assessment.observed;
     let differs = |is_about: fn(&Subject) -> bool| {

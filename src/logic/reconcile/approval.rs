@@ -15,15 +15,17 @@ use crate::{
 /// The tasks that the user has approved with a plan.
 #[derive(Clone, Debug, Default)]
 pub struct Approval {
-    /// A node that is not listed gets all its files from the plan, as one that joins does.
+    /// A node that is not listed has no restrictions, because the plan writes all its files, as for
+    /// a node that joins.
     nodes: BTreeMap<MemberName, Corrections>,
 }
 
 #[derive(Clone, Debug)]
 struct Corrections {
-    /// Their probes failed at the review.
+    /// The tasks whose probes had failed when the user reviewed the plan.
     tasks: BTreeSet<TaskId>,
-    /// Their tasks follow from the node's differences and changes.
+    /// The actions whose tasks are approved too, because those tasks or the node's planned changes
+    /// entail them.
     implied: Vec<Action>,
 }
 
@@ -67,7 +69,8 @@ fn implied_by_correction(action: Action) -> &'static [Action] {
     }
 }
 
-/// `None`: the change sets the whole node up.
+/// The actions that a change entails. `None`: the change sets up the whole node, so every task is
+/// approved.
 fn implied_by_change(kind: ChangeKind, installs: bool) -> Option<&'static [Action]> {
     Some(match kind {
         ChangeKind::Restore | ChangeKind::TakeOver | ChangeKind::ContinueAlone => return None,

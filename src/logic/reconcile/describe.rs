@@ -34,9 +34,14 @@ pub fn describe(cluster: &Cluster, surveys: &Surveys, plan: &Plan) -> Vec<Planne
             let Some(member) = cluster.members.get(*index) else { continue };
             let Some(node) = surveys.get(&member.name) else { continue };
             let open = open.entry(*index).or_insert_with(|| {
-                let mut own = plan.changes.iter().filter(|later| later.nodes.contains(index));
-                let values =
-                    differences::values(cluster, member, node, own.find_map(|later| later.version));
+                let mut node_changes =
+                    plan.changes.iter().filter(|later| later.nodes.contains(index));
+                let values = differences::values(
+                    cluster,
+                    member,
+                    node,
+                    node_changes.find_map(|later| later.version),
+                );
                 [differences::drift(&node.facts, &values), values].concat()
             });
             let mut removed: Vec<_> = open
@@ -84,7 +89,8 @@ fn downgrade<'a>(
     (change.kind == ChangeKind::Upgrade && is_older).then_some(name)
 }
 
-/// What the file asks for, and the plan of an operation other than `up` leaves for later.
+/// The differences from the file that the plan does not resolve. Operations other than `up` leave
+/// some for later.
 pub fn deferred(assessment: &Assessment, planned: &[PlannedChange]) -> Vec<Difference> {
     let planned = || planned.iter().flat_map(|change| &change.differences);
     let is_open = |difference: &&Difference| {
@@ -111,7 +117,7 @@ fn removes(change: &Change, facts: &Facts, difference: &Difference) -> bool {
     };
     let is_usable = facts.has_usable_certificate();
     match (&difference.subject, action_for(&difference.subject)) {
-        // The members serve as before until they all stop.
+        // Preparing a move to TLS or saving a backup changes nothing about the running members.
         _ if matches!(change.kind, ChangeKind::PrepareTls | ChangeKind::BackUp) => false,
         _ if change.kind.settles_tls_move() => false,
         (Subject::EtcdVersion, _) => change.version.is_some(),
@@ -146,7 +152,10 @@ fn membership(cluster: &Cluster, surveys: &Surveys, change: &Change) -> Vec<Diff
         return [leaves].into_iter().chain(disables).collect();
     }
     let adds = matches!(change.kind, ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter);
-    let members = change.nodes.iter().filter(|_| adds).filter_map(|n| cluster.members.get(*n));
+    if !adds {
+        return Vec::new();
+    }
+    let members = change.nodes.iter().filter_map(|n| cluster.members.get(*n));
     members
         .map(|new| Difference::new(Subject::Member, None, Some(new.address.peer_url())))
         .collect()
@@ -166,11 +175,11 @@ fn reasons(
     let has_package = facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign();
     match change.kind {
         ChangeKind::TakeOver | ChangeKind::MoveToTls => {
-            let own = takeover::kept_settings(facts, inputs).map(|(key, _)| key.as_str());
+            let kept_keys = takeover::kept_settings(facts, inputs).map(|(key, _)| key.as_str());
             let flags: Vec<_> = kept::of_member(member, facts, inputs)
                 .into_keys()
                 .map(flag)
-                .chain(own.map(flag))
+                .chain(kept_keys.map(flag))
                 .collect();
             if flags.is_empty() { Vec::new() } else { only(Subject::KeptSettings { flags }) }
         }
@@ -226,7 +235,8 @@ pub fn summary(
     finished: &[Change],
     failed: Option<&Change>,
 ) -> Diagnosis {
-    let (names, observed) = (PlanFormatter::new(cluster), &assessment.observed);
+    let names = PlanFormatter::new(cluster);
+    let observed = &assessment.observed;
     let mut groups: BTreeMap<_, Vec<&str>> = BTreeMap::new();
     for (member, node) in cluster.members.iter().zip(&observed.nodes) {
         let id =
@@ -250,7 +260,7 @@ pub fn summary(
     } else {
         "did not answer a consistent read"
     };
-    // The screen summarizes the run with the last two.
+    // The screen builds its summary of the run from the values `done` and `members`.
     let values: [(&str, &dyn Display); 4] = [
         ("state", &state),
         ("name", &cluster.name),

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// The tasks for the files of a separate client CA, and of the root user.
-const CLIENT_FILES: [&str; 5] = [
+const CLIENT_FILE_TASKS: [&str; 5] = [
     task_name::CLIENT_CA,
     task_name::CLIENT_CERT,
     task_name::CLIENT_KEY,
@@ -27,7 +27,7 @@ const CLIENT_FILES: [&str; 5] = [
     task_name::ROOT_USER_KEY,
 ];
 /// The tasks that a takeover leaves to the repair after it.
-const AFTER_TAKEOVER: [&str; 5] = [
+const TASKS_AFTER_TAKEOVER: [&str; 5] = [
     task_name::PACKAGE_AWAY,
     task_name::PIN,
     task_name::AFTER_BOOT,
@@ -67,7 +67,8 @@ pub(super) fn merge(all: &mut Vec<Difference>, new: Difference) {
     }
 }
 
-/// Compares addresses. An entry that has only host names belongs to the node with its data.
+/// The addresses that leave or join the member list. An entry that has only host names counts as
+/// having the address of the node with its data.
 fn member_list(cluster: &Cluster, existing: &ExistingCluster) -> Vec<Difference> {
     let Some(entries) = &existing.members else { return Vec::new() };
     let address = |entry: &KnownMember| {
@@ -85,7 +86,8 @@ fn member_list(cluster: &Cluster, existing: &ExistingCluster) -> Vec<Difference>
         .collect()
 }
 
-/// The values of one node. Its settings are named as `version` spells them.
+/// The values in which one node differs from the file. Settings have the names that etcd `version`
+/// uses, since some were renamed between versions.
 pub(super) fn values(
     cluster: &Cluster,
     member: &Member,
@@ -96,7 +98,8 @@ pub(super) fn values(
     inputs.follow_renames(facts, version);
     let mut all = backups(&member.name, facts, &inputs);
     let runs = facts.running.as_ref().and_then(|etcd| etcd.version).or(facts.installed);
-    // A takeover gives a release that already runs only another path.
+    // If someone else's etcd already runs that release, a takeover changes only its path, which is
+    // not reported as a new version.
     let has = |new| runs == Some(new) && (facts.upstream == Some(new) || facts.is_foreign());
     if let Some(new) = inputs.etcd.version.filter(|new| !has(*new)) {
         let old = runs.map(|old| old.to_string());
@@ -107,7 +110,9 @@ pub(super) fn values(
     }
     all.extend(changed_settings(&facts.before_data_move(cluster), member, facts, &inputs));
     // A takeover keeps the certificates, and only gives them quorate's paths.
-    if let Some(tls) = facts.tls.as_ref().filter(|_| !facts.is_foreign()) {
+    if !facts.is_foreign()
+        && let Some(tls) = facts.tls.as_ref()
+    {
         for (subject, change) in
             [(Subject::Ca, &tls.ca_change), (Subject::Certificate, &tls.certificate_change)]
         {
@@ -153,7 +158,8 @@ fn changed_settings(
     let is_running = facts.process.is_some();
     let wanted = wanted.map(|(key, new)| (key, new.filter(|new| !is_running || !new.is_empty())));
     let dropped = env_file::removed_keys(facts, inputs).map(|key| (key.as_str(), None));
-    // A takeover implies quorate's paths, and one URL is shown for all four of a new address.
+    // Some differences are not listed: bootstrap settings, the managed settings that every takeover
+    // replaces, and three of the four URLs that change with a new address.
     let has_moved = super::address::old_address(member, facts).is_some();
     let has_client_address = inputs.client_address.or(client_address::on_node(facts)).is_some();
     let is_implied = |key: &str| {
@@ -215,7 +221,8 @@ fn backups(node: &MemberName, facts: &Facts, inputs: &NodeInputs) -> Vec<Differe
     all
 }
 
-/// The action that runs a task only if the node differs. `None`: the task is the change itself.
+/// The action that runs `task` to correct a node that differs from the file. `None`: the task is no
+/// correction, but a part of the change itself, such as starting etcd.
 pub(super) fn corrective_action(task: &TaskId) -> Option<Action> {
     Some(match (task.step, task.name.as_str()) {
         (_, task_name::ROLL_BACK | task_name::APPLIED) => return None,
@@ -232,7 +239,7 @@ pub(super) fn corrective_action(task: &TaskId) -> Option<Action> {
     })
 }
 
-/// The action that writes a value, if there is one for that alone.
+/// The action that writes the value of `subject`, if a single action does.
 pub(super) fn action_for(subject: &Subject) -> Option<Action> {
     match subject {
         Subject::Setting { .. } => Some(Action::WriteMemberSettings),
@@ -248,8 +255,8 @@ pub(super) fn action_for(subject: &Subject) -> Option<Action> {
 pub(super) fn drift(facts: &Facts, values: &[Difference]) -> Vec<Difference> {
     let is_explained = |task: &TaskId| {
         let Some(action) = corrective_action(task) else { return true };
-        facts.is_foreign() && !AFTER_TAKEOVER.contains(&task.name.as_str())
-            || !CLIENT_FILES.contains(&task.name.as_str())
+        facts.is_foreign() && !TASKS_AFTER_TAKEOVER.contains(&task.name.as_str())
+            || !CLIENT_FILE_TASKS.contains(&task.name.as_str())
                 && values.iter().any(|value| action_for(&value.subject) == Some(action))
     };
     let unexplained = facts.drift.iter().flatten().filter(|(task, _)| !is_explained(task));

@@ -31,6 +31,7 @@ pub(super) fn position(etcd: &RunningEtcd) -> Option<Position> {
     Some(Position { index: etcd.index, revision: etcd.revision? })
 }
 
+/// The members whose data hash differs from the one that a quorum shares.
 pub fn outvoted(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Vec<&MemberName> {
     compare(surveys).outvoted()
 }

@@ -1,7 +1,7 @@
 //! The existing cluster, if there is one, and which member each node is.
 //!
-//! IDs calculated from the file belong to a cluster that has never changed. For any other, its own
-//! member list counts, matched by the member ID in each node's data.
+//! IDs calculated from the file are valid only while the membership has never changed. Otherwise,
+//! the cluster's member list decides, and nodes are matched by the member ID in their data.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -33,25 +33,30 @@ impl ExistingCluster {
         surveys: &BTreeMap<MemberName, SurveyedNode>,
         known: Option<ClusterId>,
     ) -> Option<Self> {
-        let mut held: BTreeMap<ClusterId, Vec<MemberId>> = BTreeMap::new();
+        let mut members_by_cluster: BTreeMap<ClusterId, Vec<MemberId>> = BTreeMap::new();
         for (member, cluster) in surveys.values().filter_map(|node| node.facts.owner()) {
-            held.entry(cluster).or_default().push(member);
+            members_by_cluster.entry(cluster).or_default().push(member);
         }
-        // When Debian's package starts etcd, it creates the same cluster of one on every machine.
-        let apart = |ids: &Vec<MemberId>| ids.iter().collect::<BTreeSet<_>>().len() == ids.len();
-        let most = |ids: &Vec<MemberId>| ids.len() > cluster.members.len() / 2 && apart(ids);
+        // When Debian's package starts etcd, it creates a one-member cluster with the same IDs on
+        // every machine. Requiring distinct member IDs keeps those from counting as a majority.
+        let are_distinct =
+            |ids: &Vec<MemberId>| ids.iter().collect::<BTreeSet<_>>().len() == ids.len();
+        let is_majority =
+            |ids: &Vec<MemberId>| ids.len() > cluster.members.len() / 2 && are_distinct(ids);
         // A cluster that was restored from a snapshot has another ID than before.
         let restored = RestoreRecord::latest(cluster, surveys, known);
         let restored = restored.filter(|record| record.is_current(cluster, surveys));
-        let known =
-            restored.map(|record| record.cluster).or(known).filter(|id| held.contains_key(id));
-        let (calculated, serves) =
-            (Identity::predict(cluster).cluster, |id| serving_member(surveys, id).is_some());
-        let id = held
+        let known = restored
+            .map(|record| record.cluster)
+            .or(known)
+            .filter(|id| members_by_cluster.contains_key(id));
+        let calculated = Identity::predict(cluster).cluster;
+        let serves = |id| serving_member(surveys, id).is_some();
+        let id = members_by_cluster
             .iter()
             .filter(|(id, ids)| match known {
                 Some(known) => **id == known,
-                None => **id == calculated || most(ids),
+                None => **id == calculated || is_majority(ids),
             })
             .max_by_key(|(id, ids)| (serves(**id), **id == calculated, ids.len()))
             .map(|(id, _)| *id)?;
@@ -59,11 +64,11 @@ impl ExistingCluster {
             .map(|etcd| etcd.members.clone())
             .or_else(|| members_awaiting_join(surveys, id));
         let role = |m: &Member| {
-            let own = surveys
+            let owner = surveys
                 .get(&m.name)
                 .and_then(|node| node.facts.owner())
                 .filter(|(_, of)| *of == id);
-            (m.name.clone(), role(m, own.map(|(member, _)| member), members.as_deref(), surveys))
+            (m.name.clone(), role(m, owner.map(|(member, _)| member), members.as_deref(), surveys))
         };
         let roles = cluster.members.iter().map(role).collect();
         let kept = cluster.members.iter().filter_map(|member| {
@@ -101,8 +106,8 @@ impl ExistingCluster {
         }
         // Members get their names from the file.
         for (name, role) in &self.roles {
-            let own = members.iter_mut().find(|known| Role::Member(known.id) == *role);
-            if let Some(known) = own {
+            let entry = members.iter_mut().find(|known| Role::Member(known.id) == *role);
+            if let Some(known) = entry {
                 known.name = name.to_string();
             }
         }
@@ -133,8 +138,8 @@ impl ExistingCluster {
 pub(super) fn responding_members(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> impl Iterator<Item = &RunningEtcd> {
-    let own = surveys.values().filter_map(|node| node.facts.running.as_ref());
-    own.chain(surveys.values().flat_map(|node| &node.facts.remote_members))
+    let local = surveys.values().filter_map(|node| node.facts.running.as_ref());
+    local.chain(surveys.values().flat_map(|node| &node.facts.remote_members))
 }
 
 /// Finds a member of the given cluster that answered a consistent read.
@@ -151,7 +156,8 @@ pub(super) fn local_member_list(facts: &Facts) -> Option<&Vec<KnownMember>> {
     listed.or(facts.peer_members.as_ref())
 }
 
-/// The member list of that cluster, if its quorum depends on a member that was added and has never run.
+/// The member list of that cluster, if its quorum depends on a member that was added and has never
+/// run.
 fn members_awaiting_join(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     id: ClusterId,
@@ -180,25 +186,26 @@ fn members_awaiting_join(
 
 fn role(
     member: &Member,
-    own: Option<MemberId>,
+    id_in_data: Option<MemberId>,
     members: Option<&[KnownMember]>,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Role {
-    let Some(members) = members else { return own.map_or(Role::NonMember, Role::Member) };
+    let Some(members) = members else { return id_in_data.map_or(Role::NonMember, Role::Member) };
     let url = member.address.peer_url();
     if !surveys.contains_key(&member.name) {
         // The node is unreachable, so only its address can identify the member.
         let listed = members.iter().find(|entry| entry.peer_urls.contains(&url));
         return listed.map_or(Role::NonMember, |entry| Role::Member(entry.id));
     }
-    if let Some(id) = own.filter(|id| members.iter().any(|member| member.id == *id)) {
+    if let Some(id) = id_in_data.filter(|id| members.iter().any(|member| member.id == *id)) {
         return Role::Member(id);
     }
     // An entry belongs to the node that has its ID, whatever its address is.
     let taken = |id: MemberId| {
         surveys.values().filter_map(|node| node.facts.owner()).any(|(member, _)| member == id)
     };
-    // An entry with a host name has no address to compare, but the node's settings still name its member.
+    // An entry with a host name has no address to compare, but the node's settings still name its
+    // member.
     let facts = surveys.get(&member.name).map(|node| &node.facts);
     let was_here = |entry: &KnownMember| {
         entry.name == member.name.as_str()
@@ -207,7 +214,7 @@ fn role(
     };
     let is_here = |entry: &KnownMember| entry.peer_urls.contains(&url) || was_here(entry);
     let here = members.iter().find(|entry| is_here(entry) && !taken(entry.id));
-    match (here, own) {
+    match (here, id_in_data) {
         (Some(entry), _) if entry.name.is_empty() => Role::Joining(entry.id),
         (Some(entry), _) => Role::Lost(entry.id),
         (None, Some(id)) => Role::Removed(id),

@@ -1,8 +1,9 @@
 //! Recognizes a copy of the cluster file that would undo what another copy has changed.
 //!
-//! The nodes number the runs that change them, and record which values each has replaced. A folder's
-//! lock has the last number that it has seen. Putting back a value that a later run has replaced is
-//! an undo. Any other value is new, so a pipeline that never commits its lock still moves forward.
+//! Each run that changes the nodes gets a serial number, and the nodes record which values it has
+//! replaced. `cluster.lock` has the last serial that its copy of the file has seen. Putting back a
+//! value that a later run has replaced is an undo. Any other value is new, so a CI pipeline that
+//! never commits its lock can still make changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -108,7 +109,8 @@ enum Side {
     New,
 }
 
-/// Part of a stored format: the same value must keep its fingerprint.
+/// Hashes the old or the new value of a difference. The nodes store these hashes, so the same value
+/// must always get the same one.
 fn fingerprint(difference: &Difference, side: Side) -> u32 {
     let Difference { subject, old, new, .. } = difference;
     let either: String = old.iter().chain(new).cloned().collect();
@@ -136,7 +138,8 @@ fn fingerprint(difference: &Difference, side: Side) -> u32 {
 fn replaced_values(surveys: &BTreeMap<MemberName, SurveyedNode>) -> BTreeMap<u32, u64> {
     let serial = newest(surveys).map(|newest| newest.serial);
     let nodes = surveys.values().map(|node| &node.facts);
-    let latest = nodes.filter(|facts| facts.applied.as_ref().map(|own| own.serial) == serial);
+    let latest =
+        nodes.filter(|facts| facts.applied.as_ref().map(|applied| applied.serial) == serial);
     let values: BTreeSet<_> = latest.flat_map(|facts| &facts.replaced).collect();
     values.into_iter().map(|value| (value.fingerprint, value.serial)).collect()
 }
@@ -171,8 +174,8 @@ pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, Surve
     !has_seen_it && newest.digest != *inputs.digest && !inputs.request.consents.accept_older_file
 }
 
-/// Whether the file is behind and unedited. That needs no record of replaced values, which nodes
-/// that were last changed by version 0.2 lack.
+/// Whether another copy has changed the cluster, and this file is unedited since its last run. This
+/// check needs no record of replaced values, which nodes last changed by quorate 0.2 lack.
 pub(super) fn is_older(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
     let last = inputs.known.and_then(|known| known.file.as_ref());
     is_behind(inputs, surveys) && last.is_some_and(|last| last.digest == *inputs.digest)

@@ -41,8 +41,8 @@ pub fn findings(
     let nodes = || cluster.members.iter().filter_map(|m| Some((m, surveys.get(&m.name)?)));
     let mut findings: Vec<_> =
         nodes().filter_map(|(m, node)| foreign_etcd(cluster, m, node)).collect();
-    if let Some(snapshot) =
-        inputs.request.operation.snapshot().filter(|_| plan.has(ChangeKind::Restore))
+    if plan.has(ChangeKind::Restore)
+        && let Some(snapshot) = inputs.request.operation.snapshot()
     {
         findings.extend(restore::findings(inputs, assessment, surveys, snapshot));
     }
@@ -62,7 +62,9 @@ pub fn findings(
     }
     findings.extend(unfinished::findings(inputs, assessment, surveys, changes));
     findings.extend(new_ca(cluster, surveys, existing));
-    findings.extend(old_programs(surveys).filter(|_| changes && plan.has(ChangeKind::Upgrade)));
+    if changes && plan.has(ChangeKind::Upgrade) {
+        findings.extend(old_programs(surveys));
+    }
     if changes && file_version::is_behind(inputs, surveys) && !assessment.observed.older_file {
         findings.push(found("changed-elsewhere", None, &[]));
     }
@@ -78,9 +80,9 @@ pub fn findings(
     for (m, node) in nodes().filter(|(_, node)| node.facts.unmounted.is_none()) {
         let finding = member_finding(cluster, m, &node.facts, existing.role(&m.name));
         // Only a warning if `up` will resolve the difference, or if a node has just not joined yet.
-        let calm = |id: &str| changes || matches!(id, "not-a-member" | "removed-member");
+        let is_warning = |id: &str| changes || matches!(id, "not-a-member" | "removed-member");
         findings.extend(
-            finding.map(|finding| if calm(finding.id()) { finding.look() } else { finding }),
+            finding.map(|finding| if is_warning(finding.id()) { finding.look() } else { finding }),
         );
     }
     let staying =
@@ -97,7 +99,7 @@ pub fn findings(
     findings
 }
 
-/// An upgrade does not replace programs that quorate did not install.
+/// Reports etcd programs that quorate did not install, because an upgrade does not replace them.
 fn old_programs(surveys: &Surveys) -> Option<Diagnosis> {
     let paths = surveys.values().flat_map(|node| &node.facts.other_programs);
     let paths = Vec::from_iter(paths.map(|path| quote(path)).collect::<BTreeSet<_>>());
@@ -112,7 +114,8 @@ pub fn reason(
     reason: Reason,
     lock: Option<&Path>,
 ) -> Diagnosis {
-    let (cluster, existing) = (inputs.cluster, assessment.existing.as_deref());
+    let cluster = inputs.cluster;
+    let existing = assessment.existing.as_deref();
     let name = &cluster.name;
     let node = |index: NodeIndex| surveys.get_key_value(&cluster.members.get(index)?.name);
     let special = || match reason {
@@ -318,9 +321,9 @@ fn other_data_dir(
     facts: &Facts,
     existing: &ExistingCluster,
 ) -> Option<Diagnosis> {
-    let own = existing.other_data_dir(facts).filter(|_| !facts.data_dir_is_private())?;
+    let actual_dir = existing.other_data_dir(facts).filter(|_| !facts.data_dir_is_private())?;
     let values: [(&str, &dyn Display); 2] =
-        [("own", &own.display()), ("dir", &cluster.data_dir.display())];
+        [("own", &actual_dir.display()), ("dir", &cluster.data_dir.display())];
     Some(found("other-data-dir", Some(&member.name), &values))
 }
 
@@ -379,7 +382,8 @@ fn lost_quorum(
     surveys: &Surveys,
     survivor: Option<NodeIndex>,
 ) -> Diagnosis {
-    let (cluster, nodes) = (inputs.cluster, &assessment.observed.nodes);
+    let cluster = inputs.cluster;
+    let nodes = &assessment.observed.nodes;
     let observer = Observer { inputs, surveys, existing: assessment.existing.as_deref() };
     let members = assessment.situation().last_known_members();
     let data = || nodes.iter().flatten().filter_map(|node| node.data);
@@ -449,7 +453,8 @@ fn lost_quorum(
     diagnosis.with_fix(Fix::RecoverWithout { gone })
 }
 
-/// Reports that all data is gone, although `ETCD_INITIAL_CLUSTER_STATE` shows that members had joined.
+/// Reports that all data is gone, although `ETCD_INITIAL_CLUSTER_STATE` shows that members had
+/// joined.
 fn no_data_left(
     cluster: &Cluster,
     surveys: &BTreeMap<MemberName, SurveyedNode>,

@@ -29,10 +29,10 @@ pub(super) fn observe(
     };
     let entries = surveys.values().take(1).flat_map(|node| node.inputs.firewalls.entries());
     let stale_without =
-        entries.map(|id| (id, nodes(&|own| !own.stale(|other| other == id).is_empty())));
+        entries.map(|id| (id, nodes(&|firewall| !firewall.stale(|other| other == id).is_empty())));
     Firewalls {
-        with_missing_rules: nodes(&|own| !own.missing().is_empty()),
-        with_stale_rules: nodes(&|own| !own.stale(|_| false).is_empty()),
+        with_missing_rules: nodes(&|firewall| !firewall.missing().is_empty()),
+        with_stale_rules: nodes(&|firewall| !firewall.stale(|_| false).is_empty()),
         stale_without: stale_without.filter(|(_, nodes)| !nodes.is_empty()).collect(),
     }
 }
@@ -48,51 +48,61 @@ pub(super) fn differences(
     change: &Change,
     plan: &Plan,
 ) -> Vec<Difference> {
-    let Some(own) = managed(name, node).filter(|_| change.kind.is_firewall()) else {
+    if !change.kind.is_firewall() {
+        return Vec::new();
+    }
+    let Some(firewall) = managed(name, node) else {
         return Vec::new();
     };
     let is_gone = |id| {
         plan.has(ChangeKind::ContinueAlone) || plan.changes.iter().any(|c| c.about == Some(id))
     };
     let (changed, rules) = if change.kind == ChangeKind::OpenFirewall {
-        (own.missing(), added(own))
+        (firewall.missing(), added(firewall))
     } else {
-        (own.stale(is_gone), removed(own, is_gone))
+        (firewall.stale(is_gone), removed(firewall, is_gone))
     };
     let places: BTreeSet<_> = changed.into_iter().map(|(place, _)| place).collect();
-    let firewall = Difference::new(Subject::Firewall, None, Some(describe(&places)));
-    (!places.is_empty()).then_some(firewall).into_iter().chain(rules).collect()
+    let edited = Difference::new(Subject::Firewall, None, Some(describe(&places)));
+    (!places.is_empty()).then_some(edited).into_iter().chain(rules).collect()
 }
 
-/// The clients and metrics addresses in which a node differs from the file. The members' rules follow
-/// from the member list.
+/// The clients and metrics addresses in which a node differs from the file. The members' rules
+/// follow from the member list.
 pub(super) fn clients(name: &MemberName, node: &SurveyedNode) -> Vec<Difference> {
-    let all = managed(name, node).into_iter().flat_map(|own| [added(own), removed(own, |_| false)]);
+    let all = managed(name, node)
+        .into_iter()
+        .flat_map(|firewall| [added(firewall), removed(firewall, |_| false)]);
     all.flatten().filter(|difference| difference.subject != Subject::FirewallMember).collect()
 }
 
-/// Names whoever the plan shuts out.
+/// Warns about the addresses that can no longer connect once the plan has removed stale rules.
 pub(super) fn cost(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Option<Diagnosis> {
     let is_removed = |id| {
         plan.has(ChangeKind::ContinueAlone)
             || plan.changes.iter().any(|c| c.kind == ChangeKind::Remove && c.about == Some(id))
     };
+    if !plan.has(ChangeKind::CloseFirewall) {
+        return None;
+    }
     findings::shut_out(cluster, &assessment.firewalls, is_removed)
-        .filter(|_| plan.has(ChangeKind::CloseFirewall))
 }
 
-fn added(own: NodeFirewall<'_>) -> Vec<Difference> {
-    let rules: BTreeSet<_> = own.missing().into_iter().map(|(_, rule)| rule).collect();
+fn added(firewall: NodeFirewall<'_>) -> Vec<Difference> {
+    let rules: BTreeSet<_> = firewall.missing().into_iter().map(|(_, rule)| rule).collect();
     let difference =
         |rule: Rule| Difference::new(subject(rule), None, Some(rule.source().to_string()));
     rules.into_iter().map(difference).collect()
 }
 
-fn removed(own: NodeFirewall<'_>, is_gone: impl Fn(MemberId) -> bool + Copy) -> Vec<Difference> {
-    let rules: BTreeSet<_> = own.stale(is_gone).into_iter().map(|(_, rule)| rule).collect();
+fn removed(
+    firewall: NodeFirewall<'_>,
+    is_gone: impl Fn(MemberId) -> bool + Copy,
+) -> Vec<Difference> {
+    let rules: BTreeSet<_> = firewall.stale(is_gone).into_iter().map(|(_, rule)| rule).collect();
     let difference =
         |rule: Rule| Difference::new(subject(rule), Some(rule.source().to_string()), None);
-    rules.into_iter().filter(|rule| own.loses(*rule, is_gone)).map(difference).collect()
+    rules.into_iter().filter(|rule| firewall.loses(*rule, is_gone)).map(difference).collect()
 }
 
 fn subject(rule: Rule) -> Subject {

@@ -78,7 +78,8 @@ impl<'a> Observer<'a> {
         }
     }
 
-    /// Whether another folder has given the cluster its CA, since this one was imported.
+    /// Whether a run from another cluster folder has set the members up with another CA, while this
+    /// folder has been imported but never applied.
     fn has_missed_takeover(self) -> bool {
         let has_other_ca = |facts: &Facts| facts.applied.is_some() && trust(facts) == Trust::Old;
         self.inputs.known.is_some_and(|known| known.file.is_none())
@@ -88,7 +89,8 @@ impl<'a> Observer<'a> {
 
     /// The user's request, with IDs instead of names.
     pub(super) fn request(self) -> ResolvedRequest {
-        let (asked, members) = (self.inputs.request, &self.inputs.cluster.members);
+        let asked = self.inputs.request;
+        let members = &self.inputs.cluster.members;
         let replaced = self.member_list().into_iter().flatten().filter(|known| {
             asked.operation.replaced().is_some_and(|name| name.as_str() == known.name)
         });
@@ -128,8 +130,10 @@ impl<'a> Observer<'a> {
         }
     }
 
-    /// The members' trust, if only `up` may take the next step of a change of CA: the first, or the
-    /// last, which locks old clients out. Members that are halfway, or have expired, cannot wait.
+    /// The CAs that the members trust, if this operation has to leave a CA rotation where it is. It
+    /// must not take the first step, or the last, which locks out old clients; `up` does that.
+    /// `None` if the members are between those steps or a certificate has expired, since that
+    /// cannot wait.
     fn kept_trust(self) -> Option<Trust> {
         let waits = |facts: &Facts| match (trust(facts), certificate(facts)) {
             (Trust::Old, CertificateState::OldCa) => Some(Trust::Old),
@@ -176,11 +180,13 @@ impl<'a> Observer<'a> {
 
     /// The snapshot of the last restore, if the node's own record calls that restore unfinished.
     fn pending_snapshot(self, member: &Member) -> Option<&'a Digest> {
-        let (latest, own) = (self.restored()?, self.facts(member)?.restored.as_ref()?);
-        own.pending.as_ref().filter(|_| own.cluster == latest.cluster)
+        let latest = self.restored()?;
+        let record = self.facts(member)?.restored.as_ref()?;
+        if record.cluster == latest.cluster { record.pending.as_ref() } else { None }
     }
 
-    /// Whether the node serves a cluster that an unfinished restore replaces, and its data may move aside.
+    /// Whether the node serves a cluster that an unfinished restore replaces, and its data may move
+    /// aside.
     fn serves_old_data(self, member: &Member) -> bool {
         let record = self.restored().filter(|record| record.pending.is_some());
         record.zip(self.facts(member)).is_some_and(|(record, facts)| {
@@ -235,9 +241,9 @@ impl<'a> Observer<'a> {
 
     /// The entries of all member lists, old ones included.
     pub(super) fn entries(self) -> impl Iterator<Item = &'a KnownMember> {
-        let own = self.nodes().filter_map(|(_, facts)| local_member_list(facts));
+        let local = self.nodes().filter_map(|(_, facts)| local_member_list(facts));
         let answered = self.running().map(|etcd| &etcd.members);
-        own.chain(answered).chain(self.lock().map(|lock| &lock.members)).flatten()
+        local.chain(answered).chain(self.lock().map(|lock| &lock.members)).flatten()
     }
 
     fn cluster(self) -> Option<ClusterId> {
@@ -341,8 +347,9 @@ impl<'a> Observer<'a> {
         list
     }
 
-    /// An entry belongs to the node that has its address; if it has a host name instead, to the node with its
-    /// data. One with a placeholder, or that has not restarted at its new address, belongs to none yet.
+    /// Matches an entry of the member list to the node with its address, or, if it has a host name
+    /// instead, to the node with its data. An entry has no node yet if it has a placeholder URL, or
+    /// if its member has not restarted at its new address.
     fn entry(self, known: &KnownMember, node_urls: &[String]) -> MemberEntry {
         let is_name =
             |url: &String| Address::in_url(url).is_none() && *url != placeholder_url(known.id);
@@ -350,13 +357,15 @@ impl<'a> Observer<'a> {
         let by_name = || self.member_with(known.id).filter(|_| known.peer_urls.iter().any(is_name));
         MemberEntry {
             id: known.id,
-            node: by_address.filter(|_| !self.is_late(known)).or_else(|| Some(by_name()?.0)),
+            node: by_address
+                .filter(|_| !self.awaits_restart_at_new_address(known))
+                .or_else(|| Some(by_name()?.0)),
             started: !known.name.is_empty(),
             learner: known.learner,
         }
     }
 
-    fn is_late(self, known: &KnownMember) -> bool {
+    fn awaits_restart_at_new_address(self, known: &KnownMember) -> bool {
         self.member_with(known.id).is_some_and(|(_, member)| {
             self.facts(member)
                 .is_some_and(|f| address::needs_restart_at_new_address(member, f, known))
@@ -388,12 +397,14 @@ impl<'a> Observer<'a> {
         facts.data_hash.is_some() && divergence::outvoted(self.surveys).contains(&&member.name)
     }
 
-    /// Whether the member was asked last, and the log entries in between explain any lead in revisions.
+    /// Whether the member was queried after all others, and the Raft entries written in between
+    /// explain any higher revision that it has.
     fn has_seen_only_later_writes(self, facts: &Facts) -> bool {
-        let Some(own) = &facts.running else { return false };
-        self.running().filter(|other| other.id != own.id).all(|other| {
-            let positions = divergence::position(own).zip(divergence::position(other));
-            other.index < own.index && !positions.is_some_and(|(own, other)| own.is_ahead_of(other))
+        let Some(etcd) = &facts.running else { return false };
+        self.running().filter(|other| other.id != etcd.id).all(|other| {
+            let positions = divergence::position(etcd).zip(divergence::position(other));
+            other.index < etcd.index
+                && !positions.is_some_and(|(etcd, other)| etcd.is_ahead_of(other))
         })
     }
 
@@ -425,9 +436,11 @@ impl<'a> Observer<'a> {
         list: Option<&Vec<KnownMember>>,
         has_new_ca: bool,
     ) -> MemberReport {
-        // A learner answers no reads. It has caught up, as far as it can tell, once it knows the leader.
-        let learns = self.find_entry(etcd.id).is_some_and(|known| known.learner);
-        let follows = learns && etcd.leader.is_some() && self.running().any(|other| other.quorum);
+        // A learner answers no reads. It has caught up, as far as it can tell, once it knows the
+        // leader.
+        let is_learner = self.find_entry(etcd.id).is_some_and(|known| known.learner);
+        let has_caught_up =
+            is_learner && etcd.leader.is_some() && self.running().any(|other| other.quorum);
         MemberReport {
             id: etcd.id,
             cluster: etcd.cluster,
@@ -437,8 +450,8 @@ impl<'a> Observer<'a> {
             is_leader: etcd.leader == Some(etcd.id),
             location: self.location(etcd.id),
             has_new_ca,
-            consistent: etcd.quorum || follows,
-            members: list.filter(|_| !follows).map(|members| self.list(members)),
+            consistent: etcd.quorum || has_caught_up,
+            members: list.filter(|_| !has_caught_up).map(|members| self.list(members)),
         }
     }
 
@@ -451,7 +464,7 @@ impl<'a> Observer<'a> {
     }
 
     fn location(self, id: MemberId) -> MemberLocation {
-        if self.find_entry(id).is_some_and(|known| self.is_late(known)) {
+        if self.find_entry(id).is_some_and(|known| self.awaits_restart_at_new_address(known)) {
             MemberLocation::Moved
         } else {
             MemberLocation::Listed
@@ -463,8 +476,8 @@ impl<'a> Observer<'a> {
             self.surveys.get(&member.name).filter(|node| !lacks_disk(&node.facts))?;
         let data = self.data(member, facts);
         let old = address::old_address(member, facts).filter(|_| data.is_some());
-        let taker = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
-        let is_proved =
+        let node_at = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
+        let needs_no_restart =
             |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != task_name::STARTED);
         let is_renewed = |id: &TaskId| {
             id.step == Step::Certificates
@@ -474,14 +487,17 @@ impl<'a> Observer<'a> {
             [task_name::BACKUP_SCHEDULE, task_name::LEFTOVERS].contains(&id.name.as_str())
         };
         let drift = || facts.drift.iter().flat_map(BTreeMap::keys);
-        // A node without data is not probed. Once it has joined, it gets the timer for its member.
+        // A node without data is not probed, so its timer is assumed to need an update after it has
+        // joined.
         let has_timer = inputs.etcd.backup.is_some() || facts.backup_timer.is_some();
         Some(Node {
-            old_address: old.map(|old| taker(old).map_or(OldAddress::Free, OldAddress::TakenBy)),
+            old_address: old.map(|old| node_at(old).map_or(OldAddress::Free, OldAddress::TakenBy)),
             second_address: old.is_some_and(|old| facts.addresses.contains(&old.ip())),
             unit: match facts.process {
                 // An unrelated etcd, such as the one that the package starts, does not count.
-                _ if data.is_none() && !self.nodes().any(|(own, _)| own == member) => Unit::Stopped,
+                _ if data.is_none() && !self.nodes().any(|(other, _)| other == member) => {
+                    Unit::Stopped
+                }
                 Some(_) if facts.may_be_ready() => Unit::Running,
                 Some(_) => Unit::Starting,
                 None if facts.has_failed() => Unit::Failed,
@@ -491,7 +507,7 @@ impl<'a> Observer<'a> {
             settings: Settings {
                 initial: initial_state(&member.name, facts),
                 // During a CA rotation, the CA files are expected to differ.
-                up_to_date: facts.drift.as_ref().is_some_and(is_proved)
+                up_to_date: facts.drift.as_ref().is_some_and(needs_no_restart)
                     && facts
                         .tls
                         .as_ref()
@@ -522,11 +538,12 @@ impl<'a> Observer<'a> {
         })
     }
 
-    /// Only the lock shows that a stopped member has no TLS.
+    /// Whether the member needs a move to TLS. For a stopped member, only `cluster.lock` shows that
+    /// it has no TLS.
     fn needs_tls(self, member: &Member, facts: &Facts) -> bool {
         let was_plain = self.lock().is_some_and(KnownCluster::lacks_tls) && !facts.was_set_up();
         // The etcd that the package starts is no member.
-        self.nodes().any(|(own, _)| own == member)
+        self.nodes().any(|(other, _)| other == member)
             && (facts.needs_tls_move() || was_plain && facts.process.is_none())
     }
 
@@ -588,9 +605,10 @@ pub fn addresses_to_query(
     addresses
 }
 
-/// The finding with etcd's own line, if etcd cannot use the node's data.
+/// The finding that quotes etcd's error from the journal, if etcd cannot use the node's data.
 pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Diagnosis> {
-    // etcd takes some damage in its log for a torn last write, and drops everything after it.
+    // etcd mistakes some damage in its WAL for a torn last write, and drops everything after it.
+    // Such a member has forgotten part of its log, which counts as damage too.
     failure(node, facts, &["damaged-data", "member-forgot-its-log"])
 }
 
@@ -608,8 +626,8 @@ pub(super) fn fits_quota(facts: &Facts, inputs: &NodeInputs, db_bytes: u64) -> b
 /// The quota that a member has once the file is applied.
 pub(super) fn quota_bytes(facts: &Facts, inputs: &NodeInputs) -> u64 {
     let in_file = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
-    let own = env_file::value(facts, QUOTA_VARIABLE);
-    parse_quota(in_file.or(own.filter(|_| !facts.set_by_file.contains(QUOTA_VARIABLE))))
+    let on_node = env_file::value(facts, QUOTA_VARIABLE);
+    parse_quota(in_file.or(on_node.filter(|_| !facts.set_by_file.contains(QUOTA_VARIABLE))))
 }
 
 /// Whether the quota leaves a tenth free.
@@ -655,7 +673,8 @@ fn was_wiped(node: &MemberName, facts: &Facts) -> bool {
     facts.data.is_none() && failure(node, facts, &["member-was-wiped"]).is_some()
 }
 
-/// Certificates that could not be compared will be replaced.
+/// The state of the node's certificate. One that could not be compared counts as different, so that
+/// it is replaced.
 fn certificate(facts: &Facts) -> CertificateState {
     facts.tls.as_ref().map_or(CertificateState::Differs, |tls| tls.certificate)
 }

@@ -16,13 +16,13 @@ use crate::{
     },
 };
 
-/// Moves the HTTP API away from where quorate expects it.
+/// This setting moves etcd's HTTP API off the client URL, where quorate expects it.
 const HTTP_URLS: &str = "ETCD_LISTEN_CLIENT_HTTP_URLS";
 
 struct Obstacle {
-    /// The catalog's key, whose variant has the remedy.
+    /// The key in the catalog of findings. Its variant, after the slash, selects the remedy.
     key: &'static str,
-    /// A clause.
+    /// The reason, as a lower-case clause such as "it runs in a container".
     why: String,
     /// What the remedy is about: a setting, a URL or a path.
     subject: String,
@@ -58,7 +58,7 @@ fn find(member: &Member, facts: &Facts) -> Option<Obstacle> {
         let running = facts.process.as_ref().and_then(|process| process.setting(key));
         running.or(env_file::value(facts, key)).filter(|value| !value.is_empty())
     };
-    // A takeover moves the log of a running member.
+    // A separate WAL directory is no obstacle for a running member: the takeover moves its WAL.
     if let Some(dir) = setting(WAL_DIR).filter(|_| foreign.is_none_or(|p| p.wal_dir.is_none())) {
         let why = format!("it uses {WAL_DIR}");
         return Some(Obstacle::new("cannot-take-over/wal-dir", why, quote(dir)));
@@ -96,7 +96,8 @@ fn in_unit(facts: &Facts, process: &Process) -> Option<Obstacle> {
     })
 }
 
-/// A member without TLS has no client that could stay as it is.
+/// What would lock out the member's current clients. Nothing is checked for a member without TLS,
+/// whose clients all have to be reconfigured anyway.
 fn for_clients(member: &Member, facts: &Facts, process: &Process) -> Option<Obstacle> {
     if facts.lacks_tls() {
         return None;

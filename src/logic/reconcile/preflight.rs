@@ -1,4 +1,5 @@
-//! Settings and certificates in the file that would harm the members, found before the first change.
+//! Settings and certificates in the file that would harm the members, found before the first
+//! change.
 
 use std::{collections::BTreeSet, fmt::Display};
 
@@ -36,7 +37,8 @@ pub fn unmanageable<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Dia
     nodes.filter(NodeContext::is_member).filter_map(|node| obstacle::finding(&node)).collect()
 }
 
-/// The timer has only the node's certificate. One that is already installed gets a warning.
+/// Reports that scheduled backups cannot authenticate: the backup timer has certificates, but no
+/// password. This is only a warning if the timer is already installed.
 fn backup_login(node: &NodeContext<'_>) -> Option<Diagnosis> {
     node.inputs.etcd.backup.as_ref()?;
     let process = node.facts.process.as_ref()?;
@@ -55,18 +57,20 @@ pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a SurveyedNode>) -> 
     rejected_settings(surveys.map(|node| (&node.facts, &node.inputs)), |_, _| true)
 }
 
-/// `is_in_use` says whether the members already have a variable with that value. Before an upgrade, the
-/// rehearsal judges the settings instead.
+/// Reports the settings that the installed etcd rejects or ignores. `is_in_use` returns whether the
+/// members already have a variable with that value. Nodes that await an upgrade are skipped: the
+/// rehearsal checks the settings with the new version.
 fn rejected_settings<'a>(
     mut nodes: impl Iterator<Item = (&'a Facts, &'a NodeInputs)>,
     is_in_use: impl Fn(&str, &str) -> bool,
 ) -> Vec<Diagnosis> {
-    let judge = nodes.find(|(facts, inputs)| {
+    let with_target_version = nodes.find(|(facts, inputs)| {
         facts.installed.is_some() && inputs.etcd.version.or(facts.installed) == facts.installed
     });
-    let Some((facts, inputs)) = judge else { return Vec::new() };
+    let Some((facts, inputs)) = with_target_version else { return Vec::new() };
     let finding = |(flag, message): (&String, &String)| {
-        let (value, version) = (inputs.etcd.settings.get(flag)?, facts.installed?);
+        let value = inputs.etcd.settings.get(flag)?;
+        let version = facts.installed?;
         let is_ignored = message.contains("not defined") && is_in_use(&variable(flag), value);
         let id = if is_ignored { "ignored-setting" } else { "rejected-setting" };
         let values: [(&str, &dyn Display); 3] =
@@ -92,7 +96,8 @@ fn quota(node: &NodeContext<'_>) -> Option<Diagnosis> {
 /// Checks the disk that a member's data moves to.
 fn data_move(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let previous = node.facts.previous_data_dir.as_ref()?;
-    let (name, cluster) = (Some(&node.member.name), &node.cluster.name);
+    let name = Some(&node.member.name);
+    let cluster = &node.cluster.name;
     if let Some(dir) = &node.facts.unmounted {
         return Some(found("not-mounted", name, &[("dir", dir), ("name", cluster)]));
     }
@@ -115,8 +120,9 @@ fn lost_names(members: &[NodeContext<'_>]) -> Option<Diagnosis> {
     for node in members {
         let listed =
             node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
-        let own = listed.filter(|known| node.facts.owner().is_some_and(|(id, _)| id == known.id));
-        let urls = own.flat_map(|known| known.peer_urls.iter().chain(&known.client_urls));
+        let node_entries =
+            listed.filter(|known| node.facts.owner().is_some_and(|(id, _)| id == known.id));
+        let urls = node_entries.flat_map(|known| known.peer_urls.iter().chain(&known.client_urls));
         let hosts: Vec<_> = urls.filter_map(|url| takeover::host_name(url)).collect();
         for name in node.facts.tls.iter().flat_map(|tls| &tls.other_names) {
             let covers = |host: &&str| {

@@ -11,7 +11,8 @@ use crate::{
     },
 };
 
-/// A placeholder for values from the surveys. [`super::reason`] reports those reasons itself.
+/// Stands in for values that only the surveys have. [`super::reason`] has the surveys, and builds
+/// the complete finding for such a reason.
 const UNKNOWN: &str = "…";
 
 /// Turns the planner's `reason` for a refusal into a diagnosis, without looking at the surveys.
@@ -113,8 +114,10 @@ pub(super) fn refusal(cluster: &Cluster, reason: Reason) -> Diagnosis {
 
 /// The cluster runs `version`, but `node` would get the etcd `gets`.
 pub(super) fn needs_version(node: &str, version: EtcdVersion, gets: &dyn Display) -> Diagnosis {
-    // The database stores only the minor version.
-    let release = newest_release(version).filter(|_| version.patch == 0).unwrap_or(version);
+    // A patch number of 0 may come from the database, which stores only the minor version. The
+    // newest release of that series is suggested then.
+    let release =
+        if version.patch == 0 { newest_release(version).unwrap_or(version) } else { version };
     let values: [(_, &dyn Display); 4] =
         [("subject", &node), ("version", &version), ("gets", gets), ("release", &release)];
     found("node-needs-version", None, &values)

@@ -1,4 +1,5 @@
-//! Stages a member's new files, and lets the target etcd judge the settings before anything stops.
+//! The rehearsal: stages a member's new files, and starts the target etcd with the new settings on
+//! scratch data. Rejected settings are thus found before any member stops.
 
 use std::time::Duration;
 
@@ -74,7 +75,8 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Option<Ta
             inspect::flags(as_flags),
         ))
         .into();
-    // The user's own settings are part of what was rehearsed.
+    // The stamp includes a checksum of the current settings file, so that the rehearsal runs again
+    // if the user edits it.
     let digest = Digest::of(text.as_bytes());
     let stamp = format!("\"{} $(cksum 2>/dev/null <{})\"", digest.short(), layout::ENV_FILE);
     let probe = format!(

@@ -1,4 +1,5 @@
-//! The one procedure that restarts a serving member: guard, switch, prove, roll back.
+//! The only procedure that restarts a serving member, called a switch. It checks that the others
+//! have a quorum, restarts etcd with the staged files, and rolls back unless the member serves.
 
 use std::time::Duration;
 
@@ -82,7 +83,8 @@ pub(super) fn staged_files(
         if let Some(profile) = takeover::replacement_profile(node) {
             let copy =
                 |new: &str| Script::builder().line(format!("cp -a {} {new}", layout::PROFILE));
-            files.extend([staged(takeover::OWN_PROFILE, &copy), public(layout::PROFILE, &profile)]);
+            files
+                .extend([staged(takeover::USER_PROFILE, &copy), public(layout::PROFILE, &profile)]);
         }
     }
     files
@@ -157,8 +159,9 @@ pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Task {
     )
 }
 
-/// etcd shortens its first election timeout, so a restarted member may call an election before it hears
-/// from the leader. That pauses writes for over a second. Pre-vote prevents it, and is the default from 3.5.
+/// etcd shortens its first election timeout, so a restarted member may call an election before it
+/// hears from the leader. That pauses writes for over a second. Pre-vote prevents it, and is the
+/// default from 3.5.
 fn election_setting(assignment: &Assignment, facts: &Facts) -> Option<&'static str> {
     match assignment.version.or(facts.installed)?.minor {
         // A takeover that is rolled back would later adopt the variable as the user's setting.

@@ -47,7 +47,8 @@ pub(super) fn is_damaged(assessment: &Assessment, index: NodeIndex) -> bool {
     data.is_some_and(|data| data.damaged)
 }
 
-/// Whether a change restores a database. A recovery does without, if that would drop v2 keys.
+/// Whether a change restores a database. A recovery does so if the data is damaged, or to bump the
+/// revision. It skips the bump while the v2 API is on, because a restore drops v2 keys.
 fn restores(assessment: &Assessment, change: &Change) -> bool {
     let bumps = can_bump_revision(assessment, change) && !assessment.v2_api.is_on();
     change.kind == ChangeKind::Restore
@@ -60,8 +61,8 @@ pub(super) fn costs(assessment: &Assessment, change: &Change) -> Vec<Diagnosis> 
     if !matches!(change.kind, ChangeKind::ContinueAlone | ChangeKind::Restore) {
         return Vec::new();
     }
-    let (can_bump, restores) =
-        (can_bump_revision(assessment, change), restores(assessment, change));
+    let can_bump = can_bump_revision(assessment, change);
+    let restores = restores(assessment, change);
     let costs = [
         (restores && assessment.v2_api.is_on(), "v2-keys-lost"),
         (!can_bump, "restart-clients"),
@@ -130,7 +131,8 @@ pub(super) fn findings(
     findings
 }
 
-/// Names all nodes that a restore needs and has not reached, and the command that does without them.
+/// Names all nodes that a restore needs and has not reached, and the command that does without
+/// them.
 pub(super) fn unreached(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Diagnosis> {
     if surveys.is_empty() {
         return Some(found("needed-for-restore/all", None, &[]));
@@ -145,9 +147,10 @@ pub(super) fn unreached(inputs: Inputs<'_>, surveys: &Surveys) -> Option<Diagnos
     Some(diagnosis.with_fix(Fix::RestoreWithout { file, gone }))
 }
 
-/// A nearly full database is accepted, so that it can be restored and then compacted.
+/// Reports a snapshot that does not fit the quota. A nearly full database is accepted, so that it
+/// can be restored and then compacted.
 fn exceeded_quota(node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
-    /// For the writes of the restore itself.
+    /// Room for the writes that the restore itself makes.
     const RESERVE_BYTES: u64 = 256 << 10;
     let quota = quota_bytes(&node.facts, &node.inputs);
     let values: [(_, &dyn Display); 3] =
@@ -155,7 +158,8 @@ fn exceeded_quota(node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
     (bytes + RESERVE_BYTES > quota).then(|| found("snapshot-exceeds-quota", None, &values))
 }
 
-/// The uploaded file and the restored data are on the node at the same time.
+/// Reports too little disk space. The node needs twice the snapshot's size, because it has the
+/// uploaded file and the restored data at the same time.
 fn disk_space(name: &MemberName, node: &SurveyedNode, bytes: u64) -> Option<Diagnosis> {
     let needed_kib = 2 * (bytes >> 10) + MIN_FREE_KIB;
     let (free_kib, _) = node.facts.disk.as_ref().filter(|(free_kib, _)| *free_kib < needed_kib)?;
@@ -179,7 +183,8 @@ fn loss(
     let mut evidence =
         vec![format!("file: {file}"), format!("snapshot: revision {revision}{taken}")];
     evidence.push(match highest_revision(surveys, &assessment.lineage) {
-        // After a bump, the difference no longer counts writes.
+        // The difference between the revisions counts the lost writes only if no restore has bumped
+        // the revision in between.
         Some(now)
             if is_ours
                 && now >= revision
@@ -208,7 +213,8 @@ fn loss(
     Diagnosis { evidence, ..found(key, None, &[("revision", &revision)]) }
 }
 
-/// A snapshot has no cluster ID, so without its metadata file, the members identify it.
+/// Reports a snapshot of another cluster. A snapshot has no cluster ID, so without its metadata
+/// file, its member IDs identify the cluster.
 fn other_cluster(
     observer: Observer<'_>,
     assessment: &Assessment,
@@ -219,8 +225,8 @@ fn other_cluster(
     let on_disks =
         assessment.observed.nodes.iter().flatten().filter_map(|node| Some(node.data?.member));
     let mut known = predicted.chain(on_disks).chain(observer.entries().map(|entry| entry.id));
-    let founded = ClusterId::of(members.iter().map(|member| member.id));
-    if assessment.lineage.contains(&snapshot.cluster.unwrap_or(founded))
+    let id_from_members = ClusterId::of(members.iter().map(|member| member.id));
+    if assessment.lineage.contains(&snapshot.cluster.unwrap_or(id_from_members))
         || known.any(|id| members.iter().any(|member| member.id == id))
     {
         return None;
@@ -264,7 +270,10 @@ pub(super) fn missed_restore(
     node: &SurveyedNode,
 ) -> Option<Diagnosis> {
     let (record, existing) = assessment.restored.as_ref().zip(assessment.existing.as_ref())?;
-    let (_, owner) = node.facts.owner().filter(|_| !node.inputs.may_move_aside)?;
+    if node.inputs.may_move_aside {
+        return None;
+    }
+    let (_, owner) = node.facts.owner()?;
     (existing.id == record.cluster && record.replaces.contains(&owner))
         .then(|| found("missed-restore", Some(name), &[("name", &cluster.name)]))
 }

@@ -23,7 +23,8 @@ pub fn assignments(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     round: &Round,
 ) -> Option<BTreeMap<MemberName, Assignment>> {
-    let (existing, change) = (assessment.existing.as_ref(), &round.change);
+    let existing = assessment.existing.as_ref();
+    let change = &round.change;
     let replaces_cluster = change.kind == ChangeKind::Restore || change.kind.moves_to_tls();
     if existing.is_none() && !replaces_cluster && !change.kind.is_firewall() {
         return None;
@@ -37,13 +38,15 @@ pub fn assignments(
     let is_last =
         change.kind.rounds().last() == Some(&round.actions) && change.kind != ChangeKind::BackUp;
     let is_request = round.actions.iter().any(|action| action.is_request());
-    // Afterwards, a survey no longer shows what such a round has replaced.
+    // A round that replaces values records the file's version at once, because a later survey no
+    // longer shows the old values.
     let replaces = is_request
         || round
             .actions
             .iter()
             .any(|action| matches!(action, Action::ReplaceData | Action::Switch));
-    // Until a move to TLS is final, the nodes may go back to their owner.
+    // Nothing is recorded until a move to TLS is final: a rollback would return the nodes to a
+    // setup that quorate does not manage.
     let is_undecided = change.kind.moves_to_tls() && change.kind != ChangeKind::FinishTlsMove;
     let records_file =
         (is_last || replaces) && !is_undecided && assessment.request.scope != Scope::Database;
@@ -65,16 +68,21 @@ pub fn assignments(
     let part = |index: &usize| {
         let actions =
             round.actions.iter().copied().filter(|action| change.applies(*action, *index));
-        let (name, mut own) = (&cluster.members.get(*index)?.name, assignment(actions.collect()));
-        // The record would claim that quorate has set the node up.
+        let name = &cluster.members.get(*index)?.name;
+        let mut node_assignment = assignment(actions.collect());
+        // A firewall change alone records no file version, which would mark the node as set up by
+        // quorate.
         let is_set_up = surveys.get(name).is_some_and(|node| node.facts.was_set_up());
-        own.file.take_if(|_| change.kind.is_firewall() && !is_set_up);
-        Some((name.clone(), own))
+        if change.kind.is_firewall() && !is_set_up {
+            node_assignment.file = None;
+        }
+        Some((name.clone(), node_assignment))
     };
     round.nodes.iter().map(part).collect()
 }
 
-/// The member of an entry, if it has ever run, and on a machine that is not in the file.
+/// The member that an entry of the member list describes, if it has ever run and its machine is not
+/// in the file.
 pub(super) fn former_member(cluster: &Cluster, entry: &KnownMember) -> Option<Member> {
     let address = entry.peer_urls.iter().find_map(|url| Address::in_url(url))?;
     let name = entry.name.parse().ok()?;
@@ -116,7 +124,7 @@ fn request(
     // A single member can change its own address, but not leave.
     let moves = matches!(change.kind, ChangeKind::MoveAddress | ChangeKind::FreeAddress);
     let hosts = hosts.filter(|(host, ..)| moves || !is_subject(&host.member.name));
-    let (host, own, _) =
+    let (host, host_id, _) =
         hosts.min_by_key(|(host, _, last)| (is_subject(&host.member.name), *last))?;
     let task = match change.kind {
         ChangeKind::Remove => {
@@ -125,7 +133,7 @@ fn request(
             let name = name.unwrap_or_else(|| format!("member {id}"));
             let former = listed(id).and_then(|entry| former_member(cluster, entry));
             let disable = former.map(|former| members::disable(former, id, existing.id));
-            let tasks = [members::remove(&host, own, id, &name)].into_iter().chain(disable);
+            let tasks = [members::remove(&host, host_id, id, &name)].into_iter().chain(disable);
             return Some((host.member.name.clone(), tasks.collect()));
         }
         ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members::add(&host, subject?),

@@ -14,12 +14,13 @@ use crate::{
     },
 };
 
-/// Settings that a takeover drops: it moves the log, and brings certificates from a CA.
-const DROPPED: [&str; 3] = [WAL_DIR, "ETCD_AUTO_TLS", "ETCD_PEER_AUTO_TLS"];
+/// Settings that a takeover drops: it moves the WAL into the data directory, and uses certificates
+/// from a CA.
+const DROPPED_SETTINGS: [&str; 3] = [WAL_DIR, "ETCD_AUTO_TLS", "ETCD_PEER_AUTO_TLS"];
 pub(super) const WAL_DIR: &str = "ETCD_WAL_DIR";
 
 /// The values of `log-outputs` that are not files.
-const STREAMS: &str = "default stdout stderr systemd/journal";
+const LOG_STREAMS: &str = "default stdout stderr systemd/journal";
 
 /// Whether a setting of the running etcd refers to `path`.
 pub(super) fn uses_file(facts: &Facts, path: &str) -> bool {
@@ -36,8 +37,8 @@ pub(super) fn kept_settings<'a>(
     settings.filter(move |(key, _)| {
         is_name(key)
             && !settings::is_managed(key)
-            && !DROPPED.contains(&key.as_str())
-            && inputs.etcd.variables().all(|(own, _)| own != **key)
+            && !DROPPED_SETTINGS.contains(&key.as_str())
+            && inputs.etcd.variables().all(|(variable, _)| variable != **key)
     })
 }
 
@@ -59,14 +60,15 @@ pub(super) fn is_pending(node: &NodeContext<'_>) -> bool {
     node.is_member() && facts.process.is_some() && (facts.is_foreign() || facts.lacks_tls())
 }
 
-/// Replaces a step's tasks on such a node. Their probes would list each of quorate's files as missing.
+/// The task that replaces a step's tasks on a node that awaits a takeover. Their probes would list
+/// each of quorate's files as missing.
 pub(super) fn placeholder(step: Step) -> Task {
     let script = Script::new("echo 'not managed by quorate yet'; exit 1\n");
     Task::new(step, task_name::UNMANAGED, "Leave it to its owner", script.clone(), script)
 }
 
 pub(super) fn log_files(process: &Process) -> impl Iterator<Item = &str> {
-    let is_file = |output: &&str| STREAMS.split(' ').all(|stream| stream != *output);
+    let is_file = |output: &&str| LOG_STREAMS.split(' ').all(|stream| stream != *output);
     process.urls("ETCD_LOG_OUTPUTS").filter(is_file)
 }
 
@@ -91,20 +93,21 @@ pub(super) fn drop_ins(facts: &Facts, new: &str) -> ScriptBuilder {
 }
 
 /// Where the user's own profile for etcdctl goes, so that login shells still read it.
-pub(super) const OWN_PROFILE: &str = "/etc/profile.d/etcdctl-own.sh";
+pub(super) const USER_PROFILE: &str = "/etc/profile.d/etcdctl-own.sh";
 
 /// quorate's profile, if the node has someone else's at that path.
 pub(super) fn replacement_profile(node: &NodeContext<'_>) -> Option<String> {
-    let is_own = node.facts.has_file(PROFILE) && !node.facts.managed_files.contains(PROFILE);
-    is_own.then(|| etcdctl_profile::profile(node))
+    let is_from_user = node.facts.has_file(PROFILE) && !node.facts.managed_files.contains(PROFILE);
+    is_from_user.then(|| etcdctl_profile::profile(node))
 }
 
 /// Defines the shell functions `release_member`, `adopt`, `hold_member` and `disown_member`.
 pub(super) fn ownership_functions(node: &NodeContext<'_>) -> ScriptBuilder {
     let process = node.facts.process.as_ref();
     let logs: Vec<_> = process.into_iter().flat_map(log_files).collect();
-    // A move to TLS restores the database, and leaves the old log where it is.
-    let restores = node.inputs.assignment.as_ref().is_some_and(|own| own.kind.moves_to_tls());
+    // A move to TLS restores the database, and leaves the old WAL where it is.
+    let restores =
+        node.inputs.assignment.as_ref().is_some_and(|assignment| assignment.kind.moves_to_tls());
     let wal_dir = process.and_then(|process| process.wal_dir.as_deref()).filter(|_| !restores);
     Script::builder()
         .var("log_files", logs.join(" "))

@@ -1,4 +1,4 @@
-//! The tasks of each planned action. On an existing cluster, no others change anything.
+//! The tasks of each planned action. Only these tasks ever change an existing cluster.
 
 use super::{address, rehearsal, restart_member, takeover, tls_move};
 use crate::{
@@ -39,20 +39,21 @@ pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
 
 /// A node's tasks in one step of a round.
 pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_>) -> Vec<Task> {
-    if assignment.steps().all(|own| own != step) {
+    if assignment.steps().all(|assigned| assigned != step) {
         return Vec::new();
     }
     let mut inputs = NodeInputs { assignment: Some(assignment.clone()), ..node.inputs.clone() };
     inputs.follow_renames(node.facts, assignment.version);
     let files = NodeFiles { ca: node.files.ca.clone() + &assignment.old_cas, ..node.files.clone() };
-    let stays = assignment.actions.contains(&Action::AddSecondAddress);
-    let old = address::old_address(node.member, node.facts).filter(|_| stays);
+    let gets_old_address = assignment.actions.contains(&Action::AddSecondAddress);
+    let old = address::old_address(node.member, node.facts).filter(|_| gets_old_address);
     let member = Member { address: old.unwrap_or(node.member.address), ..node.member.clone() };
     let node = NodeContext { member: &member, files: &files, inputs: &inputs, ..*node };
     let actions = assignment.actions.iter().filter(|action| step_of(**action) == step);
     let previous = node.facts.before_data_move(node.cluster);
     let tasks = actions.flat_map(|action| {
-        // A node that joins starts in the new directory. A member keeps its own until the data moves.
+        // A node that joins starts in the new directory. A member keeps its own until the data
+        // moves.
         let is_new_dir =
             assignment.kind.moves_data() || assignment.kind.joins() && *action != Action::MoveAside;
         let cluster = if is_new_dir { node.cluster } else { &previous };
@@ -60,7 +61,8 @@ pub fn assigned_tasks(step: Step, assignment: &Assignment, node: &NodeContext<'_
     });
     let version = assignment.file.as_ref().filter(|_| assignment.steps().last() == Some(step));
     let version = version.map(|file| file.task(step, &assignment.replaced));
-    // Once a move to TLS is final, an older copy of the folder must not find the node without it.
+    // The file's version is recorded before a move to TLS becomes final, so that an outdated copy
+    // of the cluster folder always finds that record on a finished node.
     if assignment.kind == ChangeKind::FinishTlsMove {
         return version.into_iter().chain(tasks).collect();
     }
@@ -168,7 +170,8 @@ fn action_tasks(action: Action, assignment: &Assignment, node: &NodeContext<'_>)
     }
 }
 
-/// The action that runs a task of the step Certificates. `None`: the file stays, at least until the switch.
+/// The action that runs a task of the step Certificates. `None`: the file stays, at least until the
+/// switch.
 fn certificate_action(
     task: &Task,
     assignment: &Assignment,
@@ -183,7 +186,8 @@ fn certificate_action(
         task_name::CLIENT_CA => CLIENT_CA,
         task_name::CERTIFICATE => CERT,
         task_name::KEY => KEY,
-        // The pair is from the members' CA, so it changes when their certificates do.
+        // The root user's certificate is from the members' CA, so it and its key change when the
+        // members' certificates do.
         task_name::ROOT_USER_CERT | task_name::ROOT_USER_KEY if node.files.client.is_none() => {
             ROOT_USER_CERT
         }

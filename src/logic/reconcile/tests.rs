@@ -228,7 +228,8 @@ impl World {
     fn findings(mut self, changes: bool) -> Vec<String> {
         self.run();
         let assessment = self.assess();
-        let (inputs, plan) = (self.inputs(&assessment.file.digest), assessment.plan());
+        let inputs = self.inputs(&assessment.file.digest);
+        let plan = assessment.plan();
         let mut found = findings(inputs, &assessment, &self.surveys, &plan, changes);
         // The engine omits these refusals too.
         let refusal = plan.refusal().filter(|refusal| match refusal {

@@ -34,7 +34,8 @@ fn last_data_link() -> String {
     format!("{STATE_DIR}/last-before-tls.db")
 }
 
-/// Saves a snapshot on the node and on this computer. That also proves the way that the data will take.
+/// Saves a snapshot on the node and on this computer. That also tests the transfer that the move
+/// needs later, before any member stops.
 pub(super) fn back_up(node: &NodeContext<'_>) -> Task {
     let change = Script::builder()
         .include(shell::for_process(node.cluster, node.facts, save::FAILURE))
@@ -114,7 +115,8 @@ fn probe_is_settled() -> Script {
     probe(r#"[ ! -e "$record" ]"#, "the move to TLS is unfinished")
 }
 
-/// A copy counts only right after it was made, since this computer has to fetch it too.
+/// A probe that passes only if `link` was created in the last five seconds. An older copy on the
+/// node does not count, because this computer has to fetch it too.
 fn probe_is_new(link: &str) -> Script {
     let is_new = format!("find {link} -newerct '-5 seconds' 2>/dev/null | grep -q .");
     require(Script::builder(), &is_new, "there is no current copy")
@@ -128,7 +130,8 @@ fn require(prelude: ScriptBuilder, condition: &str, difference: &str) -> Script 
     prelude.line(format!("{{ {condition}; }} || {{ echo '{difference}'; exit 1; }}")).build()
 }
 
-/// Sets the variables in the node's record, which replace those that were set before.
+/// Loads the shell variables from the node's record of the move. They override any that the script
+/// has set before.
 fn record() -> ScriptBuilder {
     Script::builder().var("state", STATE_DIR).include(include_str!("tls_move/record.sh"))
 }
@@ -137,7 +140,8 @@ fn timeout(node: &NodeContext<'_>) -> Duration {
     shell::timeout(node.facts.db_bytes)
 }
 
-/// Once the member has stopped, the survey no longer shows its unit and files, but the record does.
+/// A script that runs `command` with the functions of `tls_move.sh`. The node's record overrides
+/// the variables set here, because a survey no longer shows the unit and files of a stopped member.
 fn call(assignment: &Assignment, node: &NodeContext<'_>, command: &str) -> Script {
     let files = restart_member::staged_files(assignment, node);
     let paths: Vec<_> = files.into_iter().map(|(path, _)| path).collect();

@@ -16,23 +16,26 @@ use crate::{
     },
 };
 
-/// `changes` is set unless the run is read-only. A run that changes the cluster shows a plan instead.
+/// `changes` is set unless the run is read-only. A run that changes the cluster shows a plan
+/// instead.
 pub(super) fn findings(
     inputs: Inputs<'_>,
     assessment: &Assessment,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     changes: bool,
 ) -> Vec<Diagnosis> {
-    let (name, observed) = (&inputs.cluster.name, &assessment.observed);
+    let name = &inputs.cluster.name;
+    let observed = &assessment.observed;
     if inputs.request.operation.snapshot().is_some() {
         return vec![found("restore-only-finished", None, &[("name", name)])];
     }
-    // etcd clears the flag some seconds after the last member has the older version.
+    // etcd reports a downgrade for some seconds after the last member has the older version, so it
+    // counts as unfinished only while a member runs a newer one.
     let downgrade = observed.downgrade.filter(|target| {
         observed.reports.iter().filter_map(|r| r.version).any(|runs| runs.minor > target.minor)
     });
     if let Some(target) = downgrade {
-        let is_in_file = observed.target_version.is_some_and(|own| own.minor == target.minor);
+        let is_in_file = observed.target_version.is_some_and(|wanted| wanted.minor == target.minor);
         let key = if is_in_file { "downgrade-unfinished" } else { "downgrade-unfinished/file" };
         let release = newest_release(target).unwrap_or(target);
         let values: [(&str, &dyn Display); 3] =
@@ -53,14 +56,15 @@ pub(super) fn findings(
     restore.into_iter().chain(upgrade).chain(restarts).collect()
 }
 
-/// `is_replaced`: the restored data is known to be in place, so that `up` can finish the restore.
+/// Reports an unfinished restore. `is_replaced`: the restored data is known to be in place, so that
+/// `up` can finish the restore.
 pub fn unfinished_restore(cluster: &ClusterName, is_replaced: bool) -> Diagnosis {
     let key = if is_replaced { "restore-unfinished" } else { "restore-unfinished/unchecked" };
     found(key, None, &[("name", cluster)])
 }
 
-/// Reports a move to TLS that is unfinished, or that another copy of the folder has made. `was_plain`:
-/// this folder's lock lists members without TLS.
+/// Reports a move to TLS that is unfinished, or that another copy of the folder has made.
+/// `was_plain`: this folder's lock lists members without TLS.
 pub fn tls_move_finding(
     cluster: &ClusterName,
     recorded: RecordedState,
@@ -73,7 +77,8 @@ pub fn tls_move_finding(
     (recorded.is_managed && was_plain).then(|| found("older-file/has-tls", None, &name))
 }
 
-/// Reports members that run different versions, if the file names a release. Packages can differ for good.
+/// Reports members that run different versions, if the file names a release. Without one, the
+/// members use their distributions' packages, whose versions may differ permanently.
 pub fn unfinished_upgrade(
     cluster: &ClusterName,
     target: Option<EtcdVersion>,

@@ -104,7 +104,8 @@ impl<'a> PlanText<'a> {
             .members
             .iter()
             .filter_map(|member| {
-                let (files, surveyed) = (node_files.get(&member.name)?, surveys.get(&member.name)?);
+                let files = node_files.get(&member.name)?;
+                let surveyed = surveys.get(&member.name)?;
                 Some((member, NodeContext::new(cluster, member, files, surveyed)))
             })
             .collect();
@@ -170,8 +171,9 @@ impl<'a> PlanText<'a> {
             return self;
         }
         let node_tasks = |(name, assignment): (MemberName, steps::Assignment)| {
-            let (member, files, surveyed) =
-                (cluster.member(&name)?, node_files.get(&name)?, surveys.get(&name)?);
+            let member = cluster.member(&name)?;
+            let files = node_files.get(&name)?;
+            let surveyed = surveys.get(&name)?;
             let node = NodeContext::new(cluster, member, files, surveyed);
             let steps = Step::BOOTSTRAP.into_iter().chain([Step::Members]);
             let tasks: Vec<_> = steps
@@ -291,8 +293,9 @@ impl<'a> PlanText<'a> {
     /// Renders the plan, ending with the member `table`.
     pub fn text(&self, table: &str, show_scripts: bool) -> String {
         let cluster = self.cluster;
-        let (members, quorum, can_fail) =
-            (cluster.members.len(), cluster.quorum(), cluster.tolerates());
+        let members = cluster.members.len();
+        let quorum = cluster.quorum();
+        let can_fail = cluster.tolerates();
         let steps: String = self
             .steps
             .iter()
@@ -393,7 +396,8 @@ impl<'a> PlanText<'a> {
         Self { used_for, ..self }
     }
 
-    /// States that kubeadm accepts this etcd version. An older one gets a tip while it is still open.
+    /// For a Kubernetes cluster, states that kubeadm accepts this etcd version. If it is too old
+    /// and the cluster is not set up yet, suggests a newer one.
     fn kubeadm_note(&self) -> String {
         match self.version.filter(|_| self.used_for == Some(Application::Kubernetes)) {
             Some(version) if kubeadm::accepts(version) => {

@@ -1,4 +1,5 @@
-//! `plan --as puppet`: exports the setup of a new cluster as a Puppet manifest, without private keys.
+//! `plan --as puppet`: exports the setup of a new cluster as a Puppet manifest, without private
+//! keys.
 
 mod resources;
 mod syntax;
@@ -16,8 +17,8 @@ use crate::{
     },
 };
 
-/// Renders one manifest for all `nodes`. They must have the same facts, because they share one list of
-/// resources.
+/// Renders one manifest for all `nodes`. They must have the same facts, because they share one list
+/// of resources.
 pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> String {
     let resources: Vec<_> = nodes.iter().map(resources::for_node).collect();
     let declarations: Vec<_> =
@@ -26,18 +27,22 @@ pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> S
         .iter()
         .map(|list| list.iter().flat_map(|resource| &resource.texts).collect())
         .collect();
-    let entries = |own: &BTreeMap<&String, &String>, shared: bool, indent: &str| -> String {
-        own.iter()
+    let entries = |node_texts: &BTreeMap<&String, &String>, shared: bool, indent: &str| -> String {
+        node_texts
+            .iter()
             .filter(|(key, text)| texts.iter().all(|other| other.get(*key) == Some(text)) == shared)
             .map(|(key, text)| hash_entry(indent, key, text))
             .collect()
     };
     let names: Vec<_> = nodes.iter().map(|node| string(node.member.name.as_str())).collect();
-    let shared_texts: String = texts.iter().take(1).map(|own| entries(own, true, "    ")).collect();
+    let shared_texts: String =
+        texts.iter().take(1).map(|node_texts| entries(node_texts, true, "    ")).collect();
     let member_texts: String = names
         .iter()
         .zip(&texts)
-        .map(|(name, own)| format!("    {name} => {{\n{}    }},\n", entries(own, false, "      ")))
+        .map(|(name, node_texts)| {
+            format!("    {name} => {{\n{}    }},\n", entries(node_texts, false, "      "))
+        })
         .collect();
     fill(
         include_str!("puppet/manifest.pp"),
@@ -47,7 +52,7 @@ pub fn manifest(cluster: &Cluster, nodes: &[NodeContext<'_>], basis: Basis) -> S
             ("BASIS", &basis),
             ("COPIES", &nodes.iter().map(files_to_copy).collect::<String>()),
             ("MEMBERS", &names.join(", ")),
-            // The arrows make Puppet skip everything after a failure.
+            // The ordering arrows (`->`) make Puppet skip all resources after one that fails.
             ("RESOURCES", &format!("  {}", declarations.join("  -> "))),
             ("SHARED_TEXTS", &shared_texts),
             ("MEMBER_TEXTS", &member_texts),

@@ -28,8 +28,8 @@ const RUN_STEPS: &str = include_str!("shell_script/run.sh");
 /// Renders the script that sets up the cluster.
 ///
 /// Members without files or facts are skipped. The script reads each key from
-/// [`crate::logic::script::LocalFile::path`] at run time, so the paths should be absolute. A key's size and
-/// digest must include a final newline, because it is sent in a here-document.
+/// [`crate::logic::script::LocalFile::path`] at run time, so the paths should be absolute. A key's
+/// size and digest must include a final newline, because it is sent in a here-document.
 pub fn as_sh(
     cluster: &Cluster,
     node_files: &BTreeMap<MemberName, NodeFiles>,
@@ -47,7 +47,8 @@ pub fn as_sh_through(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     basis: Basis,
 ) -> String {
-    // The script itself checks the state of apt and dpkg when it runs.
+    // Assume the worst about apt and dpkg, so that the script includes the tasks that repair them.
+    // Their probes decide at run time whether they are needed.
     let mut surveys = surveys.clone();
     for node in surveys.values_mut() {
         (node.facts.has_apt_lists, node.facts.dpkg_broken) =
@@ -80,7 +81,7 @@ pub fn as_sh_through(
         .into()
 }
 
-/// The last tasks of a start need a quorum.
+/// Whether a task is one of the last of the Start step, which can finish only with a quorum.
 fn waits_for_quorum(task: &Task) -> bool {
     task.id.step == Step::Start
         && [task_name::READY, task_name::JOINED].contains(&task.id.name.as_str())
@@ -145,7 +146,8 @@ fn print_tasks(tasks: &[Task], include: impl Fn(&Task) -> bool) -> String {
 
 /// Commands that print a task.
 fn print_task(task: &Task) -> String {
-    let (probe, change) = (&task.probe.text, &task.change);
+    let probe = &task.probe.text;
+    let change = &task.change;
     let mut before = format!("# {}\nholds() {{\n{probe}}}\nchange() {{\n", task.title);
     let mut uploaded = String::new();
     if let Some(Upload { file, to }) = &change.upload {

@@ -7,8 +7,8 @@ use crate::{
     logic::script::quote,
 };
 
-/// Ends with the destination. `options` also apply to the login on the `jump` host, and
-/// `~/.ssh/config` supplies the rest.
+/// The arguments of `ssh` for a member, ending with the destination. `options` also apply to the
+/// login on the `jump` host, and `~/.ssh/config` supplies the rest.
 pub(crate) fn ssh_arguments(
     cluster: &Cluster,
     jump: Option<&str>,

@@ -100,7 +100,7 @@ fn a_silent_member_is_removed_only_if_the_leader_refuses_its_ca() {
 
 #[test]
 fn a_member_that_a_restore_left_with_other_cas_than_its_peers_gets_both() {
-    for (own, peers, stage) in [
+    for (member, peers, stage) in [
         (
             (Trust::New, CertificateState::OldCa),
             (Trust::Old, CertificateState::OldCa),
@@ -113,7 +113,7 @@ fn a_member_that_a_restore_left_with_other_cas_than_its_peers_gets_both() {
         ),
     ] {
         let mut world = world_of(3, World::run);
-        for (number, tls) in (1..).zip([peers, peers, own]) {
+        for (number, tls) in (1..).zip([peers, peers, member]) {
             (world.tls(number).trust, world.tls(number).certificate) = tls;
         }
         wait_for_quorum(&mut world, 3);

@@ -239,7 +239,8 @@ fn a_stopped_cluster_starts_before_it_grows() {
         for member in &world.cluster.members[members..] {
             world.surveys.insert(member.name.clone(), Facts::assumed(Release::Bookworm).into());
         }
-        let (plan, case) = (world.assess().plan(), format!("{members}, lock: {has_lock}"));
+        let plan = world.assess().plan();
+        let case = format!("{members}, lock: {has_lock}");
         if members < 3 && !has_lock {
             // A minority of the file's nodes does not show whose cluster it is.
             assert!(matches!(plan.refusal(), Some(Reason::ForeignData { .. })), "{case}");

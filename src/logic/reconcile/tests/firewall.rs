@@ -39,9 +39,9 @@ fn add_address(world: &mut World, number: usize, address: &str) {
 /// Gives the first node a firewall from the survey's `lines`, with all members' rules in `place`.
 fn first_has(world: &mut World, place: &str, lines: &[&str]) {
     let tool = if place == "ufw" { "ufw" } else { "firewalld" };
-    let own = [format!("tool {tool}"), format!("place {place}")];
+    let header = [format!("tool {tool}"), format!("place {place}")];
     let rules = ALL.map(|number| format!("rule {place} {} 2379-2380", address(number)));
-    let all = own.iter().chain(&rules).map(String::as_str).chain(lines.iter().copied());
+    let all = header.iter().chain(&rules).map(String::as_str).chain(lines.iter().copied());
     let all: Vec<_> = all.map(|line| format!("firewall {line}")).collect();
     world.node(1).firewall = Firewall::parse(&all.join("\n"));
 }
@@ -206,8 +206,9 @@ fn only_zones_that_a_source_passes_get_its_rule() {
     let line = lines(&mut world).remove(0);
     assert!(line.contains("changes firewalld (zones internal, public and quarantine)"), "{line}");
     let node = &world.surveys[&world.cluster.members[0].name];
-    let own = node.inputs.firewalls.managed(&world.cluster.members[0].name, &node.facts).unwrap();
-    let clients = own.missing().into_iter().filter(|(_, rule)| rule.is_client());
+    let firewall =
+        node.inputs.firewalls.managed(&world.cluster.members[0].name, &node.facts).unwrap();
+    let clients = firewall.missing().into_iter().filter(|(_, rule)| rule.is_client());
     assert_eq!(
         clients.map(|(place, _)| place).collect::<Vec<_>>(),
         ["runtime:internal", "runtime:public"]

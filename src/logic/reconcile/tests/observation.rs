@@ -12,7 +12,8 @@ use crate::{
 
 type Fields = BTreeMap<&'static str, String>;
 
-/// Adds all fields of a struct. The pattern is exhaustive, so a new field does not compile until it is listed.
+/// Adds all fields of a struct. The pattern is exhaustive, so a new field does not compile until it
+/// is listed.
 macro_rules! add {
     ($fields:ident, $value:expr, $type:ident: $($field:ident)* $(; $($nested:ident)*)?) => {
         let $type { $($field,)* $($($nested,)*)? } = $value;
@@ -209,7 +210,8 @@ fn cases() -> Vec<Case> {
 
 #[test]
 fn every_field_follows_the_facts() {
-    let (healthy, cases) = (fields(&mut serving(|_| ())), cases());
+    let healthy = fields(&mut serving(|_| ()));
+    let cases = cases();
     for field in healthy.keys() {
         assert!(cases.iter().any(|(name, ..)| name == field), "no case changes {field}");
     }

@@ -107,7 +107,8 @@ fn release(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Resource> {
     resources
 }
 
-/// A blocking start would wait for a quorum, and so for the other machines' Puppet runs.
+/// The etcd service. It starts with `--no-block`, because a blocking start would wait for a quorum,
+/// and so for the other machines' Puppet runs.
 fn service() -> Resource {
     let status = Script::builder()
         .var("lock", node_lock::LOCK_FILE)
@@ -124,7 +125,8 @@ fn mark_joined(node: &NodeContext<'_>) -> Resource {
     let command = data_dir::prelude(node.cluster)
         .include(include_str!("await_wal.sh"))
         .include(env_file::mark_joined(node.member));
-    // Checking only the state leaves a member alone that was renamed or moved later.
+    // Only the initial cluster state is checked, so that Puppet does not rewrite the settings of a
+    // member that was renamed or moved later.
     let is_new = format!("grep -qx ETCD_INITIAL_CLUSTER_STATE=.new. {}", layout::ENV_FILE);
     Resource::new("exec", "Keep etcd from starting without its data")
         .with_text("command", "joined", &String::from(command))
@@ -138,7 +140,8 @@ fn schedule_backups(task: &Task) -> Resource {
         .with("creates", schedule::TIMER)
 }
 
-/// Runs only until etcd has data, so that Puppet never undoes rules that `quorate up` has changed since.
+/// Runs only until etcd has data, so that Puppet never undoes rules that `quorate up` has changed
+/// since.
 fn open_firewall(open: &Task, node: &NodeContext<'_>) -> Resource {
     task(open).with("creates", &format!("{}/member", node.cluster.data_dir.display()))
 }

@@ -23,7 +23,8 @@ pub(super) fn checks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// The script's tasks are either for machines with apt, or for those without.
+/// Checks that the node has the tools that the script uses. That includes apt-get if the script was
+/// exported for a machine with apt.
 fn check_system(node: &NodeContext<'_>) -> String {
     let for_release = node.release().map_or(&[][..], |_| tools::FOR_RELEASES);
     let apt = (!node.facts.obstacles.lacks_apt).then_some("apt-get");

@@ -95,7 +95,8 @@ fn node_scripts_match_the_snapshot() {
     let cluster = lab();
     let mut scripts = Vec::<(String, Vec<&str>)>::new();
     for release in Release::ALL {
-        let (files, facts) = (&node_files(Path::new("/k")), &Facts::assumed(release));
+        let files = &node_files(Path::new("/k"));
+        let facts = &Facts::assumed(release);
         let node = NodeContext {
             cluster: &cluster,
             member: &cluster.members[0],
@@ -237,7 +238,7 @@ fn own_data_is_never_moved_aside() {
     let dir = tempfile::tempdir().unwrap();
     let mut c = lab();
     c.data_dir = dir.path().join("etcd");
-    let own = Identity::predict(&c).cluster;
+    let cluster_id = Identity::predict(&c).cluster;
     let probe = |cluster: ClusterId| {
         let text =
             crate::logic::steps::configure::data_dir::probe_no_foreign_data(&c, cluster, None);
@@ -248,17 +249,17 @@ fn own_data_is_never_moved_aside() {
             .unwrap()
             .success()
     };
-    assert!(probe(own), "nothing is there");
+    assert!(probe(cluster_id), "nothing is there");
     let wal = c.data_dir.join("member/wal");
     std::fs::create_dir_all(&wal).unwrap();
-    assert!(!probe(own), "a directory without a log is nobody's");
-    let mark = crate::logic::survey::wal::cluster_id_hex(own);
+    assert!(!probe(cluster_id), "a directory without a log is nobody's");
+    let mark = crate::logic::survey::wal::cluster_id_hex(cluster_id);
     let digits = |index: usize| u8::from_str_radix(&mark[index..index + 2], 16).unwrap();
     let mut log = vec![0; 30];
     log.extend((0..mark.len() / 2).map(|index| digits(index * 2)));
     std::fs::write(wal.join("0000000000000000-0000000000000000.wal"), log).unwrap();
-    assert!(probe(own));
-    assert!(!probe(ClusterId(own.0 + 1)), "another cluster's");
+    assert!(probe(cluster_id));
+    assert!(!probe(ClusterId(cluster_id.0 + 1)), "another cluster's");
 }
 
 #[test]
