@@ -95,7 +95,7 @@ impl FromStr for Address {
 /// Finds a loopback address among remote ones. A cluster that is all on loopback is valid.
 pub(crate) fn stray_loopback(addresses: impl Iterator<Item = Address>) -> Option<Address> {
     let (local, remote): (Vec<_>, Vec<_>) = addresses.partition(|a| a.0.is_loopback());
-    local.first().copied().filter(|_| !remote.is_empty())
+    if remote.is_empty() { None } else { local.first().copied() }
 }
 
 /// Lists the parts to remove from `text`, if an address remains without them.

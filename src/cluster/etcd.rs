@@ -47,7 +47,7 @@ impl Etcd {
         let has_client_ca = self.client_ca.is_some();
         let settings = self.settings.iter().map(|(flag, value)| (flag.as_str(), value.as_str()));
         let settings = settings.filter(move |(flag, _)| {
-            !has_client_ca || CLIENT_CERT_FLAGS.iter().all(|(own, _)| own != flag)
+            !has_client_ca || CLIENT_CERT_FLAGS.iter().all(|(name, _)| name != flag)
         });
         let client = CLIENT_CERT_FLAGS.into_iter().filter(move |_| has_client_ca);
         client.chain(settings).map(|(flag, value)| (variable(flag), value))

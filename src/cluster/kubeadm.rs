@@ -92,9 +92,9 @@ mod tests {
             with_renamed_settings(&etcd(oldest), newest).unwrap().settings,
             settings(newest)
         );
-        let mut own = etcd(oldest);
-        own.settings.insert("feature-gates".to_owned(), "Other=true".to_owned());
-        let gates = &with_renamed_settings(&own, newest).unwrap().settings["feature-gates"];
+        let mut customized = etcd(oldest);
+        customized.settings.insert("feature-gates".to_owned(), "Other=true".to_owned());
+        let gates = &with_renamed_settings(&customized, newest).unwrap().settings["feature-gates"];
         assert_eq!(gates, "Other=true,InitialCorruptCheck=true");
     }
 

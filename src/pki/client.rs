@@ -119,7 +119,8 @@ mod tests {
     #[test]
     fn the_api_server_gets_the_certificate_that_kubeadm_would_make() {
         let dir = tempfile::tempdir().unwrap();
-        let (cluster, into) = (cluster(dir.path()), dir.path().join("into"));
+        let cluster = cluster(dir.path());
+        let into = dir.path().join("into");
         fs::create_dir(&into).unwrap();
         let issue = |now| for_api_server(&cluster, None, &into, now, 365);
         let set = issue(NOW).unwrap();
@@ -141,7 +142,8 @@ mod tests {
     #[test]
     fn without_the_cas_key_a_pair_that_is_there_is_used() {
         let dir = tempfile::tempdir().unwrap();
-        let (cluster, into) = (cluster(dir.path()), dir.path().join("into"));
+        let cluster = cluster(dir.path());
+        let into = dir.path().join("into");
         let [cert, key] = Client::ApiServer.pair(&cluster);
         let made = Authority::read(&cluster.tls.ca, NOW).unwrap();
         let made = made.issue_client("from the CA team", NOW, 30).unwrap();

@@ -92,17 +92,20 @@ impl Request<'_> {
     pub(crate) fn obtain(&self) -> Result<Credentials, BadAuthority> {
         let content =
             |path: &Path| read(path).map_err(|source| unreadable(path.to_owned(), source));
-        let (ca, signer) = (normalize(&content(self.ca)?), self.client_ca.unwrap_or(self.ca));
+        let ca = normalize(&content(self.ca)?);
+        let signer = self.client_ca.unwrap_or(self.ca);
         let accepted = content(signer)?;
         let judge = |pair| Candidate::new(pair, &accepted, self.now_unix);
         let paths = ["crt", "key"].map(|end| self.folder.join(format!("{}.{end}", self.stem)));
         let old = read_pair(&paths).map(judge);
         // A file that cannot be read, such as another user's key, must not look like a missing one.
-        for path in paths.iter().filter(|_| old.is_none()) {
-            if let Err(error) = read(path).map(Secret::new)
-                && error.kind() != io::ErrorKind::NotFound
-            {
-                return Err(unreadable(path.clone(), error));
+        if old.is_none() {
+            for path in &paths {
+                if let Err(error) = read(path).map(Secret::new)
+                    && error.kind() != io::ErrorKind::NotFound
+                {
+                    return Err(unreadable(path.clone(), error));
+                }
             }
         }
         let replacement = |old: Option<&Candidate>| {
@@ -123,7 +126,8 @@ impl Request<'_> {
                 _ => (old, Origin::Kept),
             },
         };
-        let (Candidate { pair, end_unix, is_due }, [path, _]) = (chosen, paths);
+        let Candidate { pair, end_unix, is_due } = chosen;
+        let [path, _] = paths;
         let end_unix = end_unix.map_err(|says| BadAuthority::BadPair { path, says })?;
         Ok(Credentials { ca, pair, origin, end_unix, is_due })
     }

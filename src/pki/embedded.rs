@@ -54,7 +54,8 @@ fn unescape(text: &str) -> Zeroizing<String> {
 /// Returns the rebuilt PEM blocks, and the text around them.
 fn split_blocks(text: &str) -> (Vec<Secret>, Vec<&str>) {
     let mut parts = text.split("BEGIN ");
-    let (mut blocks, mut outside) = (Vec::new(), vec![parts.next().unwrap_or_default()]);
+    let mut blocks = Vec::new();
+    let mut outside = vec![parts.next().unwrap_or_default()];
     for part in parts {
         let is_label = |label: &str| {
             label.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b' ')

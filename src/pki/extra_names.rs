@@ -4,7 +4,7 @@ use super::{Check, Requirement, Subject, Verdict, describe, pem};
 use crate::cluster::{Member, extra_name::ExtraName};
 
 /// Returns the names that a member's certificate gets besides the standard ones.
-pub(crate) type NamesOf<'a> = &'a dyn Fn(&Member) -> Vec<ExtraName>;
+pub(crate) type ExtraNamesFn<'a> = &'a dyn Fn(&Member) -> Vec<ExtraName>;
 
 impl Subject {
     pub(super) fn with_names(mut self, names: &[ExtraName]) -> Self {
@@ -27,10 +27,10 @@ pub(crate) fn missing_in<'a>(cert_pem: &[u8], names: &'a [ExtraName]) -> Vec<&'a
     let Some(leaf) = pem::certificates(cert_pem).into_iter().flatten().next() else {
         return Vec::new();
     };
-    let own = describe::names(&leaf);
+    let present = describe::names(&leaf);
     let is_covered = |name: &ExtraName| match name {
-        ExtraName::Dns(dns) => own.dns.iter().any(|pattern| covers(pattern, dns)),
-        ExtraName::Ip(ip) => own.ips.contains(ip),
+        ExtraName::Dns(dns) => present.dns.iter().any(|pattern| covers(pattern, dns)),
+        ExtraName::Ip(ip) => present.ips.contains(ip),
     };
     names.iter().filter(|name| !is_covered(name)).collect()
 }
@@ -42,7 +42,7 @@ pub(crate) fn lost(old_pem: &[u8], new_pem: &[u8]) -> Vec<String> {
         leaf.as_ref().map(describe::names).unwrap_or_default()
     };
     let (old, new) = (names(old_pem), names(new_pem));
-    let dns = old.dns.into_iter().filter(|dns| !new.dns.iter().any(|own| covers(own, dns)));
+    let dns = old.dns.into_iter().filter(|dns| !new.dns.iter().any(|pattern| covers(pattern, dns)));
     let ips = old.ips.iter().filter(|ip| !new.ips.contains(ip));
     dns.chain(ips.map(ToString::to_string)).collect()
 }
@@ -52,7 +52,9 @@ pub(crate) fn require(checks: &mut [Requirement], cert_pem: &[u8], names: &[Extr
     let missing: Vec<_> = missing_in(cert_pem, names).iter().map(ToString::to_string).collect();
     let passed =
         checks.iter_mut().find(|row| (row.check, row.verdict) == (Check::Address, Verdict::Ok));
-    if let Some(row) = passed.filter(|_| !missing.is_empty()) {
+    if !missing.is_empty()
+        && let Some(row) = passed
+    {
         row.verdict = Verdict::Look;
         row.says = format!("{}, but not for {}", row.says, missing.join(", "));
         row.remedy = Some("with the CA's key, `quorate certs renew` adds them; otherwise, `quorate certs request`".to_owned());
@@ -63,7 +65,7 @@ pub(crate) fn require(checks: &mut [Requirement], cert_pem: &[u8], names: &[Extr
 fn covers(pattern: &str, name: &str) -> bool {
     let domains = pattern.strip_prefix("*.").zip(name.split_once('.'));
     pattern.eq_ignore_ascii_case(name)
-        || domains.is_some_and(|(domain, (_, own))| domain.eq_ignore_ascii_case(own))
+        || domains.is_some_and(|(domain, (_, parent))| domain.eq_ignore_ascii_case(parent))
 }
 
 #[cfg(test)]

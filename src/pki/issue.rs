@@ -145,7 +145,8 @@ impl Authority {
         now: i64,
         days: u32,
     ) -> Result<Pair, IssueError> {
-        let (key, usage) = (new_key()?, ExtendedKeyUsage::new().client_auth().build()?);
+        let key = new_key()?;
+        let usage = ExtendedKeyUsage::new().client_auth().build()?;
         let name = x509_name(Nid::ORGANIZATIONALUNITNAME, &format!("{unit:.64}"))?;
         let cert_pem = self.certify(&name, &Subject::default(), &key, usage, now, days)?;
         Ok(Pair { cert_pem, key_pem: Secret::new(key.private_key_to_pem_pkcs8()?) })

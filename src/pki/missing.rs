@@ -14,7 +14,7 @@ use super::{
     ca::{key_beside, unreadable},
     client::Client,
     describe,
-    extra_names::NamesOf,
+    extra_names::ExtraNamesFn,
     files::read,
     pem, root_user,
     set::{CA_DAYS, subject},
@@ -70,7 +70,7 @@ impl Owner<'_> {
         &self,
         ca: &Authority,
         old: Option<&X509>,
-        extra_names: NamesOf<'_>,
+        extra_names: ExtraNamesFn<'_>,
         now_unix: i64,
         days: u32,
     ) -> Result<Pair, IssueError> {
@@ -139,15 +139,15 @@ impl<'a> Wanted<'a> {
     pub(crate) fn reissue(
         &self,
         old: &OldCertificates,
-        extra_names: NamesOf<'_>,
+        extra_names: ExtraNamesFn<'_>,
         now_unix: i64,
         days: u32,
     ) -> Result<Issued, BadAuthority> {
         let all = self.all();
         let places = || all.iter().flat_map(|s| s.pairs.iter().map(|(_, p)| p).chain([&s.ca]));
-        let own: Vec<_> = places().flat_map(|place| self.own_names(place)).collect();
+        let file_names: Vec<_> = places().flat_map(|place| self.own_names(place)).collect();
         // Files with the same name would overwrite each other.
-        let distinct = own.iter().collect::<BTreeSet<_>>().len() == own.len();
+        let distinct = file_names.iter().collect::<BTreeSet<_>>().len() == file_names.len();
         let names = |place: &Place| {
             if distinct { self.own_names(place) } else { place.standard_names() }
         };
@@ -209,7 +209,8 @@ impl<'a> Wanted<'a> {
         now_unix: i64,
         days: u32,
     ) -> Result<Authority, BadAuthority> {
-        let (here, [there, _]) = (self.folder.join(&cert), &place.paths);
+        let here = self.folder.join(&cert);
+        let [there, _] = &place.paths;
         if here.exists() {
             return Authority::read(&here, now_unix);
         }
@@ -223,7 +224,8 @@ impl<'a> Wanted<'a> {
     }
 
     fn all(&self) -> Vec<Signed<'a>> {
-        let (cluster, tls) = (self.cluster, &self.cluster.tls);
+        let cluster = self.cluster;
+        let tls = &self.cluster.tls;
         let pair =
             |owner, paths, standard: &str| (owner, Place { paths, standard: standard.to_owned() });
         let members: Vec<_> = if tls.per_member() {
@@ -248,18 +250,18 @@ impl<'a> Wanted<'a> {
         };
         // A common name has 64 characters at most.
         let title = format!("{:.50} CA", cluster.name);
-        let mut own = Signed { title, ca: ca(&tls.ca, "ca"), pairs: members };
+        let mut cluster_ca = Signed { title, ca: ca(&tls.ca, "ca"), pairs: members };
         match self.client_ca {
             Some(path) => {
                 let title = format!("{:.50} client CA", cluster.name);
                 let pairs = clients.into_iter().chain([root_user]).collect();
-                return vec![own, Signed { title, ca: ca(path, "client-ca"), pairs }];
+                return vec![cluster_ca, Signed { title, ca: ca(path, "client-ca"), pairs }];
             }
-            None if tls.per_member() => own.pairs.extend(clients),
+            None if tls.per_member() => cluster_ca.pairs.extend(clients),
             None => {}
         }
-        own.pairs.push(root_user);
-        vec![own]
+        cluster_ca.pairs.push(root_user);
+        vec![cluster_ca]
     }
 
     /// The file names: from the cluster file if it points into the folder, otherwise bare names.

@@ -16,7 +16,7 @@ use openssl::{
 
 use super::{
     Set, Subject,
-    extra_names::NamesOf,
+    extra_names::ExtraNamesFn,
     set::{format_alt_names, subject},
 };
 use crate::cluster::{Member, Secret};
@@ -41,7 +41,7 @@ pub fn request_for(
 pub(crate) fn request_with_names(
     cluster: &str,
     members: &[&Member],
-    extra_names: NamesOf<'_>,
+    extra_names: ExtraNamesFn<'_>,
     problems: &[String],
 ) -> Result<Set, ErrorStack> {
     let subject_of = |member: &&Member| {

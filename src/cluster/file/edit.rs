@@ -49,7 +49,7 @@ impl Edit<'_> {
         let root = document.as_table_mut();
         let edited = match self {
             Self::AddMember { name, address, ssh_host } => {
-                let ssh_host = Some(("ssh_host", ssh_host)).filter(|_| !ssh_host.is_empty());
+                let ssh_host = (!ssh_host.is_empty()).then_some(("ssh_host", ssh_host));
                 add_member(root, [("name", name), ("address", address)].into_iter().chain(ssh_host))
             }
             Self::RemoveMember(name) => remove_member(&mut document, name),
@@ -227,7 +227,8 @@ fn append(array: &mut Array, value: Value) {
 fn remove_item(array: &mut Array, index: usize) {
     let end = take_end(array);
     let removed = array.remove(index);
-    let (before, next) = (text_before(&removed), array.get_mut(index));
+    let before = text_before(&removed);
+    let next = array.get_mut(index);
     let after = next.as_deref().map_or(end.as_str(), text_before);
     let gap = match (before.contains('\n'), after.contains('\n')) {
         (true, true) => format!("{}{}", split_gap(before).0, split_gap(after).1),

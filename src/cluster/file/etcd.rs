@@ -114,7 +114,7 @@ pub(super) fn settings(etcd: &Table<'_>) -> Result<BTreeMap<String, String>, Fil
     let mut settings = BTreeMap::new();
     for Located { value: (key, value), line } in table.scalars()? {
         let flag = flag_name(&key);
-        if let Some((_, instead)) = MANAGED_FLAGS.iter().find(|(own, _)| *own == flag) {
+        if let Some((_, instead)) = MANAGED_FLAGS.iter().find(|(name, _)| *name == flag) {
             return Err(error_at(line, Problem::OwnSetting { key, instead }));
         }
         if let Some((_, why)) = UNSUPPORTED_FLAGS.iter().find(|(name, _)| *name == flag) {
@@ -130,7 +130,8 @@ pub(super) fn settings(etcd: &Table<'_>) -> Result<BTreeMap<String, String>, Fil
             return Err(error_at(line, Problem::Setting { key, why }));
         }
         let is_restricted = |other: &&str| {
-            *other != flag && settings.get(*other).is_some_and(|own: &String| !own.is_empty())
+            *other != flag
+                && settings.get(*other).is_some_and(|earlier: &String| !earlier.is_empty())
         };
         if PEER_RESTRICTIONS.contains(&flag.as_str())
             && !value.is_empty()

@@ -54,9 +54,10 @@ impl Spec {
     /// The names that a member's certificate needs, besides its name, its address and loopback.
     #[must_use]
     pub fn certificate_names(&self, member: &Member) -> Vec<ExtraName> {
-        let own = self.client_addresses.get(&member.name).map(|own| ExtraName::Ip(own.ip()));
-        let own = own.filter(|own| !self.extra_names.contains(own));
-        self.extra_names.iter().cloned().chain(own).collect()
+        let client_ip =
+            self.client_addresses.get(&member.name).map(|address| ExtraName::Ip(address.ip()));
+        let client_ip = client_ip.filter(|name| !self.extra_names.contains(name));
+        self.extra_names.iter().cloned().chain(client_ip).collect()
     }
 
     /// Parses a cluster file. Relative paths are resolved against `dir`, and `~/` against `home`.

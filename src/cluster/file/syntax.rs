@@ -33,7 +33,8 @@ pub(crate) fn explain(text: &str, number: usize) -> Option<String> {
 
 /// Removes the comment and all complete strings, where any character is valid.
 fn outside_strings(line: &str) -> String {
-    let (mut code, mut chars) = (String::new(), line.chars());
+    let mut code = String::new();
+    let mut chars = line.chars();
     while let Some(ch) = chars.next().filter(|ch| *ch != '#') {
         if matches!(ch, '"' | '\'')
             && let Some((_, rest)) = chars.as_str().split_once(ch)

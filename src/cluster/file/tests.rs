@@ -236,7 +236,9 @@ fn windows_line_ends_and_a_byte_order_mark_are_read() {
 
 #[test]
 fn errors_from_copying_and_pasting_name_their_cause() {
-    let (address, name, member) = ("141.22.30.32", "\"icc-etcd\"", "name = \"icc-etcd-1\"");
+    let address = "141.22.30.32";
+    let name = "\"icc-etcd\"";
+    let member = "name = \"icc-etcd-1\"";
     let with_host = |host: &str| format!("{member}\nssh_host = \"{host}\"");
     for (from, to, expected) in [
         (address, "127.0.1.1", "line 34: the address 127.0.1.1 cannot be reached"),

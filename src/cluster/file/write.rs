@@ -74,8 +74,8 @@ pub(super) fn write_spec(spec: &Spec) -> String {
     lines.extend(release(etcd));
     lines.extend(etcd.backup.iter().flat_map(backup));
     lines.extend(firewall.iter().flat_map(firewall_table));
-    for own in &cluster.members {
-        lines.extend(member(own, client_addresses.get(&own.name).copied()));
+    for entry in &cluster.members {
+        lines.extend(member(entry, client_addresses.get(&entry.name).copied()));
     }
     lines.push(String::new());
     lines.join("\n")

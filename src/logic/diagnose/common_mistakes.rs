@@ -103,8 +103,7 @@ fn unfilled_placeholder(value: &str) -> Option<&str> {
     }
     if let Some(start) = value.find('$') {
         let placeholder = value.get(start..)?;
-        let ends_name =
-            |cluster: char| !(cluster.is_ascii_alphanumeric() || "${_}".contains(cluster));
+        let ends_name = |c: char| !(c.is_ascii_alphanumeric() || "${_}".contains(c));
         return placeholder.get(..placeholder.find(ends_name).unwrap_or(placeholder.len()));
     }
     value.contains("://:").then_some("://: (an address)")
@@ -121,9 +120,7 @@ fn urls(value: &str) -> impl Iterator<Item = &str> {
 fn has_port(url: &str) -> bool {
     let host = url.split_once("://").map_or(url, |(_, rest)| rest);
     let port = host.rsplit_once(':').map(|(_, port)| port.trim_end_matches('/'));
-    port.is_some_and(|port| {
-        !port.is_empty() && port.chars().all(|cluster| cluster.is_ascii_digit())
-    })
+    port.is_some_and(|port| !port.is_empty() && port.chars().all(|c| c.is_ascii_digit()))
 }
 
 fn finding(id: &str, member: &Member, values: &[(&str, &dyn Display)], line: &str) -> Diagnosis {

@@ -162,7 +162,8 @@ impl Bundle {
         let first_to_expire =
             chain.into_iter().min_by_key(|cert| days_until(now, cert.not_after()));
         let first_to_expire = first_to_expire.unwrap_or(&self.leaf);
-        let (name, end) = (describe::subject(first_to_expire), first_to_expire.not_after());
+        let name = describe::subject(first_to_expire);
+        let end = first_to_expire.not_after();
         let is_ca = *first_to_expire != self.leaf;
         let name = if is_ca { format!("the CA {name}") } else { name };
         let action = if is_ca { "replace the CA" } else { "issue it again" };

@@ -155,7 +155,8 @@ impl Sorted {
             let Some(Credentials { leaf, intermediates, key }) = credentials else {
                 return Column { member, rows: Vec::new(), facts: Facts::default() };
             };
-            let (roots, intermediates) = (serves.roots.clone(), intermediates.clone());
+            let roots = serves.roots.clone();
+            let intermediates = intermediates.clone();
             let bundle = Bundle::of(roots, leaf.clone(), intermediates, key.clone());
             let files = self.files_of(leaf, key.as_ref());
             let facts = Facts { files, ..facts(leaf) };

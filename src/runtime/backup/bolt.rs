@@ -109,7 +109,8 @@ impl<'a> Database<'a> {
 
     /// Up to `limit` entries, in descending order of their keys.
     pub(super) fn last_entries(&self, Bucket(root): Bucket, limit: usize) -> Option<Vec<Entry>> {
-        let (mut pages, mut entries) = (vec![root], Vec::new());
+        let mut pages = vec![root];
+        let mut entries = Vec::new();
         for _ in 0..MAX_PAGES {
             let Some(page) = pages.pop().filter(|_| entries.len() < limit) else {
                 return Some(entries);
@@ -154,7 +155,10 @@ fn is_valid_meta(file: &File, order: ByteOrder, page: u64) -> bool {
 }
 
 fn read(file: &File, offset: u64, len: u64) -> Option<Vec<u8>> {
-    let mut bytes = vec![0; usize::try_from(len).ok().filter(|_| len <= MAX_VALUE_BYTES)?];
+    if len > MAX_VALUE_BYTES {
+        return None;
+    }
+    let mut bytes = vec![0; usize::try_from(len).ok()?];
     file.read_exact_at(&mut bytes, offset).ok()?;
     Some(bytes)
 }

@@ -92,7 +92,10 @@ fn local(
             bytes: stat.len(),
             doubtful,
             damaged,
-            earlier_cluster: metadata.cluster_id.zip(current).is_some_and(|(own, now)| own != now),
+            earlier_cluster: metadata
+                .cluster_id
+                .zip(current)
+                .is_some_and(|(saved, now)| saved != now),
         });
         if scope == Scope::Latest && !doubtful {
             break;
@@ -113,8 +116,8 @@ mod tests {
 
     #[test]
     fn a_backup_is_good_only_while_its_file_verifies() {
-        let (dir, sample) =
-            (tempfile::tempdir().unwrap(), Metadata::read(SAMPLE.as_ref()).unwrap());
+        let dir = tempfile::tempdir().unwrap();
+        let sample = Metadata::read(SAMPLE.as_ref()).unwrap();
         let [old, new] = [1, 2].map(|taken_unix| {
             let mut file = PartialFile::create(dir.path(), 0).unwrap();
             file.append(&fs::read(SAMPLE).unwrap()).unwrap();

@@ -59,7 +59,8 @@ pub fn rehearse(
     node.upload_for(&script, progress)?;
     let output = node.run(&script)?;
     let number = |label| output.lines().find_map(|line| line.strip_prefix(label)?.parse().ok());
-    let (keys, expected) = (number("keys "), snapshot.content.revision);
+    let keys = number("keys ");
+    let expected = snapshot.content.revision;
     match number("revision ") {
         // Expired leases can raise the revision.
         Some(revision) if revision >= expected => {

@@ -180,8 +180,8 @@ mod tests {
 
     #[test]
     fn a_stored_backup_opens_and_agrees_with_its_metadata() {
-        let (snapshot, stored) =
-            (open(SAMPLE.as_ref()).unwrap(), Metadata::read(SAMPLE.as_ref()).unwrap());
+        let snapshot = open(SAMPLE.as_ref()).unwrap();
+        let stored = Metadata::read(SAMPLE.as_ref()).unwrap();
         assert_eq!(snapshot.content, stored.content);
         assert_eq!(
             (snapshot.cluster, snapshot.taken_unix),
@@ -237,7 +237,8 @@ mod tests {
 
     #[test]
     fn a_copy_with_a_lost_page_is_refused_or_unaffected() {
-        let (good, expected) = (database_copy(), open(SAMPLE.as_ref()).unwrap().content);
+        let good = database_copy();
+        let expected = open(SAMPLE.as_ref()).unwrap().content;
         let results = (2..good.len() / 4096).map(|page| {
             let mut bytes = good.clone();
             bytes[page * 4096..][..4096].fill(0);

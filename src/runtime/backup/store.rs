@@ -92,7 +92,8 @@ impl PartialFile {
         let time = jiff::Timestamp::from_second(metadata.taken_unix)
             .map_err(|e| io_error(io::Error::other(e)))?;
         let stem = format!("{}_{}", metadata.cluster, utc_time(time, TimeStyle::BackupName));
-        let (mut path, mut number) = (self.dir.join(format!("{stem}.db")), 1);
+        let mut path = self.dir.join(format!("{stem}.db"));
+        let mut number = 1;
         while path.symlink_metadata().is_ok() {
             number += 1;
             path.set_file_name(format!("{stem}_{number}.db"));

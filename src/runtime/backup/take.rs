@@ -171,7 +171,8 @@ fn download(
     expected: u64,
     progress: Progress<'_>,
 ) -> Result<PartialFile, BackupError> {
-    let (mut file, mut written) = (PartialFile::create(dir, expected)?, Ok(()));
+    let mut file = PartialFile::create(dir, expected)?;
+    let mut written = Ok(());
     let name = &node.name().clone();
     let output = node.download(script, &mut |bytes| {
         written = if file.bytes > expected.saturating_add(MAX_GROWTH_BYTES) {
@@ -195,7 +196,8 @@ fn keep(
     source: Option<(&Facts, &Etcd)>,
 ) -> Result<Backup, BackupError> {
     let facts = source.map(|(facts, _)| facts);
-    let (bytes, is_copy) = (file.bytes, is_database_copy(file.bytes));
+    let bytes = file.bytes;
+    let is_copy = is_database_copy(file.bytes);
     let (path, metadata) = file.keep(|sha256, content| {
         if is_copy && facts.is_some() {
             return Err(BackupError::node(node, &"the snapshot has no checksum"));

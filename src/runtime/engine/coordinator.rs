@@ -468,7 +468,7 @@ impl Coordinator {
         let is_stopped = self.state.stopping && self.stop == StopRequest::Honored;
         let (findings, ended) =
             super::evaluate::after_run(&self.config, &self.run, &self.state, is_stopped);
-        let summary = self.summary().filter(|_| ended == Ended::Incomplete);
+        let summary = if ended == Ended::Incomplete { self.summary() } else { None };
         for finding in self.explain(findings).into_iter().chain(summary) {
             self.emit(finding);
         }

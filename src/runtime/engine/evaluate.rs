@@ -155,12 +155,9 @@ pub fn before_run(
         Intent::Reset => {
             found.extend(overview.explain_blocker(config, &found));
             found.retain(|f| matches!(f.id(), "foreign-etcd" | "unknown-cluster"));
-            found.extend(
-                sole_findings(config, overview)
-                    .into_iter()
-                    .flatten()
-                    .filter(|_| config.vault.lacks_certificates()),
-            );
+            if config.vault.lacks_certificates() {
+                found.extend(sole_findings(config, overview).into_iter().flatten());
+            }
             return (expiry, found);
         }
         // The other findings would advise moving one half's data aside.
@@ -175,7 +172,8 @@ pub fn before_run(
     }
     // What keeps the file from being applied does not matter to a defragmentation.
     if assessment.request.scope != Scope::Database {
-        let (cluster, files) = (&config.cluster, config.vault.node_files());
+        let cluster = &config.cluster;
+        let files = config.vault.node_files();
         found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
         found.extend(reconcile::preflight(nodes()));
         found.extend(certificates::check(config, &bundles, surveys));
@@ -206,7 +204,9 @@ fn sole_findings(config: &RunConfig, overview: &Overview) -> Option<Vec<Diagnosi
         return Some(refusal.map(|reason| overview.explain(config, reason)).into_iter().collect());
     }
     let is_unconfirmed = |reason: &Reason| matches!(reason, Reason::ConfirmCluster(_));
-    if let Some(reason) = blocker.filter(is_unconfirmed).filter(|_| config.is_mutating()) {
+    if config.is_mutating()
+        && let Some(reason) = blocker.filter(is_unconfirmed)
+    {
         return Some(vec![overview.explain(config, reason)]);
     }
     let nodes = NodeContext::all(&config.cluster, config.vault.node_files(), &overview.surveys);
@@ -313,8 +313,10 @@ fn with_plan_text<T>(
     let mut surveys = overview.surveys.clone();
     let is_own_plan =
         matches!(config.request.operation, Operation::Restore(_) | Operation::EnableTls);
-    for node in surveys.values_mut().filter(|_| !is_own_plan) {
-        (node.inputs.may_move_aside, node.inputs.request) = (false, Arc::default());
+    if !is_own_plan {
+        for node in surveys.values_mut() {
+            (node.inputs.may_move_aside, node.inputs.request) = (false, Arc::default());
+        }
     }
     let materials = config.vault.node_files();
     let text = PlanText::new(&config.cluster, materials, &surveys, Basis::Surveyed)

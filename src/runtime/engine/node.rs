@@ -109,7 +109,8 @@ impl Node {
         progress: &mut dyn FnMut(u64, u64),
     ) -> Result<(), NodeError> {
         let Some(upload) = &script.upload else { return Ok(()) };
-        let (from, bytes) = (upload.file.path.as_path(), upload.file.bytes as u64);
+        let from = upload.file.path.as_path();
+        let bytes = upload.file.bytes as u64;
         let upload = Upload { from, bytes, to: &upload.to, stop: &Cancel::default() };
         let result = self.host.upload(&upload, &mut |sent| progress(sent, bytes));
         result.map_err(|error| self.error(Failure::Host(error)))

@@ -159,7 +159,8 @@ pub fn survey_all(
             })?;
         Ok(surveyed)
     };
-    let (mut surveys, mut findings) = (BTreeMap::new(), Vec::new());
+    let mut surveys = BTreeMap::new();
+    let mut findings = Vec::new();
     for (member, answer) in cluster.members.iter().zip(in_parallel(&cluster.members, survey_node)) {
         match answer {
             Ok(Ok(surveyed)) => {
@@ -201,8 +202,8 @@ pub fn first_incomplete_step(
     let node = NodeContext::new(cluster, member, files, &surveyed);
     let host = connection.host.as_mut();
     for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {
-        let (step_tasks, mistake_probe) =
-            (manual::tasks(step, &node, false), common_mistakes::probe(step));
+        let step_tasks = manual::tasks(step, &node, false);
+        let mistake_probe = common_mistakes::probe(step);
         let scripts: Vec<_> =
             step_tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
         let calls: Vec<_> = scripts.into_iter().map(root_call).collect();

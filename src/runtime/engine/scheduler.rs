@@ -112,11 +112,10 @@ fn next_action(
 /// Whether another node must run the next task first. There is no wait if that node does the task
 /// manually, or will never run it.
 fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgress) -> bool {
-    let Some(task) =
-        progress.tasks.todo.front().filter(|_| run.applies_tasks(config) && !run.stopping)
-    else {
+    if !run.applies_tasks(config) || run.stopping {
         return false;
-    };
+    }
+    let Some(task) = progress.tasks.todo.front() else { return false };
     let Some((first, other)) = task.after.as_ref().and_then(|n| run.nodes.get_key_value(n)) else {
         return false;
     };

@@ -100,8 +100,11 @@ impl StatusReader {
         connector: Option<Arc<dyn Connector>>,
     ) -> Self {
         let tunnels = connector.clone().map(Tunnels::new);
-        let (detours, nodes) = (Mutex::default(), Mutex::default());
-        let (causes, constants, strain) = (Mutex::default(), Mutex::default(), Mutex::default());
+        let detours = Mutex::default();
+        let nodes = Mutex::default();
+        let causes = Mutex::default();
+        let constants = Mutex::default();
+        let strain = Mutex::default();
         let quiet_polls = AtomicUsize::new(0);
         Self {
             cluster,
@@ -154,7 +157,8 @@ impl StatusReader {
             if self.connector.is_none() || !self.causes().pending.insert(member.name.clone()) {
                 continue;
             }
-            let (reader, done) = (Arc::clone(self), done.clone());
+            let reader = Arc::clone(self);
+            let done = done.clone();
             let spawned = thread::Builder::new().name("cause".to_owned()).spawn(move || {
                 let cause = reader.diagnose(&member);
                 let mut causes = reader.causes();
@@ -209,21 +213,22 @@ impl StatusReader {
         wait: Duration,
     ) -> Vec<Diagnosis> {
         let now_unix = unix_ms().unsigned_abs() / 1000;
-        if !metrics.values().any(|own| own.show_strain(now_unix)) && !status.is_slow() {
+        if !metrics.values().any(|sample| sample.show_strain(now_unix)) && !status.is_slow() {
             return Vec::new();
         }
         let may_run = |member: &MemberStatus| {
             member.reach != Reach::Unreachable && !member.fails_with(NoAnswerKind::NotListening)
         };
         let outputs = self.read_all(status, &strain::script(None), wait, may_run);
-        let nodes = self.cluster.members.iter().zip(&status.members).filter_map(|(member, own)| {
-            Some((member, own, NodeStrain::parse(outputs.get(&member.name)?)?))
-        });
+        let nodes =
+            self.cluster.members.iter().zip(&status.members).filter_map(|(member, polled)| {
+                Some((member, polled, NodeStrain::parse(outputs.get(&member.name)?)?))
+            });
         let nodes: Vec<_> = nodes.collect();
-        let inspected = nodes.iter().map(|(member, own, node)| InspectedMember {
+        let inspected = nodes.iter().map(|(member, polled, node)| InspectedMember {
             name: &member.name,
             ip: member.address.ip(),
-            id: own.response.as_ref().ok().map(|seen| seen.id),
+            id: polled.response.as_ref().ok().map(|seen| seen.id),
             node,
             metrics: metrics.get(&member.address),
         });
@@ -244,8 +249,10 @@ impl StatusReader {
         let (done, answers) = channel();
         let pairs = self.cluster.members.iter().zip(&status.members);
         for (member, _) in pairs.filter(|(_, member_status)| ask(member_status)) {
-            let (reader, name) = (Arc::clone(self), member.name.clone());
-            let (script, done) = (script.clone(), done.clone());
+            let reader = Arc::clone(self);
+            let name = member.name.clone();
+            let script = script.clone();
+            let done = done.clone();
             // A thread that cannot start is like a node that does not answer.
             let _ = thread::Builder::new().name("read".to_owned()).spawn(move || {
                 let _ = done.send(reader.read(&name, &script).ok().map(|output| (name, output)));
@@ -293,14 +300,17 @@ impl StatusReader {
             // A member that advertises a client address has been asked at its own.
             let was_asked = |member: &Member| {
                 let has_answered =
-                    |own: &MemberStatus| own.address == member.address && own.is_up();
+                    |polled: &MemberStatus| polled.address == member.address && polled.is_up();
                 known.peer_urls.contains(&member.address.peer_url())
                     && (self.vault.spec().client_addresses.contains_key(&member.name)
                         || status.members.iter().any(has_answered))
             };
             let is_in_file =
                 in_file.iter().any(|member| member.address == address || was_asked(member));
-            let first = in_file.first().filter(|_| !is_in_file)?;
+            if is_in_file {
+                return None;
+            }
+            let first = in_file.first()?;
             let name = known.name.parse().unwrap_or_else(|_| first.name.clone());
             Some(Member { name, address, ..first.clone() })
         });
@@ -322,7 +332,8 @@ impl StatusReader {
 
     /// Each test of the write path adds a Raft entry, so the members take turns while all is well.
     fn tests_write_path(&self, member: &Member) -> bool {
-        let (polls, members) = (self.quiet_polls.load(Ordering::Relaxed), &self.cluster.members);
+        let polls = self.quiet_polls.load(Ordering::Relaxed);
+        let members = &self.cluster.members;
         polls == 0 || members.get(polls % members.len().max(1)) == Some(member)
     }
 

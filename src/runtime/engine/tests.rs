@@ -122,7 +122,8 @@ fn a_node_reconnects_and_repeats_its_step() {
 fn a_task_that_always_loses_its_connection_is_given_up_and_named() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let (world, attempts) = (Arc::new(FakeCluster::new(&config)), Mutex::new(0));
+    let world = Arc::new(FakeCluster::new(&config));
+    let attempts = Mutex::new(0);
     let behavior: Behavior = Arc::new(move |node, script| {
         let is_target = node.as_str() == "icc-etcd-2" && script.contains("apt-get install");
         let mut attempts = attempts.lock().unwrap();
@@ -145,7 +146,8 @@ fn the_test_write_is_repeated_after_a_lost_connection() {
     };
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let (mut run, node) = (RunProgress::new(&config), config.cluster.members[0].name.clone());
+    let mut run = RunProgress::new(&config);
+    let node = config.cluster.members[0].name.clone();
     run.mark_busy(&[(node.clone(), Job::Verify(VerifyCheck::Write(config.nonce.clone())))]);
     let lost = JobResult::Disconnected { reason: "reset".to_owned(), will_retry: true };
     run.apply_report(&config, &node, lost, 0);
@@ -195,7 +197,8 @@ fn a_panic_fails_only_its_node() {
         None
     });
     let config = RunConfig { intent: Intent::Up, ..config };
-    let (mut lost, mut ended) = (0, std::collections::BTreeSet::new());
+    let mut lost = 0;
+    let mut ended = std::collections::BTreeSet::new();
     let (state, _) = run(config, &world, behavior, |event, commands| {
         match event {
             RunEvent::Lost { reason, .. } => {
@@ -283,7 +286,8 @@ fn a_run_has_the_same_plan_number_as_its_review() {
         None,
     )
     .unwrap();
-    let (cluster, node_files) = (Arc::clone(&config.cluster), config.vault.node_files().clone());
+    let cluster = Arc::clone(&config.cluster);
+    let node_files = config.vault.node_files().clone();
     let reviewed = PlanText::new(&cluster, &node_files, &facts, Basis::Surveyed).number();
     let (state, _) = run(config, &world, no_faults(), |_, _| ());
     assert_eq!(state.plan, Some(reviewed));
@@ -322,7 +326,8 @@ fn an_open_run_accepts_a_retry_after_its_verdict() {
     let broken = Arc::new(Mutex::new(true));
     let behavior = apt_fails_while(&broken);
     let node: MemberName = "icc-etcd-4".parse().unwrap();
-    let (mut verdicts, mut retried) = (Vec::new(), 0);
+    let mut verdicts = Vec::new();
+    let mut retried = 0;
     let (state, ended) = run(config, &world, behavior, |event, commands| match event {
         RunEvent::Judged { ended } => {
             verdicts.push(*ended);

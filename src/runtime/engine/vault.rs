@@ -88,7 +88,8 @@ impl Vault {
         listing: Listing,
         read: &ReadFile<'_>,
     ) -> Result<Self, VaultError> {
-        let (cluster, etcd) = (&spec.cluster, &spec.etcd);
+        let cluster = &spec.cluster;
+        let etcd = &spec.etcd;
         let mut vault = Self {
             spec: spec.clone(),
             node_files: BTreeMap::new(),

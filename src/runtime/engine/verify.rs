@@ -146,8 +146,8 @@ impl Verifier {
                     measurement.peer_hash = hash.as_ref().map(|h| h.member.clone()).zip(fetched);
                 }
                 let elapsed = started_at.elapsed();
-                let (unit, strain) =
-                    (uptime_script(node.active_pid), strain::script(node.active_pid));
+                let unit = uptime_script(node.active_pid);
+                let strain = strain::script(node.active_pid);
                 let has_answered = !matches!(outcome, QueryOutcome::NoResponse);
                 let scripts = [(has_answered, &unit), (self.is_check, &strain)];
                 let scripts = scripts.iter().filter(|(is_due, _)| *is_due);

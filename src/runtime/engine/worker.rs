@@ -249,7 +249,8 @@ impl Worker {
                 });
                 self.lock.held = false;
                 self.ever_connected = true;
-                let (host, took_ms) = (self.member.host(), millis(started_at.elapsed()));
+                let host = self.member.host();
+                let took_ms = millis(started_at.elapsed());
                 let root = root.to_string();
                 self.emit(RunEvent::Connected { node, user, root, host, took_ms });
                 self.job_started_at = Instant::now();
@@ -274,7 +275,8 @@ impl Worker {
     ) -> Result<JobResult, HostError> {
         let host = self.host.as_mut().ok_or_else(not_connected)?;
         let lock = self.lock.script_for_survey();
-        let (cluster, member) = (&self.config.cluster, &self.member);
+        let cluster = &self.config.cluster;
+        let member = &self.member;
         let etcd = self.config.vault.etcd();
         let (locked, surveyed) =
             observe::survey_after(lock.as_ref(), host.as_mut(), cluster, member, etcd)?;
@@ -336,21 +338,23 @@ impl Worker {
         // The tasks will be new, and have not been checked.
         self.last_probe = manual_step::LastProbe::default();
         if let Some(files) = self.config.vault.files_for(&self.member.name) {
-            let (cluster, member) = (&self.config.cluster, &self.member);
+            let cluster = &self.config.cluster;
+            let member = &self.member;
             let node = NodeContext::new(cluster, member, files, &surveyed);
             let what = Observation::Node(steps::preflight::summarize(&node));
             let running = surveyed.facts.running.as_ref();
-            let detail = running.map(|own| Detail::Leadership {
-                id: own.id,
-                leader: own.leader,
-                version: own.version,
+            let detail = running.map(|etcd| Detail::Leadership {
+                id: etcd.id,
+                leader: etcd.leader,
+                version: etcd.version,
             });
             self.emit(Entry { event: RunEvent::Seen { what }, detail: detail.map(Box::new) });
         }
         if let Some((count, ms)) =
             surveyed.facts.flushes.filter(|(count, _)| *count >= MIN_FLUSH_SAMPLES)
         {
-            let (node, average_us) = (self.member.name.clone(), ms * 1000 / count);
+            let node = self.member.name.clone();
+            let average_us = ms * 1000 / count;
             self.emit(RunEvent::Seen { what: Observation::Flush { node, average_us } });
         }
         Ok(JobResult::Surveyed(Box::new(surveyed)))
@@ -372,7 +376,8 @@ impl Worker {
         for (task, answer) in tasks.iter().zip(answers) {
             let passed =
                 answer.status == 0 || !self.config.is_mutating() && probe_passed(answer.status);
-            let (task, probe_output) = (task.id.clone(), output_lines(&answer));
+            let task = task.id.clone();
+            let probe_output = output_lines(&answer);
             self.emit(RunEvent::Probed {
                 node: node.clone(),
                 task: task.clone(),
@@ -402,7 +407,8 @@ impl Worker {
         if let Some(conflict) = self.ensure_locked()? {
             return Ok(conflict);
         }
-        let (node, id) = (self.member.name.clone(), task.id.clone());
+        let node = self.member.name.clone();
+        let id = task.id.clone();
         self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let reports = self.reports.clone();
         let started_at = Instant::now();
@@ -414,7 +420,8 @@ impl Worker {
                 match steps::install::parse_progress(line) {
                     _ if index > 0 => {}
                     Some((percent, doing)) if filter.should_emit(percent, &doing) => {
-                        let (node, task) = (node.clone(), id.clone());
+                        let node = node.clone();
+                        let task = id.clone();
                         let event = RunEvent::Progress { node, task, percent, doing };
                         let _ = reports.send(Message::Event(event.into()));
                     }
@@ -514,12 +521,15 @@ impl Worker {
         let scripts: Vec<_> = tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
         let answers = self.run(&scripts, &mut |_, _, _| {})?;
         let node = self.member.name.clone();
-        let (mut first_open, mut output) = (None, Vec::new());
+        let mut first_open = None;
+        let mut output = Vec::new();
         for (task, answer) in tasks.iter().zip(&answers) {
-            let (passed, probe_output) = (answer.status == 0, output_lines(answer));
+            let passed = answer.status == 0;
+            let probe_output = output_lines(answer);
             first_open = first_open.or((!passed).then(|| task.id.clone()));
             if self.last_probe.update_task(&task.id, passed, &probe_output) {
-                let (id, says) = (task.id.clone(), probe_output.clone());
+                let id = task.id.clone();
+                let says = probe_output.clone();
                 self.emit(RunEvent::Probed { node: node.clone(), task: id, holds: passed, says });
                 for reason in Feedback(&probe_output).mistakes() {
                     let work = Work::Step { step, task: Some(task.id.name.clone()) };
@@ -537,10 +547,12 @@ impl Worker {
         );
         let mistakes = self.last_probe.update_findings(step, mistakes);
         // In the other steps, the probes themselves tell a mistake from a task that is still open.
-        for found in mistakes.iter().flatten().filter(|_| step == Step::Start) {
-            if found.is_blocker() {
-                let work = Work::Step { step, task: None };
-                self.emit(Mistake { node: node.clone(), work, reason: found.local_headline() });
+        if step == Step::Start {
+            for found in mistakes.iter().flatten() {
+                if found.is_blocker() {
+                    let work = Work::Step { step, task: None };
+                    self.emit(Mistake { node: node.clone(), work, reason: found.local_headline() });
+                }
             }
         }
         let wrong = mistakes.as_ref().map(|all| all.iter().map(Diagnosis::finding).collect());
@@ -553,7 +565,9 @@ impl Worker {
     }
 
     fn undo(&mut self, task: &Task) -> Result<JobResult, HostError> {
-        let (node, id, started_at) = (self.member.name.clone(), task.id.clone(), Instant::now());
+        let node = self.member.name.clone();
+        let id = task.id.clone();
+        let started_at = Instant::now();
         let Some(undo) = &task.undo else { return Ok(JobResult::Undone(TaskOutcome::Unchanged)) };
         if let Some(conflict) = self.ensure_locked()? {
             return Ok(conflict);
@@ -569,7 +583,8 @@ impl Worker {
             let error = format!("undoing it failed with status {}", answer.status);
             TaskOutcome::Failed { error, tail: output_lines(answer) }
         };
-        let (reported, took_ms) = (outcome.clone(), millis(started_at.elapsed()));
+        let reported = outcome.clone();
+        let took_ms = millis(started_at.elapsed());
         self.emit(RunEvent::TaskUndone { node, task: id, outcome: reported, took_ms });
         Ok(JobResult::Undone(outcome))
     }

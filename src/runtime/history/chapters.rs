@@ -34,7 +34,7 @@ pub fn spans(chapters: &[Chapter]) -> impl Iterator<Item = (&Chapter, Range<u64>
     chapters
         .iter()
         .zip(next_starts)
-        .map(|(own, next_ms)| (own, own.ms..own.cut_ms.unwrap_or(next_ms)))
+        .map(|(chapter, next_ms)| (chapter, chapter.ms..chapter.cut_ms.unwrap_or(next_ms)))
 }
 
 /// The index of the chapter that shows the run at `ms`; `None` if that moment is cut.
@@ -141,7 +141,8 @@ impl ChapterBuilder {
     /// The wizard's pages are logged after the run's start, but belong before its first step.
     fn insert_wizard_page(&mut self, ms: u64, page: WizardPage) {
         self.postponed = self.postponed.take().or_else(|| self.all.pop());
-        let (title, key) = (page.title().to_owned(), page.key().to_owned());
+        let title = page.title().to_owned();
+        let key = page.key().to_owned();
         self.all.push(Chapter { ms, title, key, hold_ms: STILL_MS, ..Chapter::default() });
     }
 

@@ -132,7 +132,8 @@ mod tests {
     #[test]
     fn a_folder_beside_the_clusters_is_recorded_without_a_path_of_this_computer() {
         let dir = tempfile::tempdir().unwrap();
-        let (root, name) = (dir.path().canonicalize().unwrap(), "pg/cluster.toml");
+        let root = dir.path().canonicalize().unwrap();
+        let name = "pg/cluster.toml";
         fs::create_dir(root.join("pg")).unwrap();
         let patroni = Connection {
             client: Application::Patroni.into(),

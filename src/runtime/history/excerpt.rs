@@ -79,7 +79,9 @@ impl Excerpt {
         if chapters.is_empty() {
             return Err(ExcerptError::Empty);
         }
-        if let Some(poster) = self.narration.poster.as_ref().filter(|_| !self.has_bounds()) {
+        if !self.has_bounds()
+            && let Some(poster) = self.narration.poster.as_ref()
+        {
             let ms = moments.find(&poster.at, 0)?.start;
             let poster = Chapter {
                 ms,
@@ -147,13 +149,16 @@ impl Moments<'_> {
             self.named(name).into_iter().nth(number.parse::<usize>().ok()?.checked_sub(1)?)
         };
         let chapter = named.iter().find(is_preferred).or(named.first()).cloned().or_else(numbered);
-        let (time, moment) = (parse_time(moment), moment.to_owned());
+        let time = parse_time(moment);
+        let moment = moment.to_owned();
         match (chapter, time) {
             (Some(span), _) => Ok(span),
             (None, Some(ms)) if ms <= self.end_ms => Ok(ms..ms + 1),
             (None, Some(_)) => Err(ExcerptError::AfterEnd { moment, end_ms: self.end_ms }),
             (None, None) => {
-                let row = |own: &Chapter| format!("\n  {:>5}  {}", elapsed(own.ms), own.title);
+                let row = |chapter: &Chapter| {
+                    format!("\n  {:>5}  {}", elapsed(chapter.ms), chapter.title)
+                };
                 let chapters = self.shown.iter().map(row).collect();
                 Err(ExcerptError::UnknownMoment { moment, chapters })
             }
@@ -163,15 +168,17 @@ impl Moments<'_> {
     /// The chapters with this key; or else with this title, as narrated or as logged.
     fn named(&self, name: &str) -> Vec<Range<u64>> {
         let titled = |chapters| {
-            spans(chapters).filter(|(own, _)| own.title.eq_ignore_ascii_case(name)).collect()
+            spans(chapters)
+                .filter(|(chapter, _)| chapter.title.eq_ignore_ascii_case(name))
+                .collect()
         };
-        let keyed: Vec<_> = spans(self.logged).filter(|(own, _)| own.key == name).collect();
+        let keyed: Vec<_> = spans(self.logged).filter(|(chapter, _)| chapter.key == name).collect();
         let matches = [keyed, titled(self.shown), titled(self.logged)];
         let matches = matches.into_iter().find(|matches| !matches.is_empty()).unwrap_or_default();
         // A narrated chapter includes the skipped ones after it.
         let with_skipped = |(chapter, span): (&Chapter, _)| {
-            let is_same = |own: &Chapter| (own.ms, &own.key) == (chapter.ms, &chapter.key);
-            spans(self.shown).find(|(own, _)| is_same(own)).map_or(span, |(_, whole)| whole)
+            let is_same = |shown: &Chapter| (shown.ms, &shown.key) == (chapter.ms, &chapter.key);
+            spans(self.shown).find(|(shown, _)| is_same(shown)).map_or(span, |(_, whole)| whole)
         };
         matches.into_iter().map(with_skipped).collect()
     }
@@ -180,7 +187,10 @@ impl Moments<'_> {
 /// Converts `2:31`, `1:02:31` or `151.5` to milliseconds.
 fn parse_time(text: &str) -> Option<u64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    let ms = format!("{fraction:0<3}").parse().ok().filter(|_| fraction.len() <= 3)?;
+    if fraction.len() > 3 {
+        return None;
+    }
+    let ms = format!("{fraction:0<3}").parse().ok()?;
     let add = |seconds: u64, field: &str| seconds.checked_mul(60)?.checked_add(field.parse().ok()?);
     whole.split(':').try_fold(0, add)?.checked_mul(1000)?.checked_add(ms)
 }

@@ -60,7 +60,11 @@ impl ExerciseRecord {
 
     /// The most help that was opened for a step, or with `None` for a fault as a whole.
     pub fn help_for(&self, step: Option<usize>) -> Option<Hint> {
-        self.hints.iter().filter(|(own, _)| *own == step).map(|(_, hint)| *hint).max()
+        self.hints
+            .iter()
+            .filter(|(hinted_step, _)| *hinted_step == step)
+            .map(|(_, hint)| *hint)
+            .max()
     }
 
     /// The help in a few words, such as `2 hints, 1 command`; `None` if there was none.
@@ -101,7 +105,10 @@ pub fn list(runs: &[Run]) -> Vec<ExerciseRecord> {
     let mut records = Vec::new();
     for run in runs {
         let fault = in_progress(&mut records).filter(|record| !record.id.is_tutorial);
-        if let Some(record) = fault.filter(|_| run.succeeded() && !run.is_reset()) {
+        if run.succeeded()
+            && !run.is_reset()
+            && let Some(record) = fault
+        {
             let time = run.time(run.state.judged_ms.unwrap_or_default());
             record.end = time.map(|time| (Ending::Done(repaired_by(&run.state)), time));
         }

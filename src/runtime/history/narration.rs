@@ -152,7 +152,8 @@ mod tests {
         let text = "chapter = [{ at = 'start', title = 'Quorum', says = 'Three are up.' }, \
                     { at = 'verify', skip = true }]";
         let chapters = ["install", "start", "verify"].map(chapter);
-        let (title, caption) = ("Quorum".to_owned(), Some("Three are up.".to_owned()));
+        let title = "Quorum".to_owned();
+        let caption = Some("Three are up.".to_owned());
         assert_eq!(
             Narration::parse(text).unwrap().annotate(&chapters),
             [chapter("install"), Chapter { title, caption, ..chapter("start") }]

@@ -199,7 +199,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("run.ndjson");
         let mut log = RunLog::new(File::create(&path).unwrap(), path.clone());
-        let (node, task) = ("n1".parse().unwrap(), TaskId::new(Step::Install, "packages"));
+        let node = "n1".parse().unwrap();
+        let task = TaskId::new(Step::Install, "packages");
         let lines = vec!["x".repeat(1 << 20)];
         let flood = RunEvent::Output { node, task, lines, left_out: 0 };
         for ms in 0..200 {

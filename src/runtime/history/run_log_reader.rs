@@ -250,7 +250,8 @@ impl RunLogReader {
     /// Rebuilds the tail of a node's log from output offsets `before` and `after` a snapshot.
     fn node_log(&self, node: &MemberPlan, before: &[u64], after: &[u64]) -> VecDeque<String> {
         let mut lines = Lines::new(self.source.clone(), 0, SEEK_CHUNK_BYTES);
-        let (mut events, mut line_count) = (Vec::new(), 0);
+        let mut events = Vec::new();
+        let mut line_count = 0;
         for offset in after.iter().rev().chain(before.iter().rev()) {
             if line_count >= NodeState::LOG_LINES {
                 break;
@@ -348,7 +349,8 @@ impl Events {
                 (line.offset, read::event(line.bytes))
             } else {
                 let tail = self.lines.tail();
-                let (offset, parsed) = (tail.offset, read::event(tail.bytes));
+                let offset = tail.offset;
+                let parsed = read::event(tail.bytes);
                 if parsed.is_none() {
                     return Ok(None);
                 }

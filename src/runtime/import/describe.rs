@@ -150,7 +150,8 @@ fn member_notes(running: &RunningEtcd, members: &[Node]) -> Vec<String> {
 impl Discovery {
     /// The content of `cluster.toml`.
     pub(crate) fn text(&self) -> String {
-        let (jump, extra_names) = (self.jump.clone(), self.extra_names.clone());
+        let jump = self.jump.clone();
+        let extra_names = self.extra_names.clone();
         let spec = Spec::new(self.cluster.clone(), self.etcd.clone());
         Spec { extra_names, jump, client_addresses: self.client_addresses.clone(), ..spec }
             .to_toml()
@@ -250,10 +251,11 @@ impl Discovery {
             self.cluster.tls = tls_paths("{member}.crt", "{member}.key");
         }
         for node in nodes.iter().filter(|node| !is_shared || node.member == first_node.member) {
-            let (tls, name) = (&self.cluster.tls, &node.member.name);
+            let tls = &self.cluster.tls;
+            let name = &node.member.name;
             self.add_pair(node, pair, [tls.cert_of(name), tls.key_of(name)])?;
         }
-        if let Some(client_ca) = client_ca.filter(|_| has_client_pair) {
+        if has_client_pair && let Some(client_ca) = client_ca {
             self.etcd.client_ca = Some("client-ca.pem".into());
             self.certificates.insert("client-ca.pem".to_owned(), client_ca.clone());
             self.add_pair(first_node, CLIENT_PAIR, Client::Operator.pair(&self.cluster))?;

@@ -105,7 +105,8 @@ pub fn discover(
     let mut logins = Vec::new();
     for listed in running.members.iter().filter(|listed| !listed.name.is_empty()) {
         let own_facts = (listed.id == running.id).then_some(&survey.facts);
-        let (name, address) = (member_name(listed)?, address(host, listed, own_facts)?);
+        let name = member_name(listed)?;
+        let address = address(host, listed, own_facts)?;
         let ssh_host = match own_facts {
             Some(_) => Some(entry.host.clone()).filter(|host| *host != address.to_string()),
             None => Settings::for_alias(name.as_str()).ok().flatten().map(|_| name.to_string()),
@@ -121,8 +122,10 @@ pub fn discover(
         .into_iter()
         .map(|(listed, member)| (listed, member, own_survey.take_if(|_| listed.id == running.id)));
     let nodes = in_parallel(logins, |(listed, member, known)| {
-        let (jump, survey) = known
-            .map_or_else(|| log_in_and_survey(connector, entry, &member), |own| (None, Ok(own)));
+        let (jump, survey) = known.map_or_else(
+            || log_in_and_survey(connector, entry, &member),
+            |survey| (None, Ok(survey)),
+        );
         let survey = survey.and_then(|survey| match &survey.facts.process {
             None => Err("its etcd is not running".to_owned()),
             Some(_) if members::matches(listed, running.cluster, &survey.facts) => Ok(survey),
@@ -171,7 +174,8 @@ fn log_in_and_survey(
 
 fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
     let mut facts = observe::survey_alone(host)?;
-    let (mut certificates, mut expired) = (BTreeMap::new(), None);
+    let mut certificates = BTreeMap::new();
+    let mut expired = None;
     let Some(process) = facts.process.clone() else {
         return Ok(NodeSurvey { facts, certificates, problem: None });
     };
@@ -195,9 +199,9 @@ fn survey_node(host: &mut dyn Host) -> Result<NodeSurvey, String> {
         Err(error) => Some(format!("etcdctl fails with {error:?}")),
     };
     facts.running = answer.ok();
-    let own = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));
-    let own = own.map(|(key, value)| (flag_name(key), value.clone())).collect();
-    facts.inspection = Inspection::parse(&run(host, &inspect::check_flags(&process, &own))?);
+    let unmanaged = process.settings.iter().filter(|(key, _)| !settings::is_managed(key));
+    let unmanaged = unmanaged.map(|(key, value)| (flag_name(key), value.clone())).collect();
+    facts.inspection = Inspection::parse(&run(host, &inspect::check_flags(&process, &unmanaged))?);
     Ok(NodeSurvey { facts, certificates, problem })
 }
 
@@ -215,14 +219,14 @@ fn address(
         addresses.find(|address: &Address| !address.ip().is_loopback())
     };
     // A machine's own name often resolves to loopback.
-    let own = || {
+    let from_facts = || {
         let facts = own_facts?;
         let listens = facts.process.as_ref()?.setting("ETCD_LISTEN_PEER_URLS").unwrap_or_default();
         let first = || facts.addresses.first()?.to_string().parse().ok();
         listens.split(',').find_map(Address::in_url).or_else(first)
     };
     let address = urls().find_map(|url| Address::in_url(url)).or_else(|| urls().find_map(resolve));
-    address.or_else(own).ok_or_else(|| ImportError::NoAddress(listed.name.clone()))
+    address.or_else(from_facts).ok_or_else(|| ImportError::NoAddress(listed.name.clone()))
 }
 
 fn run(host: &mut dyn Host, script: &Script) -> Result<String, String> {

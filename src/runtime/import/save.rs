@@ -36,7 +36,8 @@ pub fn save(
         let path = path.to_owned();
         move |error: io::Error| ImportError::Io { path, error }
     };
-    let (dir, text) = (file.parent().unwrap_or(Path::new(".")), found.text());
+    let dir = file.parent().unwrap_or(Path::new("."));
+    let text = found.text();
     let lock_path = cluster_lock::lock_path(file);
     if file.exists() && fs::read(file).map_err(failed(file))? != text.as_bytes() {
         return Err(ImportError::Exists(PathBuf::from(file)));
@@ -86,14 +87,19 @@ fn copy_key(
     let mut bytes = Zeroizing::new(Vec::with_capacity(MAX_KEY_BYTES));
     node.download(&survey::read_pem(source, "PRIVATE KEY"), &mut |part| {
         let fits = bytes.len() + part.len() <= MAX_KEY_BYTES;
-        bytes.extend(part.iter().filter(|_| fits));
+        if fits {
+            bytes.extend(part);
+        }
         fits
     })
     .map_err(failed)?;
     let key = Secret::new(pem::normalize(&bytes));
     let chain = found.certificates.get(&files[0]).and_then(|pem| pem::certificates(pem).ok());
     let matches = pem::private_key(&key).is_ok_and(|key| {
-        chain.iter().flatten().any(|cert| cert.public_key().is_ok_and(|own| own.public_eq(&key)))
+        chain
+            .iter()
+            .flatten()
+            .any(|cert| cert.public_key().is_ok_and(|public| public.public_eq(&key)))
     });
     matches
         .then_some(key)

@@ -141,9 +141,9 @@ fn hostile_secret_and_local_settings_stay_out_of_the_file() {
 
 #[test]
 fn the_pair_that_the_client_port_accepts_is_copied() {
-    let own = import(|n, node| set_pem(node, PEER_PAIR[0], &n.to_string())).unwrap();
-    assert_eq!(keys(&own), [1, 2, 3].map(|n| format!("n{n}:/tls/peer.key n{n}.key")));
-    assert_eq!(own.certificates["n2.crt"], b"2");
+    let per_member = import(|n, node| set_pem(node, PEER_PAIR[0], &n.to_string())).unwrap();
+    assert_eq!(keys(&per_member), [1, 2, 3].map(|n| format!("n{n}:/tls/peer.key n{n}.key")));
+    assert_eq!(per_member.certificates["n2.crt"], b"2");
 
     let two_cas = import(|_, node| set_pem(node, CLIENT_CA, "clients")).unwrap();
     assert_eq!(keys(&two_cas), ["n1:/tls/server.key kubernetes-key.pem"]);
@@ -244,7 +244,8 @@ fn a_login_is_a_host_with_an_optional_user() {
 
 #[test]
 fn saving_writes_no_key_unasked_and_replaces_no_file() {
-    let (dir, found) = (tempfile::tempdir().unwrap(), import(|_, _| {}).unwrap());
+    let dir = tempfile::tempdir().unwrap();
+    let found = import(|_, _| {}).unwrap();
     let file = dir.path().join("prod/cluster.toml");
     for _ in 0..2 {
         save(&found, &file, None).unwrap();

@@ -116,7 +116,9 @@ fn problem(
     message: impl Into<String>,
     remedy: impl Into<String>,
 ) -> Check {
-    let (label, message, remedy) = (label.to_owned(), message.into(), remedy.into());
+    let label = label.to_owned();
+    let message = message.into();
+    let remedy = remedy.into();
     Check { label, verdict, message, remedy, to_install: Vec::new() }
 }
 

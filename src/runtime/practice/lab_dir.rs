@@ -92,7 +92,8 @@ impl LabDir {
 
     /// Rejects another user's machines. Root can manage any, except those in a user namespace.
     pub(super) fn ensure_callers(&self) -> Result<(), Error> {
-        let (dir, uid) = (self.dir.clone(), self.owner);
+        let dir = self.dir.clone();
+        let uid = self.owner;
         if self.is_rootless() && !super::needs_root() && namespace::owner().is_none() {
             return Err(Error::BuiltWithoutRoot { dir, uid });
         }

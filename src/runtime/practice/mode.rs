@@ -70,7 +70,10 @@ pub fn other_owner(dir: &Path) -> Option<u32> {
 /// The folder for a user's machines without root. Root has none.
 fn user_dir() -> Option<PathBuf> {
     let is_user = needs_root() || namespace::owner().is_some();
-    let dirs = ProjectDirs::from("", "", "quorate").filter(|_| is_user)?;
+    if !is_user {
+        return None;
+    }
+    let dirs = ProjectDirs::from("", "", "quorate")?;
     Some(dirs.data_local_dir().join("practice"))
 }
 
@@ -89,6 +92,6 @@ pub fn default_dir(without_root: bool) -> PathBuf {
         // Inside the namespace, the question of sudo has been answered.
         (false, false) => namespace::owner().is_none() && *CAN_SUDO,
     };
-    let own = user_dir().filter(|dir| is_practice_dir(dir) || !can_use_system());
-    own.unwrap_or_else(|| system.to_owned())
+    let preferred = user_dir().filter(|dir| is_practice_dir(dir) || !can_use_system());
+    preferred.unwrap_or_else(|| system.to_owned())
 }

@@ -26,7 +26,8 @@ fn fetch_from(base_url: &str, lab_dir: &LabDir, version: EtcdVersion) -> Result<
         other => other,
     };
     for name in ["SHA256SUMS", &format!("etcd-v{version}-linux-{arch}.tar.gz")] {
-        let (url, destination) = (format!("{base_url}/v{version}/{name}"), folder.join(name));
+        let url = format!("{base_url}/v{version}/{name}");
+        let destination = folder.join(name);
         remove(&destination)?;
         let destination = destination.to_string_lossy();
         // apt-helper honors this computer's proxy settings.

@@ -48,7 +48,9 @@ pub(super) fn validate(options: &Options) -> Result<(), Error> {
 pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Settings, Error> {
     let existing = lab_dir.settings();
     let mut base = settings(lab_dir)?;
-    if let Some(course) = options.course.as_ref().filter(|_| existing.is_none()) {
+    if existing.is_none()
+        && let Some(course) = options.course.as_ref()
+    {
         (base.names, base.course) = (course.names.clone(), Some(course.folder.clone()));
         if !base.names.is_empty() {
             base.machines = base.names.len();

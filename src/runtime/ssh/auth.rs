@@ -164,12 +164,13 @@ impl Authenticator<'_> {
         let mut agent_keys: Vec<_> = agent_keys.into_iter().map(Arc::new).collect();
         // Certificates come before their key, as in ssh.
         let mut take = |file: &KeyFile| {
-            let own = agent_keys.extract_if(.., |key| file.is_in(key.blob()));
+            let matching = agent_keys.extract_if(.., |key| file.is_in(key.blob()));
             let (keys, certified): (Vec<_>, Vec<_>) =
-                own.partition(|key| Some(key.blob()) == file.public.as_deref());
+                matching.partition(|key| Some(key.blob()) == file.public.as_deref());
             let on_disk = file.certificates(&self.settings.certificates).into_iter();
             let on_disk = on_disk.filter_map(|line| {
-                let (key, file) = (Arc::clone(keys.first()?), file.path.clone());
+                let key = Arc::clone(keys.first()?);
+                let file = file.path.clone();
                 let is_new = |blob: &Vec<u8>| certified.iter().all(|known| known.blob() != blob);
                 Some(Offer::Certificate {
                     certificate: wire_format(&line).filter(is_new)?,
@@ -215,7 +216,8 @@ impl Authenticator<'_> {
     /// Connects to the agent, if one is configured and responds.
     fn agent(&mut self) -> Result<Option<Agent>, ConnectError> {
         let Some(socket) = self.settings.agent.clone() else { return Ok(None) };
-        let (cancel, path) = (&self.session.cancel, socket.clone());
+        let cancel = &self.session.cancel;
+        let path = socket.clone();
         let no_response = format!("the agent at {} (does not answer)", socket.display());
         if !matches!(
             cancel.run_detached("agent", AGENT_TIMEOUT, move || ping_agent(&path)),
@@ -275,7 +277,8 @@ impl Authenticator<'_> {
     ) -> Result<Result<(), WaitError>, ConnectError> {
         let mut abandoned = false;
         let result = self.session.with_retry(REQUEST_TIMEOUT, |_| {
-            let (agent, key) = (Arc::clone(agent), Arc::clone(key));
+            let agent = Arc::clone(agent);
+            let key = Arc::clone(key);
             let user = self.settings.user.clone();
             let sign = move || agent.userauth(&user, &key);
             self.session.cancel.run_detached("agent", SIGNING_TIMEOUT, sign).unwrap_or_else(|| {
@@ -452,7 +455,8 @@ impl Authenticator<'_> {
             let result = self.session.with_retry(REQUEST_TIMEOUT, |s| {
                 s.userauth_keyboard_interactive(&user, &mut responder)
             });
-            let (aborted, entered) = (responder.aborted, responder.password);
+            let aborted = responder.aborted;
+            let entered = responder.password;
             prompted = responder.prompted;
             match (result, aborted) {
                 (_, Some(AbortReason::Declined)) => return Err(ConnectError::Declined),

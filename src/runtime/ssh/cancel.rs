@@ -65,7 +65,8 @@ mod tests {
 
     #[test]
     fn uninterruptible_work_is_detached() {
-        let (cancel, (_never, hangs)) = (Cancel::default(), mpsc::channel::<()>());
+        let cancel = Cancel::default();
+        let (_never, hangs) = mpsc::channel::<()>();
         let (started_tx, started_rx) = mpsc::channel();
         let stop = cancel.clone();
         thread::spawn(move || {

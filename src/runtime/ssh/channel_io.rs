@@ -145,7 +145,8 @@ mod tests {
     use super::*;
 
     fn lines(pieces: &[&[u8]]) -> (Vec<String>, String) {
-        let (mut seen, mut lines) = (Vec::new(), Lines::default());
+        let mut seen = Vec::new();
+        let mut lines = Lines::default();
         let mut sink = |line: &str| seen.push(line.to_owned());
         for piece in pieces {
             lines.feed(piece, &mut sink);

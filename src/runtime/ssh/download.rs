@@ -29,9 +29,12 @@ pub(super) fn receive(
     let script =
         [frame::PROLOGUE.replace("MARK", &marker).as_bytes(), call.script, epilogue.as_bytes()]
             .concat();
-    let (mut input, mut banner, mut stderr) =
-        (script.as_slice(), Some(Vec::new()), Lines::default());
-    let (started_at, mut is_wanted, mut eof) = (Instant::now(), true, false);
+    let mut input = script.as_slice();
+    let mut banner = Some(Vec::new());
+    let mut stderr = Lines::default();
+    let started_at = Instant::now();
+    let mut is_wanted = true;
+    let mut eof = false;
     let mut deadline = started_at + call.timeout;
     while !eof {
         eof =

@@ -171,7 +171,10 @@ fn entries<'a>(
         // Any number of spaces and tabs can separate fields, and a comment can contain any bytes.
         let text = String::from_utf8_lossy(line);
         let text = text.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
-        let entry = text.parse().ok().filter(|_| !text.starts_with('#'))?;
+        if text.starts_with('#') {
+            return None;
+        }
+        let entry = text.parse().ok()?;
         Some((EntryLocation { file: file.to_owned(), line: number }, entry))
     })
 }

@@ -56,8 +56,10 @@ pub(super) fn log_in(
     cancel: &Cancel,
 ) -> Result<AuthenticatedSession, ConnectError> {
     let known_hosts = spec.known_hosts.as_deref();
-    let (accept_new, replaced) = (spec.accept_new_host_keys, spec.replaced);
-    let (network, jump) = (&spec.network, spec.jump.as_deref());
+    let accept_new = spec.accept_new_host_keys;
+    let replaced = spec.replaced;
+    let network = &spec.network;
+    let jump = spec.jump.as_deref();
     let route =
         SshRoute { keys, prompter, cancel, network, known_hosts, accept_new, replaced, jump };
     route.log_in(&resolve_settings(spec, cancel)?, spec.identity.as_deref(), 0)
@@ -318,11 +320,13 @@ impl SshRoute<'_> {
         key: &PublicKey,
         settings: &Settings,
     ) -> Result<(), ConnectError> {
-        let (host, key_type) = (name.to_owned(), key.algorithm().to_string());
+        let host = name.to_owned();
+        let key_type = key.algorithm().to_string();
         let fingerprint = host_keys::fingerprint(key);
         let address = address.map(|a| a.ip());
         let report_key = |standing| {
-            let (key_type, fingerprint) = (key_type.clone(), fingerprint.clone());
+            let key_type = key_type.clone();
+            let fingerprint = fingerprint.clone();
             let host = host.clone();
             let user = Some((settings.user.clone(), settings.user_source.clone()));
             self.prompter.report_host_key(&PresentedHostKey {

@@ -166,7 +166,8 @@ mod tests {
         std::fs::create_dir(&deep).unwrap();
         let path = deep.join("network.sock");
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let (network, address) = (Network::Namespace(path.clone()), listener.local_addr().unwrap());
+        let network = Network::Namespace(path.clone());
+        let address = listener.local_addr().unwrap();
         let connect = || network.connect(address, REQUEST_TIMEOUT, &Cancel::default());
 
         let error = connect().unwrap_err().to_string();

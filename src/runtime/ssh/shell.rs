@@ -228,7 +228,8 @@ impl Shell {
         let mut line = Zeroizing::new(Vec::with_capacity(password.reveal().len() + 1));
         line.extend_from_slice(password.reveal());
         line.push(b'\n');
-        let (mut rest, deadline) = (line.as_slice(), Instant::now() + REQUEST_TIMEOUT);
+        let mut rest = line.as_slice();
+        let deadline = Instant::now() + REQUEST_TIMEOUT;
         while !rest.is_empty() {
             match self.channel.write(rest) {
                 Ok(n) => rest = rest.get(n..).unwrap_or_default(),
@@ -270,7 +271,8 @@ impl SudoPromptFilter {
     }
 
     fn with_prompt(prompt: String) -> Self {
-        let (started_at, pending) = (Instant::now(), Vec::new());
+        let started_at = Instant::now();
+        let pending = Vec::new();
         Self { prompt, started_at, pending, answered: false, past_prompt: false }
     }
 

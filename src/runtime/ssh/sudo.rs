@@ -78,7 +78,8 @@ pub(super) fn open(
     password: &mut Option<Secret>,
     prompter: &dyn Prompter,
 ) -> Result<ScriptRunner, SudoError> {
-    let (mut failures, mut restarts) = (0, 0);
+    let mut failures = 0;
+    let mut restarts = 0;
     loop {
         match try_sudo(session, user, host, password, failures > 0, prompter)? {
             Attempt::Root(shell) => return Ok(shell),

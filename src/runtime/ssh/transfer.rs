@@ -21,7 +21,9 @@ pub fn fetch(
     max_bytes: usize,
     sink: &mut dyn FnMut(usize),
 ) -> Result<(ScriptOutput, Vec<Vec<u8>>), HostError> {
-    let (mut files, mut current, mut received) = (Vec::new(), String::new(), 0);
+    let mut files = Vec::new();
+    let mut current = String::new();
+    let mut received = 0;
     let mut answers = host.run(&[call], &mut |_, stream, line| {
         if stream == Stream::Err {
             return;

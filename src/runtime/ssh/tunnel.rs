@@ -60,7 +60,8 @@ pub(super) fn through_bash(
     to: SocketAddr,
     timeout: Duration,
 ) -> Result<Tunnel<'_>, HostError> {
-    let (nonce, deadline) = (script_runner::nonce()?, Instant::now() + timeout);
+    let nonce = script_runner::nonce()?;
+    let deadline = Instant::now() + timeout;
     let command = format!("exec bash -c '{BASH_RELAY_SCRIPT}' {} {} {nonce}", to.ip(), to.port());
     session.with_retry(script_runner::REQUEST_TIMEOUT, |_| channel.exec(&command))?;
     // Unread data on stderr would hide the EOF.
@@ -68,7 +69,8 @@ pub(super) fn through_bash(
     let mut tunnel = Tunnel::new(session, channel, timeout);
     let unreachable = |reason: String| HostError::Unreachable { to, reason };
     // Skip any login banner.
-    let (mut banner, mut byte) = (Vec::new(), [0]);
+    let mut banner = Vec::new();
+    let mut byte = [0];
     while !banner.ends_with(nonce.as_bytes()) {
         match tunnel.read(&mut byte) {
             Ok(1) if banner.len() < MAX_BANNER_BYTES && Instant::now() < deadline => {

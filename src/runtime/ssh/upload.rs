@@ -123,7 +123,8 @@ fn resume_offset(file: &mut File, remote_partial: &str, bytes: u64) -> io::Resul
     let mut fields = remote_partial.split_whitespace();
     let size = fields.next().and_then(|size| size.parse().ok()).filter(|size| *size <= bytes);
     if let (Some(size @ 1..), Some(sum)) = (size, fields.next()) {
-        let (mut hash, mut buffer) = (Sha256::new(), vec![0; CHUNK_BYTES]);
+        let mut hash = Sha256::new();
+        let mut buffer = vec![0; CHUNK_BYTES];
         let mut prefix = file.take(size);
         while let n @ 1.. = prefix.read(&mut buffer)? {
             hash.update(buffer.get(..n).unwrap_or_default());

@@ -131,9 +131,8 @@ fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Record
             }
             RunEvent::Connected { node, user, host, .. } => {
                 replacer.add_name_unless(user, "user", &GENERIC_NAMES);
-                if let Some(new) = replacer
-                    .replacement_for(node.as_str())
-                    .filter(|_| host.parse::<IpAddr>().is_err())
+                if host.parse::<IpAddr>().is_err()
+                    && let Some(new) = replacer.replacement_for(node.as_str())
                 {
                     replacer.add_host(host, &new);
                 }

@@ -18,7 +18,8 @@ pub(super) fn draw(chapters: &[Chapter], index: Option<usize>, buffer: &mut Buff
     let Some((index, chapter)) = index.and_then(|index| Some((index, chapters.get(index)?))) else {
         return;
     };
-    let (theme, width) = (Theme::new(true), usize::from(area.width).saturating_sub(2));
+    let theme = Theme::new(true);
+    let width = usize::from(area.width).saturating_sub(2);
     let mut writer = RowWriter::new(area, buffer);
     let caption = chapter.caption.as_deref().unwrap_or_default().replace('\n', " ");
     let (poster, numbered) = split_poster(chapters);

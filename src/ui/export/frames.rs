@@ -77,9 +77,10 @@ pub fn render_frames<E>(
     // A recording ends with its last frame, so a frame that has to stay is repeated.
     let lingers = chapters.last().is_some_and(|last| last.hold_ms > 0 || last.cut_ms.is_some());
     let Recorder { last, run_ms, mut on_frame, .. } = recorder;
-    last.filter(|_| lingers).map_or(Ok(()), |last| {
-        on_frame(&Frame { at_ms, run_ms, chapters: Vec::new(), percent: 100, buffer: &last })
-    })
+    if lingers && let Some(last) = last {
+        on_frame(&Frame { at_ms, run_ms, chapters: Vec::new(), percent: 100, buffer: &last })?;
+    }
+    Ok(())
 }
 
 /// Chapters that follow each other without a cut or a hold.
@@ -200,7 +201,8 @@ struct Recorder<'a, S> {
 
 impl<'a, S> Recorder<'a, S> {
     fn new(options: &'a RenderOptions, chapters: &'a [Chapter], on_frame: S) -> Self {
-        let (pending_chapters, last) = (Vec::new(), None);
+        let pending_chapters = Vec::new();
+        let last = None;
         Self {
             options,
             on_frame,
@@ -242,20 +244,21 @@ impl<'a, S> Recorder<'a, S> {
     where
         S: FnMut(&Frame<'_>) -> Result<(), E>,
     {
-        let own = take.events(events);
-        self.seek(events, own.start);
+        let range = take.events(events);
+        self.seek(events, range.start);
         (self.upcoming, self.last_activity) = (take.chapters.clone(), (take.span.start, at_ms));
         self.capture(take.span.start, true)?;
         let interval = self.options.frame_interval_ms.max(MIN_FRAME_INTERVAL_MS);
-        while let Some(remaining @ [first, ..]) = events.get(self.applied..own.end) {
+        while let Some(remaining @ [first, ..]) = events.get(self.applied..range.end) {
             // Events within one interval share a frame, as on the live screen.
             let until = first.ms.max(self.run_ms).saturating_add(interval);
             let batch = remaining.iter().map(|record| record.ms).take_while(|ms| *ms < until);
-            let (count, ms) = (batch.clone().count(), batch.fold(self.run_ms, u64::max));
+            let count = batch.clone().count();
+            let ms = batch.fold(self.run_ms, u64::max);
             self.tick_until(first.ms)?;
             self.seek(events, self.applied + count);
             self.progress.0 += count;
-            self.capture(ms, self.applied == own.end)?;
+            self.capture(ms, self.applied == range.end)?;
         }
         let end_ms = take.span.end.min(events.last().map_or(0, |last| last.ms));
         self.tick_until(end_ms)?;

@@ -34,11 +34,15 @@ pub fn animation(
     let mut film =
         Film { rasterizer: Rasterizer::new()?, frames: Vec::new(), shown: None, ticks: 0 };
     // A frame's delay is known only once the next one differs.
-    let (mut pending, mut now) = (None::<Buffer>, 0);
+    let mut pending = None::<Buffer>;
+    let mut now = 0;
     render_frames(events, chapters, &options, |frame| {
         now = frame.at_ms / TICK_MS;
-        let previous = pending.replace(frame.buffer.clone()).filter(|own| own != frame.buffer);
-        if let Some(previous) = previous.filter(|_| now >= film.ticks + MIN_DELAY_TICKS) {
+        let previous =
+            pending.replace(frame.buffer.clone()).filter(|buffer| buffer != frame.buffer);
+        if now >= film.ticks + MIN_DELAY_TICKS
+            && let Some(previous) = previous
+        {
             film.show_until(previous, now);
         }
         on_progress(frame.percent);
@@ -86,7 +90,8 @@ impl Film {
     }
 
     fn encode(self) -> Result<Image, gif::EncodingError> {
-        let (width, height) = self.frames.first().map_or((0, 0), |own| (own.width, own.height));
+        let (width, height) =
+            self.frames.first().map_or((0, 0), |frame| (frame.width, frame.height));
         let mut encoder = Encoder::new(Vec::new(), width, height, self.rasterizer.color_table())?;
         encoder.set_repeat(Repeat::Infinite)?;
         for frame in &self.frames {

@@ -40,9 +40,9 @@ pub(crate) fn channels(hex: &str) -> [u8; 3] {
 
 /// Returns the color that is `share` of `whole` parts of the way from `from` to `to`.
 pub(crate) fn mix(mut from: [u8; 3], to: [u8; 3], share: u16, whole: u16) -> [u8; 3] {
-    for (own, other) in from.iter_mut().zip(to) {
-        let sum = u16::from(*own) * (whole - share) + u16::from(other) * share;
-        *own = u8::try_from(sum / whole).unwrap_or(u8::MAX);
+    for (channel, other) in from.iter_mut().zip(to) {
+        let sum = u16::from(*channel) * (whole - share) + u16::from(other) * share;
+        *channel = u8::try_from(sum / whole).unwrap_or(u8::MAX);
     }
     from
 }

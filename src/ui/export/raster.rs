@@ -132,11 +132,15 @@ fn color_index(colors: &mut Vec<[u8; 3]>, color: [u8; 3]) -> u8 {
     if u8::try_from(colors.len()).is_ok() && !colors.contains(&color) {
         colors.push(color);
     }
-    let distance = |own: &[u8; 3]| -> u32 {
-        own.iter().zip(color).map(|(own, other)| u32::from(own.abs_diff(other)).pow(2)).sum()
+    let distance = |entry: &[u8; 3]| -> u32 {
+        entry
+            .iter()
+            .zip(color)
+            .map(|(channel, other)| u32::from(channel.abs_diff(other)).pow(2))
+            .sum()
     };
     let opaque = (0..=u8::MAX).zip(colors.iter()).filter(|(index, _)| *index != UNCHANGED);
-    opaque.min_by_key(|(_, own)| distance(own)).map_or(BACKGROUND, |(index, _)| index)
+    opaque.min_by_key(|(_, entry)| distance(entry)).map_or(BACKGROUND, |(index, _)| index)
 }
 
 #[cfg(test)]

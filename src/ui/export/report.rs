@@ -68,10 +68,12 @@ pub fn markdown(events: &[Record], detail: Detail) -> String {
     let latest = records.iter().rfind(is_conclusive).or(records.last());
     let (Some(first), Some(latest)) = (runs.first(), latest) else { return String::new() };
     let work = LabWork::of(runs.iter().map(|run| &run.state));
-    let (effort, exercises) = (effort::measure(&runs), exercises::list(&runs));
+    let effort = effort::measure(&runs);
+    let exercises = exercises::list(&runs);
     // Live machines and older logs name no course. They get its questions, but no requirements.
     let course = runs.iter().rev().find_map(|run| run.state.course.as_deref());
-    let (syllabus, steps) = (course.unwrap_or(&Course::built_in().syllabus), work::steps(&records));
+    let syllabus = course.unwrap_or(&Course::built_in().syllabus);
+    let steps = work::steps(&records);
     let questions = syllabus.questions.iter().filter(|question| steps.contains(&question.step));
     let questions: Vec<_> = questions.map(|question| question.text.as_str()).collect();
     let mut totals = count_totals(&runs, &work, &exercises, questions.len());
@@ -190,17 +192,30 @@ fn count_totals(
 ) -> Totals {
     let predictions = predictions::list(runs);
     let distinct = |is_counted: fn(&&ExerciseRecord) -> bool| {
-        exercises.iter().filter(is_counted).map(|own| &own.id.name).collect::<BTreeSet<_>>().len()
+        exercises
+            .iter()
+            .filter(is_counted)
+            .map(|exercise| &exercise.id.name)
+            .collect::<BTreeSet<_>>()
+            .len()
     };
     Totals {
         steps_by_hand: work.steps.len(),
-        procedures_by_hand: work.procedures.iter().filter(|own| own.is_complete()).count(),
-        help_uses: work.help_uses + exercises.iter().map(|own| own.hints.len()).sum::<usize>(),
+        procedures_by_hand: work
+            .procedures
+            .iter()
+            .filter(|procedure| procedure.is_complete())
+            .count(),
+        help_uses: work.help_uses
+            + exercises.iter().map(|exercise| exercise.hints.len()).sum::<usize>(),
         mistakes: mistakes::are_logged(runs).then(|| mistakes::list(runs).len()),
-        predictions_right: predictions.iter().filter(|own| own.is_right() == Some(true)).count(),
+        predictions_right: predictions
+            .iter()
+            .filter(|prediction| prediction.is_right() == Some(true))
+            .count(),
         predictions_answered: work.predictions.len(),
         predictions_asked: predictions.len(),
-        exercises_done: distinct(|own| own.is_done()),
+        exercises_done: distinct(|exercise| exercise.is_done()),
         exercises_begun: distinct(|_| true),
         missing: 0,
         questions,

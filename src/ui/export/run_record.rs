@@ -129,7 +129,8 @@ impl RunRecord {
     fn add_plan(&mut self, node: &MemberName, plan: &TaskPlan) {
         let index = self.tasks.iter().position(|task| task.id == plan.id);
         let index = index.unwrap_or_else(|| {
-            let (id, title) = (plan.id.clone(), plan.title.clone());
+            let id = plan.id.clone();
+            let title = plan.title.clone();
             self.tasks.push(Task { id, title, scripts: Vec::new(), records: BTreeMap::new() });
             self.tasks.len() - 1
         });

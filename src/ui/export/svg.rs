@@ -51,8 +51,9 @@ fn rows(buffer: &Buffer) -> impl Iterator<Item = (u32, &[Cell])> {
 fn header(buffer: &Buffer, title: &str, extra_css: &str) -> String {
     let width = u32::from(buffer.area.width) * CELL_WIDTH + 2 * MARGIN;
     let height = u32::from(buffer.area.height) * CELL_HEIGHT + 2 * MARGIN;
-    let (width, height, margin) =
-        (format_tenths(width), format_tenths(height), format_tenths(MARGIN));
+    let width = format_tenths(width);
+    let height = format_tenths(height);
+    let margin = format_tenths(MARGIN);
     let (background, foreground) = (palette::BACKGROUND, palette::FOREGROUND);
     let title = row::escape(title);
     format!(

@@ -59,7 +59,8 @@ fn render_runs(events: &[Record], chapters: &[Chapter]) -> String {
     let (_, chapters) = split_poster(chapters);
     let starts = events.iter().filter(|record| matches!(record.event, RunEvent::RunStarted(_)));
     let offsets = std::iter::once(0).chain(starts.skip(1).map(|record| record.ms));
-    let (mut out, mut number) = (String::new(), 0);
+    let mut out = String::new();
+    let mut number = 0;
     for (run, offset) in runs::split(events).iter().zip(offsets) {
         let is_shown = |Range { start, end }: Range<u64>| {
             let overlaps =
@@ -85,8 +86,10 @@ fn render_body(run: &RunRecord, is_shown: IsShown<'_>) -> String {
     let mut out = String::new();
     if has_result {
         // The outcome of a run that has failed refers to the problems above it.
-        for finding in run.state.findings.iter().filter(|_| run.state.ended != Some(Ended::Well)) {
-            let _ = writeln!(out, "**Problem:** {}\n", escape_markdown(&finding.says));
+        if run.state.ended != Some(Ended::Well) {
+            for finding in &run.state.findings {
+                let _ = writeln!(out, "**Problem:** {}\n", escape_markdown(&finding.says));
+            }
         }
         out.push_str(&render_result(run));
     }
@@ -103,7 +106,8 @@ fn render_body(run: &RunRecord, is_shown: IsShown<'_>) -> String {
 
 /// Renders the outcome, the member table and the verification results.
 pub(super) fn render_result(run: &RunRecord) -> String {
-    let (state, mut out) = (&run.state, String::new());
+    let state = &run.state;
+    let mut out = String::new();
     let _ = writeln!(out, "{}\n", escape_markdown(&outcome_line(state)));
     if let Some(table) = observed(state) {
         out.push_str(&fenced("text", &table));

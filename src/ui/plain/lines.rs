@@ -137,7 +137,8 @@ pub fn format_event(state: &RunView, event: &Record, paint: Paint, verbose: bool
             rows
         }
         RunEvent::Offered { remedy, .. } => {
-            let (title, cost) = (remedy.title(), remedy.cost());
+            let title = remedy.title();
+            let cost = remedy.cost();
             vec![format!("    option    {title} ({cost}); run `quorate up` without --plain")]
         }
         RunEvent::StopAsked { at_once: false } if state.went => vec![format_stop(state)],
@@ -168,7 +169,8 @@ fn is_on_fresh_node(state: &RunView, finding: &Finding) -> bool {
 
 fn format_header(state: &RunView, paint: Paint) -> Vec<String> {
     let Some(started) = &state.started else { return Vec::new() };
-    let (count, quorum) = (state.nodes.len(), state.quorum());
+    let count = state.nodes.len();
+    let quorum = state.quorum();
     let kind = if started.practice { "PRACTICE" } else { "LIVE" };
     let text = match started.intent {
         Intent::Up | Intent::Reset => state.operation_kind().verb(),

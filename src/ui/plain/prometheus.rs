@@ -135,20 +135,22 @@ impl Metrics<'_> {
             single(taken),
         );
         let schedules = || backups.schedules.iter();
-        let answered = schedules().map(|own| labeled("member", &own.node, 1));
+        let answered = schedules().map(|schedule| labeled("member", &schedule.node, 1));
         let silent = backups.unreachable.iter().map(|(node, _)| labeled("member", node, 0));
         self.gauge(
             "backup_known",
             "Whether the node could be asked about its scheduled backups.",
             answered.chain(silent).collect(),
         );
+        let failed = schedules()
+            .map(|schedule| labeled("member", &schedule.node, u8::from(schedule.has_failed)));
         self.gauge("backup_failed", "Whether the node's last scheduled backup failed or is damaged, or its timer is missing.",
-            schedules().map(|own| labeled("member", &own.node, u8::from(own.has_failed))).collect());
+            failed.collect());
         self.gauge(
             "backup_due_timestamp_seconds",
             "When the node's next scheduled backup is due.",
             schedules()
-                .filter_map(|own| Some(labeled("member", &own.node, own.due_unix?)))
+                .filter_map(|schedule| Some(labeled("member", &schedule.node, schedule.due_unix?)))
                 .collect(),
         );
     }

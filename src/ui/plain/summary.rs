@@ -196,7 +196,8 @@ fn write_proofs(state: &RunView, table: &str, out: &mut String) {
     for (n, proof) in proof_lines(state).iter().enumerate() {
         let _ = writeln!(out, "{:9}{proof}", if n == 0 { "checked" } else { "" });
     }
-    if let Some(version) = answered.iter().map(|m| m.version).min().filter(|_| state.is_for_kubeadm)
+    if state.is_for_kubeadm
+        && let Some(version) = answered.iter().map(|m| m.version).min()
     {
         let _ = writeln!(out, "{:9}{}", "kubeadm", kubeadm::verdict(version));
     }

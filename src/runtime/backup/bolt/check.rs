@@ -40,15 +40,20 @@ impl Database<'_> {
 
     /// Reads a page with its overflow pages, none of which may have been seen before.
     fn read_node(&self, page: u64, is_used: &mut [bool]) -> Option<Vec<u8>> {
-        let offset = page.checked_mul(self.page_bytes).filter(|_| page > 1)?;
+        // Pages 0 and 1 are the meta pages.
+        if page <= 1 {
+            return None;
+        }
+        let offset = page.checked_mul(self.page_bytes)?;
         let header = super::read(self.file, offset, HEADER as u64)?;
-        let pages = 1 + self
-            .order
-            .field(&header, 12, 4)
-            .filter(|_| self.order.field(&header, 0, 8) == Some(page))?;
-        let own = is_used.get_mut(usize::try_from(page).ok()?..)?;
-        let own = own.get_mut(..usize::try_from(pages).ok()?).filter(|own| !own.contains(&true))?;
-        own.fill(true);
+        if self.order.field(&header, 0, 8) != Some(page) {
+            return None;
+        }
+        let pages = 1 + self.order.field(&header, 12, 4)?;
+        let flags = is_used.get_mut(usize::try_from(page).ok()?..)?;
+        let flags =
+            flags.get_mut(..usize::try_from(pages).ok()?).filter(|flags| !flags.contains(&true))?;
+        flags.fill(true);
         let bytes = pages.checked_mul(self.page_bytes).filter(|bytes| *bytes <= MAX_NODE_BYTES)?;
         let mut node = vec![0; usize::try_from(bytes).ok()?];
         self.file.read_exact_at(&mut node, offset).ok()?;

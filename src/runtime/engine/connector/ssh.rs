@@ -59,7 +59,8 @@ impl SshConnector {
     pub fn new(login: Login, prompter: Arc<dyn Prompter>, accept_new: bool) -> Self {
         let prompter = Arc::new(PasswordCache::new(prompter));
         let off = (Vec::new(), String::new());
-        let (keys, replaced) = (KeyCache::default(), None);
+        let keys = KeyCache::default();
+        let replaced = None;
         Self {
             login,
             keys,
@@ -205,7 +206,8 @@ impl SshConnector {
     }
 
     fn with_etcd_login(&self, ssh: SshHost, cancel: &Cancel) -> Box<dyn Host> {
-        let (prompter, cancel) = (Arc::clone(&self.prompter), cancel.clone());
+        let prompter = Arc::clone(&self.prompter);
+        let cancel = cancel.clone();
         let ask = Box::new(move |prompt: &Prompt| prompter.prompt_user(prompt, &cancel));
         Box::new(LoginHost::new(ssh, Arc::clone(&self.etcd_login), ask))
     }
@@ -214,8 +216,8 @@ impl SshConnector {
 impl Connector for SshConnector {
     fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         let ssh = self.log_in(member, cancel, SshHost::connect)?;
-        let (user, auth_method) =
-            (ssh.connection_info.user.clone(), ssh.connection_info.auth_method.clone());
+        let user = ssh.connection_info.user.clone();
+        let auth_method = ssh.connection_info.auth_method.clone();
         let root = ssh.connection_info.root;
         Ok(Connection { host: self.with_etcd_login(ssh, cancel), user, auth_method, root })
     }
@@ -323,7 +325,8 @@ impl Prompter for LoginPrompter<'_> {
 impl PasswordCache {
     /// Prompts on a separate thread, because a prompt cannot be interrupted.
     fn prompt_user(&self, prompt: &Prompt, cancel: &Cancel) -> Option<Reply> {
-        let (prompter, prompt) = (Arc::clone(&self.prompter), prompt.clone());
+        let prompter = Arc::clone(&self.prompter);
+        let prompt = prompt.clone();
         let reply =
             cancel.run_detached("question", PROMPT_TIMEOUT, move || prompter.ask(&prompt))??;
         self.has_prompted.store(true, Ordering::Relaxed);

@@ -17,7 +17,8 @@ use crate::{
 /// then the changes as sentences.
 pub(super) fn entries(remaining: Vec<PlannedChange>, voters: Vec<Voter>) -> Vec<Entry> {
     let observe = |Voter { name, status }: &Voter| {
-        let (answers, decided) = (*status != VoterStatus::Down, *status == VoterStatus::Serving);
+        let answers = *status != VoterStatus::Down;
+        let decided = *status == VoterStatus::Serving;
         RunEvent::Seen { what: Observation::Quorum { node: name.clone(), answers, decided } }.into()
     };
     let mut entries: Vec<_> = voters.iter().map(observe).collect();

@@ -55,9 +55,10 @@ mod tests {
 
     #[test]
     fn lines_wait_until_their_batch_is_due() {
-        let (node, task): (MemberName, _) =
-            ("n1".parse().unwrap(), TaskId::new(Step::Install, "a"));
-        let (mut outputs, start) = (OutputBatcher::default(), Instant::now());
+        let node: MemberName = "n1".parse().unwrap();
+        let task = TaskId::new(Step::Install, "a");
+        let mut outputs = OutputBatcher::default();
+        let start = Instant::now();
         for line in ["a", "b"] {
             outputs.push_line(node.clone(), task.clone(), line.to_owned(), start);
         }

@@ -37,7 +37,8 @@ impl Coordinator {
                 return None;
             }
             let patient = self.in_grace_period();
-            let (run, config) = (&mut self.run, &self.config);
+            let run = &mut self.run;
+            let config = &self.config;
             if patient
                 && (run.survey_electing_members(config)
                     || !run.preflight_passed() && run.survey_starting_members(config))
@@ -88,7 +89,9 @@ impl Coordinator {
         // All nodes wait for go. They are surveyed again only if the user is asked.
         self.run.phase = Phase::Deciding;
         self.run.observing = self.config.approved;
-        if let Some(first) = plan.changes.first().filter(|_| !self.config.approved) {
+        if !self.config.approved
+            && let Some(first) = plan.changes.first()
+        {
             self.pause_before(first, 0);
         }
         for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
@@ -137,7 +140,8 @@ impl Coordinator {
         let Some(reconciler) = &mut self.reconciler else { return };
         let mut serial = 0;
         let decision = reconciler.decide_if(overview.assessment.situation(), |finished, next| {
-            let (cluster, reviewed) = (&self.config.cluster, &mut self.reviewed);
+            let cluster = &self.config.cluster;
+            let reviewed = &mut self.reviewed;
             let remaining = change_report::remaining(cluster, reviewed, finished, Some(next));
             serial = remaining.first().map_or(serial, |change| change.serial);
             self.run.change_limit.includes(serial)
@@ -189,7 +193,7 @@ impl Coordinator {
 
     /// Tells the screen where the changes wait, if that is news.
     pub(super) fn report_pause(&mut self) {
-        let pause = self.run.pause().filter(|_| self.config.keep_open);
+        let pause = if self.config.keep_open { self.run.pause() } else { None };
         if pause != self.pause {
             self.pause.clone_from(&pause);
             self.emit(Entry::new(RunEvent::Unknown, Detail::Paused { pause }));

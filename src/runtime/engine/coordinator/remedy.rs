@@ -17,11 +17,9 @@ impl Coordinator {
         let ruled_out = compare_nodes::ruled_out(&self.surveyed, &node, resolves);
         let is_download_failure =
             |f: &Finding| f.id == NO_ROUTE_TO_MIRROR && f.node.as_ref() == Some(&node);
-        let facts = self
-            .surveyed
-            .get(&node)
-            .filter(|_| self.state.findings.iter().any(is_download_failure));
-        if let Some(facts) = facts {
+        if self.state.findings.iter().any(is_download_failure)
+            && let Some(facts) = self.surveyed.get(&node)
+        {
             let file = compare_nodes::missing_file(&self.surveyed, &node);
             // The packages are of no use to a node that gets an upstream release.
             let packages =

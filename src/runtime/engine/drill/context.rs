@@ -79,7 +79,8 @@ impl ClientContext {
                 Err(failure)
                     if self.writes_due.load(SeqCst) == 0 && !self.cancel.is_cancelled() =>
                 {
-                    let (node, reason) = (&member.name, &failure.reason);
+                    let node = &member.name;
+                    let reason = &failure.reason;
                     let message = format!("The {name} cannot connect to {node} yet: {reason}.");
                     self.emit(Drilled::Failed { says: message });
                 }

@@ -49,7 +49,8 @@ pub(super) fn poll(
             let leadership = status.map(|s| (s.leader, s.term));
             if last_reported.insert(member.name.clone(), leadership) != Some(leadership) {
                 let (leader, term) = leadership.unwrap_or_default();
-                let (node, up) = (member.name.clone(), status.is_some());
+                let node = member.name.clone();
+                let up = status.is_some();
                 if !up && !behind.contains(&node) {
                     behind.push(node.clone());
                 }

@@ -30,12 +30,14 @@ pub(super) fn write(
     tls: &TlsIdentity,
 ) -> Result<(), HostError> {
     let endpoints = shared.endpoints(member);
-    let (started_at, initially_acked) = (Instant::now(), shared.acked.load(SeqCst));
+    let started_at = Instant::now();
+    let initially_acked = shared.acked.load(SeqCst);
     let due_now = || {
         let intervals = started_at.elapsed().as_millis() / REQUEST_INTERVAL.as_millis();
         initially_acked + u64::try_from(intervals).unwrap_or(u64::MAX)
     };
-    let (mut last_ack, mut ack_count) = (Instant::now(), 0);
+    let mut last_ack = Instant::now();
+    let mut ack_count = 0;
     for endpoint in endpoints.iter().cycle() {
         let mut session = connect(host, tls, endpoint)?;
         while let Some(connection) = &mut session {

@@ -72,7 +72,7 @@ pub(super) fn check(
             n if n > 1 && n == config.cluster.members.len() => all(n, "member"),
             _ => names.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(", "),
         };
-        let node = names.first().copied().filter(|_| names.len() == 1);
+        let node = if names.len() == 1 { names.first().copied() } else { None };
         problem.finding("member", node, &owners)
     });
     let client = client_problems(config).into_iter();
@@ -98,7 +98,8 @@ fn ca_expiry(config: &RunConfig, bundles: &[MemberBundle<'_>]) -> Option<Diagnos
 
 /// `up` adds the names by itself if it has the CA's key, so it gets here only without the key.
 fn missing_extra_names(config: &RunConfig) -> Option<Diagnosis> {
-    let (wanted, files) = (&config.vault.spec().extra_names, config.vault.node_files().values());
+    let wanted = &config.vault.spec().extra_names;
+    let files = config.vault.node_files().values();
     let missing = files.flat_map(|files| extra_names::missing_in(files.cert.as_bytes(), wanted));
     let names: Vec<_> = missing.collect::<BTreeSet<_>>().iter().map(ToString::to_string).collect();
     let key =
@@ -217,7 +218,8 @@ mod tests {
         use Check::{Address, Chain, Client, Dates, Key, Loopback, Server, Strength};
         let failed =
             [Chain, Key, Dates, Address, Loopback, Server, Client, Strength].map(|check| {
-                let (says, remedy) = ("it is bad".to_owned(), Some("replace it".to_owned()));
+                let says = "it is bad".to_owned();
+                let remedy = Some("replace it".to_owned());
                 let requirement = Requirement {
                     check,
                     verdict: Verdict::Wrong,

@@ -78,7 +78,7 @@ impl ProbeCache {
 
     /// The process of an etcd that the survey has just seen active.
     pub(crate) fn active_pid(&self) -> Option<u32> {
-        self.facts.active_pid().filter(|_| self.is_recent())
+        if self.is_recent() { self.facts.active_pid() } else { None }
     }
 
     fn is_recent(&self) -> bool {
@@ -139,8 +139,10 @@ impl Examination<'_> {
         }
         let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
         let listens = facts.process.is_some() && !facts.is_stranded();
-        if let Some(vault) =
-            self.vault.filter(|_| listens && !has_list && self.intent == Intent::Up)
+        if listens
+            && !has_list
+            && self.intent == Intent::Up
+            && let Some(vault) = self.vault
         {
             facts.peer_members = client::members_without_quorum(host, self.member, vault);
             if facts.is_unresponsive() && facts.peer_members.is_some() {

@@ -193,7 +193,8 @@ fn has_valid_path(chain: &[X509], cas: &[X509], is_valid: &dyn Fn(&X509) -> bool
     let Some((leaf, rest)) = chain.split_first().filter(|(leaf, _)| is_valid(leaf)) else {
         return false;
     };
-    let (mut path, mut unused) = (vec![leaf.clone()], valid(rest));
+    let mut path = vec![leaf.clone()];
+    let mut unused = valid(rest);
     while let Some(at) = unused.iter().position(|ca| path.iter().any(|cert| signs(ca, cert))) {
         path.push(unused.swap_remove(at));
     }

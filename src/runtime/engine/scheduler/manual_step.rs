@@ -70,8 +70,11 @@ impl RunProgress {
         } else {
             step.has_hands()
         };
+        if !is_possible {
+            return Vec::new();
+        }
         let mut events = Vec::new();
-        for node in nodes.iter().filter(|_| is_possible) {
+        for node in nodes {
             let Some(progress) = self.nodes.get_mut(node) else { continue };
             let has_ended = progress.ended.contains_key(&step);
             if progress.step > step && !has_ended || has_ended && mode == ManualMode::Probe {

@@ -58,7 +58,10 @@ impl RunProgress {
         let offers =
             progress.peer_copies.searches.iter().filter_map(|search| search.offered.as_ref());
         let copy = offers.filter(|(_, known)| known == remedy).map(|(copy, _)| copy.clone()).next();
-        let Some(copy) = copy.filter(|_| self.retry(node)) else { return false };
+        let Some(copy) = copy else { return false };
+        if !self.retry(node) {
+            return false;
+        }
         if let Some(progress) = self.nodes.get_mut(node) {
             progress.peer_copies.pending =
                 matches!(copy, PeerCopy::Packages { .. }).then(|| copy.clone());

@@ -458,7 +458,8 @@ impl RunProgress {
         build: impl FnOnce(&NodeContext<'_>) -> Vec<Task>,
     ) -> Option<Vec<Task>> {
         let assignment = self.round().and_then(|round| round.nodes.get(node).cloned());
-        let (member, files) = (config.cluster.member(node)?, config.vault.files_for(node)?);
+        let member = config.cluster.member(node)?;
+        let files = config.vault.files_for(node)?;
         let surveyed = self.nodes.get_mut(node)?.surveyed.as_mut()?;
         surveyed.inputs.assignment = assignment;
         Some(build(&NodeContext::new(&config.cluster, member, files, surveyed)))
@@ -547,7 +548,8 @@ impl NodeProgress {
         if self.ended.insert(self.step, outcome).is_some() {
             return Vec::new();
         }
-        let (took_ms, step) = (self.busy_ms, self.step);
+        let took_ms = self.busy_ms;
+        let step = self.step;
         self.busy_ms = 0;
         self.tasks.todo.clear();
         let by =
@@ -580,8 +582,9 @@ impl NodeProgress {
         self.step = step;
         self.tasks = StepTasks::default();
         // After a manual step, the facts may be stale.
-        self.surveyed =
-            self.surveyed.take().filter(|_| !self.is_manual && self.manual_step.is_none());
+        if self.is_manual || self.manual_step.is_some() {
+            self.surveyed = None;
+        }
         (self.is_manual, self.manual_step) = (false, self.kept_manual_step().cloned());
     }
 }

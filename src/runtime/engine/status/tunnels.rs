@@ -134,11 +134,12 @@ impl Tunnels {
     /// Starts a login, which puts its result into the member's slot.
     fn log_in(&self, member: &Member, effort: Effort) {
         let (done, has_ended) = channel::<()>();
-        let (tunnels, own) = (self.clone(), member.clone());
+        let tunnels = self.clone();
+        let target = member.clone();
         let spawned = thread::Builder::new().name("tunnel".to_owned()).spawn(move || {
-            match tunnels.connector.open_tunnel(&own, effort.login) {
-                Ok(tunnel) => drop(tunnels.slots().insert(own.address, Slot::Open(tunnel))),
-                Err(failure) => tunnels.fail(own.address, failure.reason),
+            match tunnels.connector.open_tunnel(&target, effort.login) {
+                Ok(tunnel) => drop(tunnels.slots().insert(target.address, Slot::Open(tunnel))),
+                Err(failure) => tunnels.fail(target.address, failure.reason),
             }
             drop(done);
         });
@@ -209,11 +210,14 @@ mod tests {
         fn connect(&self, _: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
             self.logins.fetch_add(1, Ordering::SeqCst);
             if self.results.lock().unwrap().recv() != Ok(true) {
-                let (reason, finding) = ("no key".to_owned(), found("backup-failed", None, &[]));
+                let reason = "no key".to_owned();
+                let finding = found("backup-failed", None, &[]);
                 return Err(Box::new(ConnectFailure { reason, retryable: false, finding }));
             }
-            let (host, user) = (Box::new(ScriptedHost::default()), String::new());
-            let (auth_method, root) = (AuthMethod::NotRequired, RootAccess::Login);
+            let host = Box::new(ScriptedHost::default());
+            let user = String::new();
+            let auth_method = AuthMethod::NotRequired;
+            let root = RootAccess::Login;
             Ok(Connection { host, user, auth_method, root })
         }
     }
@@ -228,7 +232,8 @@ mod tests {
         let (sender, results) = channel();
         let connector =
             Arc::new(GatedConnector { results: results.into(), logins: AtomicUsize::new(0) });
-        let (tunnels, member) = (Tunnels::new(Arc::clone(&connector) as _), member());
+        let tunnels = Tunnels::new(Arc::clone(&connector) as _);
+        let member = member();
         let ask = |results: &[Result<(), RequestError>]| {
             let results = Mutex::new(results.iter());
             let request = |_: &mut dyn Host| results.lock().unwrap().next().unwrap().clone();

@@ -105,7 +105,8 @@ impl Host for FakeHost {
             if status == 0 {
                 self.world.executed.lock().unwrap().push((self.node.clone(), script));
             }
-            let (stderr, took) = (String::new(), Duration::ZERO);
+            let stderr = String::new();
+            let took = Duration::ZERO;
             answers.push(ScriptOutput { status, stdout, stderr, duration: took });
         }
         Ok(answers)
@@ -123,7 +124,8 @@ impl Connector for FakeConnector {
         *self.1.logins.lock().unwrap().entry(member.name.clone()).or_default() += 1;
         let node = member.name.clone();
         let host = FakeHost { node, behavior: Arc::clone(&self.0), world: Arc::clone(&self.1) };
-        let (user, root) = ("root".to_owned(), RootAccess::Login);
+        let user = "root".to_owned();
+        let root = RootAccess::Login;
         Ok(Connection { host: Box::new(host), user, auth_method: AuthMethod::NotRequired, root })
     }
 }

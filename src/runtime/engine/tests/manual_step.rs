@@ -18,7 +18,8 @@ fn a_manual_step_is_credited_to_the_user() {
     let config = RunConfig { approved: false, ..config(dir.path()) };
     let first = config.cluster.members[0].name.clone();
     let world = Arc::new(FakeCluster::new(&config));
-    let (shared_world, mut probes) = (Arc::clone(&world), Vec::new());
+    let shared_world = Arc::clone(&world);
+    let mut probes = Vec::new();
     let mut checks = 0;
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
@@ -56,8 +57,10 @@ fn all_members_are_verified_even_after_manual_verification() {
     let first = all[0].clone();
     let world = Arc::new(FakeCluster::new(&config));
     let task = crate::logic::steps::verify::manual_task();
-    let (written, mut checks) = (Arc::new(std::sync::atomic::AtomicBool::new(false)), 0);
-    let (holds, written_flag) = (task.probe.text.clone(), Arc::clone(&written));
+    let written = Arc::new(std::sync::atomic::AtomicBool::new(false));
+    let mut checks = 0;
+    let holds = task.probe.text.clone();
+    let written_flag = Arc::clone(&written);
     let behavior: Behavior = Arc::new(move |_, text| {
         let written = written_flag.load(std::sync::atomic::Ordering::SeqCst);
         text.contains(&holds).then(|| Ok(i32::from(!written)))
@@ -78,7 +81,8 @@ fn all_members_are_verified_even_after_manual_verification() {
         }
         RunEvent::TaskEnded { task, .. } if task.step == Step::Verify => {
             assert_eq!(checks, 2, "one failing check, then one passing");
-            let (nodes, step) = (all.clone(), Step::Verify);
+            let nodes = all.clone();
+            let step = Step::Verify;
             commands.send(RunCommand::Unwatch).unwrap();
             commands.send(RunCommand::RunUntil { nodes, step }).unwrap();
         }
@@ -102,7 +106,8 @@ fn watching_is_read_only_and_quorate_can_take_over() {
     let config = RunConfig { approved: false, ..config(dir.path()) };
     let first = config.cluster.members[0].name.clone();
     let world = Arc::new(FakeCluster::new(&config));
-    let (shared_world, mut changed_before) = (Arc::clone(&world), None);
+    let shared_world = Arc::clone(&world);
+    let mut changed_before = None;
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
@@ -167,7 +172,9 @@ fn a_finished_step_is_still_probed_but_keeps_its_outcome() {
     let config = RunConfig { approved: false, ..config(dir.path()) };
     let first = config.cluster.members[0].name.clone();
     let world = Arc::new(FakeCluster::new(&config));
-    let (shared_world, mut probe, mut results) = (Arc::clone(&world), String::new(), Vec::new());
+    let shared_world = Arc::clone(&world);
+    let mut probe = String::new();
+    let mut results = Vec::new();
     let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
@@ -206,7 +213,9 @@ fn a_manually_fixed_step_continues_only_on_retry() {
     let fails: Behavior = Arc::new(move |node, text| {
         (*node == failing_node && text.contains("apt-get install")).then_some(Ok(100))
     });
-    let (shared_world, mut probe, mut log) = (Arc::clone(&world), String::new(), Vec::new());
+    let shared_world = Arc::clone(&world);
+    let mut probe = String::new();
+    let mut log = Vec::new();
     let (state, ended) = run(config, &world, fails, |event, commands| match event {
         RunEvent::Planned { node: name, tasks, .. } if *name == node => {
             let packages = tasks.iter().find(|task| task.id.name == "packages");

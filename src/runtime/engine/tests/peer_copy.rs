@@ -92,7 +92,8 @@ struct DonorConnector(FakeConnector, Arc<AtomicBool>);
 impl Connector for DonorConnector {
     fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         let connection = self.0.connect(member, cancel)?;
-        let (node, corrupt) = (member.name.clone(), Arc::clone(&self.1));
+        let node = member.name.clone();
+        let corrupt = Arc::clone(&self.1);
         let host = Box::new(Donor { node, inner: connection.host, corrupt, installed: false });
         Ok(Connection { host, ..connection })
     }
@@ -118,7 +119,9 @@ fn run_with_peer_copy(corrupt: bool) -> (Vec<RunEvent>, Arc<FakeCluster>) {
         Arc::new(AtomicBool::new(corrupt)),
     );
     let run = start(config, Arc::new(donors)).unwrap();
-    let (mut events, mut offers, mut verdicts) = (Vec::new(), Vec::new(), 0);
+    let mut events = Vec::new();
+    let mut offers = Vec::new();
+    let mut verdicts = 0;
     for Record { event, ms, .. } in &run.events {
         assert!(ms < 60_000, "the run timed out");
         match &event {

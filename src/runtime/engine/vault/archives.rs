@@ -42,7 +42,8 @@ pub(crate) fn read(
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             Err(error) => return Err(ArchiveError::Unreadable { path, error }),
         };
-        let (bytes, digest) = (content.len(), Digest::of(&content));
+        let bytes = content.len();
+        let digest = Digest::of(&content);
         if let Some(expected) = tarball::checksum(&sums, &name)
             && expected != digest.as_str()
         {

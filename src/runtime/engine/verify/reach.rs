@@ -117,7 +117,8 @@ impl Verifier {
         kind: Port,
     ) -> Result<Option<PathFault>, HostError> {
         let to = self.identity.endpoint(other, kind).address;
-        let (started_at, port) = (Instant::now(), to.port());
+        let started_at = Instant::now();
+        let port = to.port();
         let fault = match self.probe_all(node.host.as_mut(), &[(other, kind)], None).0.pop() {
             Some(Ok(())) => return Ok(None),
             Some(Err(RequestError::Node(error))) if is_fatal(&error) => return Err(error),
@@ -187,7 +188,9 @@ impl Verifier {
 
 /// Asks the node why it cannot connect, because sshd reports every error in the same way.
 fn connection_fault(host: &mut dyn Host, to: SocketAddr) -> Result<PathFault, HostError> {
-    let (ip, port, seconds) = (to.ip(), to.port(), TIMEOUT.as_secs());
+    let ip = to.ip();
+    let port = to.port();
+    let seconds = TIMEOUT.as_secs();
     let script =
         format!("LC_ALL=C timeout {seconds} bash -c 'exec 3<>/dev/tcp/{ip}/{port}' 2>&1\n");
     let output = run_all(host, &[&script])?.pop();

@@ -16,7 +16,9 @@ use crate::{
 impl Worker {
     /// The member has left either way, so a failure is only a warning.
     pub(super) fn apply_on_former_member(&self, task: &Task, former: &Member) -> JobResult {
-        let (node, id, started_at) = (self.member.name.clone(), task.id.clone(), Instant::now());
+        let node = self.member.name.clone();
+        let id = task.id.clone();
+        let started_at = Instant::now();
         self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let (outcome, finding) = match self.run_on(former, task) {
             Ok(()) => {

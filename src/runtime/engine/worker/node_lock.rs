@@ -106,8 +106,11 @@ impl Worker {
         &mut self,
         first: &ScriptOutput,
     ) -> Result<Option<JobResult>, HostError> {
-        let (node, lock) = (self.member.name.clone(), self.lock.lock.clone());
-        let (started_at, mut output, mut announced) = (Instant::now(), first.clone(), None);
+        let node = self.member.name.clone();
+        let lock = self.lock.lock.clone();
+        let started_at = Instant::now();
+        let mut output = first.clone();
+        let mut announced = None;
         while output.status != 0 {
             let conflict = |finding| Ok(Some(JobResult::LockConflict(Box::new(finding))));
             let Some(holder) = parse_holder(&output.stdout) else {

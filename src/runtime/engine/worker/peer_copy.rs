@@ -26,7 +26,8 @@ impl Worker {
             .first()
             .and_then(|answer| diagnose::compare_nodes::parse_dns_check(&answer.stdout));
         let Some(host) = self.host.as_mut() else { return };
-        let (cluster, etcd) = (&self.config.cluster, self.config.vault.etcd());
+        let cluster = &self.config.cluster;
+        let etcd = self.config.vault.etcd();
         if let Ok(Ok(facts)) = observe::survey(host.as_mut(), cluster, &self.member, etcd) {
             let node = self.member.name.clone();
             // The channel closes only during shutdown.
@@ -67,12 +68,16 @@ impl Worker {
         debs: &[Deb],
     ) -> Result<JobResult, HostError> {
         let task = peer_copy::send_packages(debs, &recipient);
-        let (node, id) = (self.member.name.clone(), task.id.clone());
-        let (step, tasks) = (Step::Install, vec![task.plan()]);
+        let node = self.member.name.clone();
+        let id = task.id.clone();
+        let step = Step::Install;
+        let tasks = vec![task.plan()];
         self.emit(RunEvent::Planned { node: node.clone(), step, tasks });
         self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let total_bytes: usize = debs.iter().map(|deb| deb.content.bytes).sum();
-        let (reports, started_at, mut last_percent) = (self.reports.clone(), Instant::now(), 0);
+        let reports = self.reports.clone();
+        let started_at = Instant::now();
+        let mut last_percent = 0;
         let text = task.change.text.as_bytes();
         let call = Call { script: text, as_root: true, timeout: task.change.timeout() };
         let host = self.host.as_mut().ok_or_else(not_connected)?;
@@ -82,14 +87,17 @@ impl Worker {
                     u8::try_from(received * 100 / total_bytes.max(1)).unwrap_or(100).min(100);
                 if percent > last_percent {
                     last_percent = percent;
-                    let (node, task) = (node.clone(), id.clone());
+                    let node = node.clone();
+                    let task = id.clone();
                     let activity = format!("the packages for {recipient}");
                     let event = RunEvent::Progress { node, task, percent, doing: activity };
                     let _ = reports.send(Message::Event(event.into()));
                 }
             });
         let ended = |outcome| {
-            let (node, task, took_ms) = (node.clone(), id.clone(), millis(started_at.elapsed()));
+            let node = node.clone();
+            let task = id.clone();
+            let took_ms = millis(started_at.elapsed());
             RunEvent::TaskEnded { node, task, outcome, took_ms }
         };
         let (answer, files) = match fetched {
@@ -120,10 +128,8 @@ impl Worker {
         }
         let probe = self.run(&[&task.probe], &mut |_, _, _| {})?;
         if let Some(probe) = probe.first().filter(|probe| probe.status != 0) {
-            let (error, tail) = (
-                "the command succeeded, but the check still fails".to_owned(),
-                output_lines(probe),
-            );
+            let error = "the command succeeded, but the check still fails".to_owned();
+            let tail = output_lines(probe);
             self.emit(ended(TaskOutcome::Failed { error: error.clone(), tail }));
             return Ok(JobResult::Fetched { to: recipient, error: Some(error) });
         }

@@ -25,16 +25,20 @@ impl Worker {
             _ => None,
         };
         let Some(upload) = relayed.as_ref().or(task.change.upload.as_ref()) else { return Ok(()) };
-        let (from, bytes) = (upload.file.path.as_path(), upload.file.bytes as u64);
+        let from = upload.file.path.as_path();
+        let bytes = upload.file.bytes as u64;
         let file = Upload { from, bytes, to: &upload.to, stop: &self.stopping };
         let activity = format!("uploading {}", upload.file.name);
         let mut filter = ProgressFilter::default();
-        let (node, reports) = (&self.member.name, &self.reports);
+        let node = &self.member.name;
+        let reports = &self.reports;
         let host = self.host.as_mut().ok_or_else(not_connected)?;
         host.upload(&file, &mut |sent| {
             let percent = u8::try_from(sent * 100 / bytes.max(1)).unwrap_or(100);
             if filter.should_emit(percent, &activity) {
-                let (node, task, activity) = (node.clone(), task.id.clone(), activity.clone());
+                let node = node.clone();
+                let task = task.id.clone();
+                let activity = activity.clone();
                 let event = RunEvent::Progress { node, task, percent, doing: activity };
                 let entry = Entry::new(event, Detail::Upload { sent, bytes });
                 // The channel closes only during shutdown.
@@ -46,12 +50,16 @@ impl Worker {
     /// The outcome of a task whose scripts have succeeded.
     pub(super) fn fetch_snapshot(&mut self, task: &Task) -> TaskOutcome {
         let Some(Relay::Fetch { from }) = &task.change.relay else { return TaskOutcome::Changed };
-        let (name, reports) = (&self.member.name, &self.reports);
-        let (mut filter, activity) = (ProgressFilter::default(), "copying it to this computer");
+        let name = &self.member.name;
+        let reports = &self.reports;
+        let mut filter = ProgressFilter::default();
+        let activity = "copying it to this computer";
         let mut progress = |received: u64, bytes: u64| {
             let percent = u8::try_from(received * 100 / bytes.max(1)).unwrap_or(100);
             if filter.should_emit(percent, activity) {
-                let (node, task, doing) = (name.clone(), task.id.clone(), activity.to_owned());
+                let node = name.clone();
+                let task = task.id.clone();
+                let doing = activity.to_owned();
                 let event = RunEvent::Progress { node, task, percent, doing };
                 // The channel closes only during shutdown.
                 let _ = reports.send(Message::Event(event.into()));

@@ -50,6 +50,9 @@ pub(super) fn is_plausible_time(ms: u64) -> bool {
 /// Returns the format number and quorate version from a start event, or `None` for any other line.
 pub(super) fn format(line: &[u8]) -> Option<(u32, String)> {
     let Envelope { event, .. } = serde_json::from_slice(line).ok()?;
-    let format = event.format.filter(|_| event.is == "run_started")?;
+    if event.is != "run_started" {
+        return None;
+    }
+    let format = event.format?;
     Some((format, sanitize::truncated_line(&event.quorate.unwrap_or_default(), 40)))
 }

@@ -104,7 +104,8 @@ impl Scan {
             }
             let Some(line) = self.lines.next()? else { break };
             self.line += 1;
-            let (offset, parsed) = (line.offset, parse_line(line.bytes, &self.state));
+            let offset = line.offset;
+            let parsed = parse_line(line.bytes, &self.state);
             if self.newer_format.is_none() && self.state.started.is_none() {
                 let newer_format = read::format(line.bytes);
                 self.newer_format = newer_format.filter(|(format, _)| *format > event::FORMAT);
@@ -121,7 +122,8 @@ impl Scan {
     /// Accepts a last line without a newline if it is a complete event.
     fn read_tail(&mut self) {
         let tail = self.lines.tail();
-        let (offset, parsed) = (tail.offset, parse_line(tail.bytes, &self.state));
+        let offset = tail.offset;
+        let parsed = parse_line(tail.bytes, &self.state);
         self.truncated = matches!(parsed, ParsedLine::Invalid);
         if !self.truncated && !matches!(parsed, ParsedLine::Blank) {
             self.lines.consume_tail();

@@ -80,7 +80,8 @@ impl Lines {
     /// Returns the next complete line. An oversized line is replaced with [`TOO_LONG`].
     pub(super) fn next(&mut self) -> io::Result<Option<Line<'_>>> {
         let offset = self.offset();
-        let (mut searched, mut too_long) = (self.position, false);
+        let mut searched = self.position;
+        let mut too_long = false;
         let (from, to) = loop {
             let unread = self.buf.get(searched..).unwrap_or_default();
             if let Some(end) = memchr::memchr(b'\n', unread) {

@@ -186,7 +186,8 @@ fn event() -> impl Strategy<Value = RunEvent> {
             1 => RunEvent::StepStarted { node, step: Step::Install },
             2 => RunEvent::TaskStarted { node, task: task() },
             3 => {
-                let (guided, by_hand) = (lines.is_empty(), lines.len() == 1);
+                let guided = lines.is_empty();
+                let by_hand = lines.len() == 1;
                 RunEvent::Looked(Looked { node, step: Step::Install, guided, by_hand })
             }
             4 => RunEvent::Progress { node, task: task(), percent: 7, doing: lines.concat() },

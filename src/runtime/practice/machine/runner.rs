@@ -30,8 +30,8 @@ pub(super) fn of(machine: &Machine) -> Runner {
 fn nspawn(machine: &Machine) -> Runner {
     // Debian 13 boots only with the unified cgroup hierarchy. Older releases accept any.
     let program = ["env", "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1", "systemd-nspawn", "-q", "-D"];
-    let (hostname, bridge) =
-        (format!("--hostname={}", machine.name), format!("--network-bridge={}", machine.bridge));
+    let hostname = format!("--hostname={}", machine.name);
+    let bridge = format!("--network-bridge={}", machine.bridge);
     let options = [
         "-M",
         &machine.handle,
@@ -88,6 +88,9 @@ pub(super) fn remove_shared_dirs(machine: &Machine) -> Result<(), Error> {
 
 /// Removes nspawn's stale lock on `root`, which is named by device and inode.
 pub(super) fn remove_lock(machine: &Machine, root: &Path) -> Result<(), Error> {
-    let Some(root) = root.metadata().ok().filter(|_| !machine.rootless) else { return Ok(()) };
+    if machine.rootless {
+        return Ok(());
+    }
+    let Ok(root) = root.metadata() else { return Ok(()) };
     remove(&Path::new(NSPAWN_DIR).join(format!("locks/inode-{}:{}", root.dev(), root.ino())))
 }

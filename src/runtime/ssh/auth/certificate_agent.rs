@@ -29,8 +29,8 @@ impl CertificateAgent {
     pub(super) fn start(agent: &Path, certificate: Vec<u8>, key: Vec<u8>) -> io::Result<Self> {
         let mode = std::os::unix::fs::PermissionsExt::from_mode(0o700);
         let this = Self(tempfile::Builder::new().permissions(mode).tempdir()?);
-        let (listener, mut agent) =
-            (UnixListener::bind(this.socket())?, UnixStream::connect(agent)?);
+        let listener = UnixListener::bind(this.socket())?;
+        let mut agent = UnixStream::connect(agent)?;
         thread::Builder::new().name("agent".to_owned()).spawn(move || -> io::Result<()> {
             let (mut client, _) = listener.accept()?;
             loop {

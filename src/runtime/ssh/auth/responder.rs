@@ -58,7 +58,9 @@ impl Responder<'_> {
         } else if self.prompted == PromptKind::Nothing {
             self.prompted = PromptKind::Password;
         }
-        if let Some(known) = self.password.as_ref().filter(|_| is_password && !self.password_reused)
+        if is_password
+            && !self.password_reused
+            && let Some(known) = self.password.as_ref()
         {
             self.password_reused = true;
             return Some(String::from_utf8_lossy(known.reveal()).into_owned());

@@ -89,7 +89,8 @@ impl Replacer {
 
     /// Anonymizes `text`. Certificates are removed, because they contain encoded names.
     pub(super) fn replace(&mut self, text: &str) -> String {
-        let (mut new, mut in_pem_block) = (String::with_capacity(text.len()), false);
+        let mut new = String::with_capacity(text.len());
+        let mut in_pem_block = false;
         for line in text.split_inclusive('\n') {
             let trimmed = line.trim();
             if trimmed.starts_with("-----END ") {
@@ -228,7 +229,8 @@ fn replace_segment(word: &str, old: &str, new: &str) -> String {
     if lowercase.len() != word.len() {
         return word.to_owned();
     }
-    let (mut out, mut from) = (String::new(), 0);
+    let mut out = String::new();
+    let mut from = 0;
     for (start, _) in lowercase.match_indices(old) {
         let end = start + old.len();
         let before = lowercase.get(..start).is_none_or(|b| !b.ends_with(char::is_alphanumeric));

@@ -48,7 +48,9 @@ impl Font {
             }
         }
         let underline = pixels.chunks_mut(CELL_WIDTH.into()).nth(UNDERLINE_ROW);
-        if let Some(row) = underline.filter(|_| modifier.contains(Modifier::UNDERLINED)) {
+        if modifier.contains(Modifier::UNDERLINED)
+            && let Some(row) = underline
+        {
             row.fill(1.0);
         }
         pixels

@@ -40,10 +40,11 @@ pub fn unanswered(report: &str, expected: Option<usize>) -> Option<Vec<usize>> {
 /// Fills what is blank in `report` from an `earlier` one: the answers to the same questions, and
 /// the name in the table at the top.
 pub fn carry_over(report: &str, earlier: &str) -> String {
-    let (own, old) = (Form::read(report, None), Form::read(earlier, None));
-    let mut lines = own.lines.clone();
+    let new = Form::read(report, None);
+    let old = Form::read(earlier, None);
+    let mut lines = new.lines.clone();
     // From the end, so that the other ranges stay valid.
-    for item in own.items.iter().rev().filter(|item| !own.is_answered(item)) {
+    for item in new.items.iter().rev().filter(|item| !new.is_answered(item)) {
         let is_source = |other: &&Item| other.question == item.question && old.is_answered(other);
         if let Some(source) = old.items.iter().find(is_source) {
             let mut answer: Vec<_> = old.answer(source).collect();
@@ -68,7 +69,7 @@ pub fn has_other_text(earlier: &str, report: &str) -> bool {
     if comparison.is_none() && old.items.is_empty() {
         return false;
     }
-    let is_edited = comparison.is_none_or(|own| !own.edits.is_empty());
+    let is_edited = comparison.is_none_or(|comparison| !comparison.edits.is_empty());
     let kept: BTreeSet<_> = report.lines().map(str::trim).collect();
     // The checksums cover neither what is above the first table, nor the name, nor the form.
     let above = old.lines.iter().take_while(|line| cells(line).is_none());
@@ -116,10 +117,10 @@ impl<'a> Form<'a> {
         });
         let questions = select(candidates.collect(), expected);
         let ends = questions.iter().skip(1).map(|next| next.at).chain([end]);
-        let items = questions.iter().zip(ends).map(|(own, end)| Item {
-            number: own.number,
-            question: significant_text(&own.text).replace(['.', ':'], ""),
-            answer: own.answer..end,
+        let items = questions.iter().zip(ends).map(|(question, end)| Item {
+            number: question.number,
+            question: significant_text(&question.text).replace(['.', ':'], ""),
+            answer: question.answer..end,
         });
         Self { items: items.collect(), lines }
     }
@@ -148,16 +149,21 @@ struct Candidate {
 /// The questions: each paragraph that a label follows, and those whose label was typed over. The
 /// latter have the next number, which no paragraph with a label has.
 fn select(candidates: Vec<Candidate>, expected: Option<usize>) -> Vec<Candidate> {
-    let labeled: BTreeSet<_> =
-        candidates.iter().filter(|own| own.has_label).map(|own| own.number).collect();
+    let labeled: BTreeSet<_> = candidates
+        .iter()
+        .filter(|candidate| candidate.has_label)
+        .map(|candidate| candidate.number)
+        .collect();
     let mut questions: Vec<Candidate> = Vec::new();
-    for mut own in candidates {
+    for mut candidate in candidates {
         let next = questions.last().map_or(1, |last| last.number.saturating_add(1));
-        let is_plausible = expected.map_or(own.text.contains('?'), |count| next <= count);
-        if own.has_label || own.number == next && !labeled.contains(&next) && is_plausible {
+        let is_plausible = expected.map_or(candidate.text.contains('?'), |count| next <= count);
+        if candidate.has_label
+            || candidate.number == next && !labeled.contains(&next) && is_plausible
+        {
             // Some formatters give every item of a list the number 1.
-            own.number = own.number.max(next);
-            questions.push(own);
+            candidate.number = candidate.number.max(next);
+            questions.push(candidate);
         }
     }
     questions
@@ -168,17 +174,20 @@ fn split_number(line: &str) -> Option<(usize, &str)> {
     let line = line.trim_start_matches([' ', '\t', '>', '#', '*']);
     let (digits, rest) = line.split_at_checked(line.find(|c: char| !c.is_ascii_digit())?)?;
     let text = rest.trim_start_matches('\\').strip_prefix(['.', ')'])?;
+    if !text.starts_with(|c: char| c.is_whitespace() || c == '*') {
+        return None;
+    }
     Some((digits.parse().ok()?, text))
-        .filter(|_| text.starts_with(|c: char| c.is_whitespace() || c == '*'))
 }
 
 /// The rest of a line that begins with the label.
 fn after_label(line: &str) -> Option<&str> {
     let line = line.trim_start_matches(|c: char| c.is_whitespace() || ">*_".contains(c));
     let (word, rest) = line.split_at_checked(LABEL.len())?;
-    rest.trim_start_matches(['*', '_', ' '])
-        .strip_prefix(':')
-        .filter(|_| word.eq_ignore_ascii_case(LABEL))
+    if !word.eq_ignore_ascii_case(LABEL) {
+        return None;
+    }
+    rest.trim_start_matches(['*', '_', ' ']).strip_prefix(':')
 }
 
 #[cfg(test)]

@@ -44,7 +44,8 @@ pub(super) fn compare(report: &str) -> Option<Comparison<'_>> {
     let known: BTreeSet<_> = listed.iter().copied().collect();
     let sections = sections(report.lines().take(end));
     let sums: Vec<_> = sections.iter().map(Section::checksum).collect();
-    let (mut edits, mut intact) = (Vec::new(), Vec::new());
+    let mut edits = Vec::new();
+    let mut intact = Vec::new();
     for (section, sum) in sections.into_iter().zip(&sums) {
         if known.contains(sum.as_str()) {
             intact.extend(section.lines);
@@ -80,7 +81,9 @@ fn sections<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Section<'a>> {
             let name = format!("the section {:?}", title.trim());
             sections.push(Section { name, lines: Vec::new() });
         }
-        if let Some(section) = sections.last_mut().filter(|_| !is_blank_row(line)) {
+        if !is_blank_row(line)
+            && let Some(section) = sections.last_mut()
+        {
             section.lines.push(line);
         }
     }
@@ -96,7 +99,9 @@ pub(super) fn is_blank_row(line: &str) -> bool {
 /// checksum covers only these, so that it survives an editor that reformats the report.
 pub(super) fn significant_text(line: &str) -> String {
     // One pass over the bytes, because marking a class spends most of its time here.
-    let (mut text, mut settled, mut is_in_word) = (Vec::with_capacity(line.len()), 0, false);
+    let mut text = Vec::with_capacity(line.len());
+    let mut settled = 0;
+    let mut is_in_word = false;
     for &byte in line.as_bytes() {
         match byte {
             b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => {

@@ -20,7 +20,9 @@ pub(super) fn measure(runs: &[Run]) -> Effort {
     for run in runs.iter().filter(|run| run.state.changes.is_empty()) {
         // Release 0.1 did not log which page was open, but only that quorate watched a step.
         let has_views = run.events.iter().any(|record| matches!(record.event, RunEvent::Looked(_)));
-        let (mut open, mut done, mut last_ms) = (None, BTreeSet::new(), 0);
+        let mut open = None;
+        let mut done = BTreeSet::new();
+        let mut last_ms = 0;
         for record in &run.events {
             if let Some(work) = open.clone().filter(|work| !done.contains(work)) {
                 let total = effort.entry(work).or_default();
@@ -38,7 +40,7 @@ pub(super) fn measure(runs: &[Run]) -> Effort {
                     done.insert((node.clone(), *step));
                 }
                 RunEvent::StepUndone { node, step } => {
-                    done.retain(|(own, later)| own != node || later < step);
+                    done.retain(|(other, later)| other != node || later < step);
                 }
                 _ => {}
             }

@@ -19,7 +19,8 @@ pub(super) fn render(started: &RunStarted, runs: &[Run], latest: &RunView) -> St
     let cluster = format!("`{}`", started.cluster_id);
     out.push_str(&row(["cluster", started.cluster.as_str(), "", &cluster]));
     for member in &started.members {
-        let (address, id) = (member.address.ip().to_string(), format!("`{}`", member.id));
+        let address = member.address.ip().to_string();
+        let id = format!("`{}`", member.id);
         out.push_str(&row(["member", member.name.as_str(), &address, &id]));
     }
     let (listed, _) = member_table::members(latest);
@@ -40,7 +41,8 @@ pub(super) fn render(started: &RunStarted, runs: &[Run], latest: &RunView) -> St
             Some(_) => "rejoined",
             None => "joined",
         };
-        let (address, id) = (address.ip().to_string(), format!("`{}`", known.id));
+        let address = address.ip().to_string();
+        let id = format!("`{}`", known.id);
         out.push_str(&row([kind, name.as_str(), &address, &id]));
     }
     out.push_str(if started.token.is_some() {

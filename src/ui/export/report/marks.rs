@@ -91,7 +91,7 @@ impl Row {
     }
 
     fn from_verdict(file: &str, report: &str, verdict: &Verdict) -> Self {
-        let stated = &verdict.statement;
+        let stated = &verdict.stated_work;
         let student = verdict.student.as_ref().map(ToString::to_string);
         let not_checked = [
             (student.is_none(), SkippedCheck::Name),
@@ -105,12 +105,12 @@ impl Row {
             file: sanitize::line(file.as_bytes()),
             verified: verdict.has_passed(),
             problems: texts(&verdict.failures(), MAX_PROBLEMS),
-            not_checked: not_checked.iter().filter(|own| own.0).map(|own| own.1).collect(),
+            not_checked: not_checked.iter().filter(|check| check.0).map(|check| check.1).collect(),
             same_cluster: Vec::new(),
             totals: stated.totals,
             summary: text(&stated.summary),
             missing: stated.missing.as_deref().map(|missing| texts(missing, MAX_ITEMS)),
-            unanswered: answers::unanswered(report, stated.totals.map(|own| own.questions)),
+            unanswered: answers::unanswered(report, stated.totals.map(|totals| totals.questions)),
             course: text(&stated.course),
             course_version: text(&stated.course_version),
             cluster_id: Some(verdict.cluster),
@@ -121,7 +121,8 @@ impl Row {
 
     /// Whether a teacher has to look into it: it does not verify, or shares a cluster with another name.
     pub fn is_suspect(&self) -> bool {
-        !self.verified || self.same_cluster.iter().any(|own| own.relation == Relation::OtherName)
+        !self.verified
+            || self.same_cluster.iter().any(|other| other.relation == Relation::OtherName)
     }
 
     fn name_key(&self) -> Option<String> {
@@ -133,7 +134,7 @@ impl Row {
     fn relation_to(&self, other: &Self) -> Option<Relation> {
         let is_same_start = self.first_run.is_some() && self.first_run == other.first_run;
         let relation = match (self.name_key(), other.name_key()) {
-            (Some(own), Some(other)) if own == other => return Some(Relation::Duplicate),
+            (Some(name), Some(other)) if name == other => return Some(Relation::Duplicate),
             (Some(_), Some(_)) => Relation::OtherName,
             _ => Relation::Unnamed,
         };
@@ -144,7 +145,7 @@ impl Row {
     fn describe(&self, relation: Relation) -> Option<String> {
         const MAX_NAMED: usize = 3;
         let others: Vec<_> =
-            self.same_cluster.iter().filter(|own| own.relation == relation).collect();
+            self.same_cluster.iter().filter(|other| other.relation == relation).collect();
         let describe = |other: &&SameCluster| match (&other.student, relation) {
             (Some(name), Relation::OtherName | Relation::Unnamed) => {
                 format!("{name} ({})", other.file)
@@ -164,7 +165,7 @@ impl Row {
     }
 
     fn describe_unchecked(&self) -> Vec<&'static str> {
-        let describe = |own: &SkippedCheck| match own {
+        let describe = |check: &SkippedCheck| match check {
             SkippedCheck::Name => "whose cluster this is",
             SkippedCheck::Edits => "who did what",
         };
@@ -191,18 +192,18 @@ pub fn compare(rows: impl Iterator<Item = Row>) -> Vec<Row> {
         }
     }
     for group in clusters.values() {
-        for (index, own) in group {
+        for (index, row) in group {
             let others = group.iter().filter(|(other, _)| other != index);
             let links = others.filter_map(|(_, other)| {
-                let relation = own.relation_to(other)?;
+                let relation = row.relation_to(other)?;
                 Some(SameCluster {
                     relation,
                     student: other.student.clone(),
                     file: other.file.clone(),
                 })
             });
-            if let Some(row) = rows.get_mut(*index) {
-                row.same_cluster = links.collect();
+            if let Some(listed) = rows.get_mut(*index) {
+                listed.same_cluster = links.collect();
             }
         }
     }

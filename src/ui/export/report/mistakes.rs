@@ -26,7 +26,7 @@ pub(super) fn are_logged(runs: &[Run]) -> bool {
         let mut steps = state.credits.steps.iter();
         state.course.is_some()
             || state.exercise_events.is_empty()
-                && steps.all(|own| state.by_hand.commands_seen(&own.node, own.step).is_some())
+                && steps.all(|done| state.by_hand.commands_seen(&done.node, done.step).is_some())
     })
 }
 
@@ -40,8 +40,8 @@ pub(super) fn render(mistakes: &[&Mistake], exercises: &[ExerciseRecord]) -> Str
         let place = match work {
             Work::Step { step, .. } => step.title().to_owned(),
             Work::Exercise { name, step } => {
-                let attempt = exercises.iter().find(|own| own.id.name == *name);
-                let title = attempt.map_or(name, |own| &own.title);
+                let attempt = exercises.iter().find(|exercise| exercise.id.name == *name);
+                let title = attempt.map_or(name, |exercise| &exercise.title);
                 step.map_or_else(
                     || title.clone(),
                     |step| format!("{title}, step {}", step.saturating_add(1)),

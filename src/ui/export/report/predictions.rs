@@ -6,16 +6,22 @@ use crate::{logic::run_view::predictions::Prediction, runtime::history::runs::Ru
 /// Each question whose step has begun, once. A later visit or drill can ask it again, so the first
 /// attempt with a result counts, or else the first one with an answer.
 pub(super) fn list(runs: &[Run]) -> Vec<&Prediction> {
-    let rank = |own: &Prediction| (own.is_right().is_some(), own.predicted.is_some());
+    let rank =
+        |prediction: &Prediction| (prediction.is_right().is_some(), prediction.predicted.is_some());
     let mut listed: Vec<&Prediction> = Vec::new();
-    for own in runs.iter().flat_map(|run| run.state.predictions.all()).filter(|own| own.has_begun) {
+    for prediction in runs
+        .iter()
+        .flat_map(|run| run.state.predictions.all())
+        .filter(|prediction| prediction.has_begun)
+    {
         let is_same = |known: &&mut &Prediction| {
-            (known.question.step, &known.question.text) == (own.question.step, &own.question.text)
+            (known.question.step, &known.question.text)
+                == (prediction.question.step, &prediction.question.text)
         };
         match listed.iter_mut().find(is_same) {
-            Some(known) if rank(own) > rank(known) => *known = own,
+            Some(known) if rank(prediction) > rank(known) => *known = prediction,
             Some(_) => {}
-            None => listed.push(own),
+            None => listed.push(prediction),
         }
     }
     listed
@@ -25,7 +31,7 @@ pub(super) fn list(runs: &[Run]) -> Vec<&Prediction> {
 pub(super) fn summary(runs: &[Run]) -> Option<String> {
     let results: Vec<_> = list(runs).into_iter().map(result).collect();
     let counts = RESULTS.into_iter().filter_map(|result| {
-        let count = results.iter().filter(|own| **own == result).count();
+        let count = results.iter().filter(|other| **other == result).count();
         (count > 0).then(|| format!("{count} {}", result.1))
     });
     (!results.is_empty()).then(|| counts.collect::<Vec<_>>().join(", "))

@@ -23,7 +23,9 @@ pub(super) fn missing(
     let left = required.predictions.saturating_sub(work.predictions.len());
     let predictions =
         (left > 0).then(|| format!("{left} of {}", count(required.predictions, "prediction")));
-    let is_done = |name: &str| exercises.iter().any(|own| own.id.name == name && own.is_done());
+    let is_done = |name: &str| {
+        exercises.iter().any(|exercise| exercise.id.name == name && exercise.is_done())
+    };
     let open = required.exercises.iter().filter(|wanted| !is_done(&wanted.name));
     steps.chain(predictions).chain(open.map(|wanted| wanted.title.replace(';', ","))).collect()
 }

@@ -12,9 +12,10 @@ pub(super) const SUMMARY_COLUMNS: [&str; 3] = ["done by hand", "predictions", "h
 pub(super) const COURSE_ROW: &str = "course";
 pub(super) const COURSE_VERSION_ROW: &str = "course version";
 
-/// `None` is what the report does not state, or only in a section that was edited.
+/// The work that a report states. A field is `None` if the report lacks its row. The course,
+/// totals, missing requirements and summary are read only from sections that match their checksums.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Statement {
+pub struct StatedWork {
     /// The name that someone typed into a report without a student. Nothing checks it.
     pub submitted_by: Option<String>,
     pub first_run: Option<String>,
@@ -28,7 +29,7 @@ pub struct Statement {
     pub summary: Option<String>,
 }
 
-impl Statement {
+impl StatedWork {
     /// `intact` has the lines that match their checksums, if the report has checksums.
     pub(super) fn read(report: &str, intact: Option<&[&str]>) -> Self {
         let intact = intact.unwrap_or_default();
@@ -44,7 +45,8 @@ impl Statement {
         let missing: Vec<_> =
             missing.iter().flat_map(|list| list.split(SEPARATOR)).map(str::to_owned).collect();
         let course = values(COURSE_ROW).next();
-        let is_listed = course.is_some() && totals.is_some_and(|own| own.missing == missing.len());
+        let is_listed =
+            course.is_some() && totals.is_some_and(|totals| totals.missing == missing.len());
         // The row below the header is the table's delimiter.
         let summary = rows.iter().skip_while(|row| **row != SUMMARY_COLUMNS).nth(2).map(|row| {
             let cells =

@@ -6,7 +6,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use super::{cells::cells, checksums, format_start, statement::Statement};
+use super::{cells::cells, checksums, format_start, statement::StatedWork};
 use crate::{
     cluster::{Address, ClusterId, Identity, MemberId, MemberName, Token},
     event::RunStarted,
@@ -44,7 +44,7 @@ pub struct Verdict {
     /// The report is that of the recorded run, which comes with quorate.
     pub is_demo: bool,
     /// What the report says about the work.
-    pub statement: Statement,
+    pub stated_work: StatedWork,
 }
 
 impl Verdict {
@@ -62,7 +62,9 @@ impl Verdict {
         if let Some(first) = self.mismatches.first() {
             failures.push(format!("the IDs do not match the token: {first}"));
         }
-        if let Some(student) = self.student.as_ref().filter(|own| *own.token() != self.token) {
+        if let Some(student) =
+            self.student.as_ref().filter(|student| *student.token() != self.token)
+        {
             failures.push(format!("the token {} is not that of {student}", self.token));
         }
         failures.extend(self.edits.iter().flatten().cloned());
@@ -72,7 +74,8 @@ impl Verdict {
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (token, members) = (&self.token, self.members);
+        let token = &self.token;
+        let members = self.members;
         if self.is_demo {
             writeln!(f, "✗ This is the report of quorate's demo, not of anyone's own cluster.")?;
         }
@@ -122,10 +125,13 @@ const EARLIER_DEMO: (&str, &str) = ("53630f9de2b585c", "2026-12-26 08:38:17 UTC"
 /// # Errors
 /// If a required row is missing, invalid or contradicted by another.
 pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
-    let (mut token, mut cluster) = (None::<Token>, None::<ClusterId>);
+    let mut token = None::<Token>;
+    let mut cluster = None::<ClusterId>;
     let mut members: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
     let mut joined: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
-    let (mut listed, mut student, mut is_demo) = (Vec::new(), None::<Student>, false);
+    let mut listed = Vec::new();
+    let mut student = None::<Student>;
+    let mut is_demo = false;
     for cells in report.lines().filter_map(cells) {
         match cells.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
             ["token", value, ..] => set_once("token", &mut token, parse("token", value)?)?,
@@ -139,7 +145,8 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
                 let member = (parse(name, address)?, parse(name, id)?);
                 let previous = members.insert(parse(name, name)?, member);
                 if previous.is_some_and(|previous| previous != member) {
-                    let (name, message) = ((*name).to_owned(), "appears twice".to_owned());
+                    let name = (*name).to_owned();
+                    let message = "appears twice".to_owned();
                     return Err(ParseError::InvalidCell(name, message));
                 }
             }
@@ -183,11 +190,15 @@ pub fn verify(report: &str, demo: &RunStarted) -> Result<Verdict, ParseError> {
     let had_checksums = student.is_some() || report.contains(checksums::NOTE);
     let removed = || vec!["the checksums were removed".to_owned()];
     let comparison = checksums::compare(report);
-    let statement = Statement::read(report, comparison.as_ref().map(|own| own.intact.as_slice()));
-    let edits = comparison.map(|own| own.edits).or_else(|| had_checksums.then(removed));
+    let stated_work = StatedWork::read(
+        report,
+        comparison.as_ref().map(|comparison| comparison.intact.as_slice()),
+    );
+    let edits =
+        comparison.map(|comparison| comparison.edits).or_else(|| had_checksums.then(removed));
     let is_demo = is_demo || cluster == demo.cluster_id || cluster.to_string() == EARLIER_DEMO.0;
     let members = members.len();
-    Ok(Verdict { token, cluster, members, mismatches, student, edits, is_demo, statement })
+    Ok(Verdict { token, cluster, members, mismatches, student, edits, is_demo, stated_work })
 }
 
 /// Whether two reports name the same cluster ID.
@@ -198,7 +209,7 @@ pub fn is_same_cluster(report: &str, other: &str) -> bool {
             _ => None,
         })
     };
-    id(report).is_some_and(|own| Some(own) == id(other))
+    id(report).is_some_and(|cluster| Some(cluster) == id(other))
 }
 
 fn parse<T: std::str::FromStr<Err: fmt::Display>>(row: &str, cell: &str) -> Result<T, ParseError> {

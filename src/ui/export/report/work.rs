@@ -36,7 +36,8 @@ pub(super) fn steps(records: &[RunRecord]) -> Vec<Step> {
 
 /// `3 steps, in 12:40; a rejoin`; `None` if quorate did everything.
 pub(super) fn summary(work: &LabWork, effort: &Effort) -> Option<String> {
-    let ms = work.steps.iter().try_fold(0, |total: u64, own| total.checked_add(*effort.get(own)?));
+    let ms =
+        work.steps.iter().try_fold(0, |total: u64, step| total.checked_add(*effort.get(step)?));
     let steps = match (work.steps.len(), ms) {
         (0, _) => None,
         (steps, Some(ms)) => Some(format!("{}, in {}", count(steps, "step"), precise_duration(ms))),
@@ -97,8 +98,8 @@ fn step_cell(
         by_quorate(history, step)
     };
     let mut later = Vec::new();
-    for own in work.procedures.iter().filter(|own| own.steps.contains(place)) {
-        let phrase = format!("a {}", own.procedure.noun());
+    for attempt in work.procedures.iter().filter(|attempt| attempt.steps.contains(place)) {
+        let phrase = format!("a {}", attempt.procedure.noun());
         if !later.contains(&phrase) {
             later.push(phrase);
         }
@@ -158,10 +159,16 @@ pub(super) fn render_exercises(runs: &[Run]) -> String {
 pub(super) fn render_changes(runs: &[Run]) -> String {
     let mut rows = String::new();
     for run in runs.iter().filter(|run| run.started.intent == Intent::Up && run.state.went) {
-        let changes: Vec<_> =
-            run.state.changes.rows().iter().map(|own| (own, change_result(run, own))).collect();
+        let changes: Vec<_> = run
+            .state
+            .changes
+            .rows()
+            .iter()
+            .map(|change| (change, change_result(run, change)))
+            .collect();
         for group in changes.chunk_by(|(_, result), (_, next)| result == next) {
-            let titles: Vec<_> = group.iter().map(|(own, _)| own.change.to_string()).collect();
+            let titles: Vec<_> =
+                group.iter().map(|(change, _)| change.change.to_string()).collect();
             let result = group.first().map_or("", |(_, result)| result);
             let titles = escape_markdown(&titles.join("; "));
             rows.push_str(&row([&format_time(run.time(0)), &titles, result]));
@@ -172,8 +179,8 @@ pub(super) fn render_changes(runs: &[Run]) -> String {
 
 fn change_result(run: &Run, change: &ChangeRow) -> String {
     let steps = run.state.credits.steps.iter();
-    let own = steps.filter(|own| own.change == Some(change.change.serial));
-    let nodes: BTreeSet<_> = own.map(|own| &own.node).collect();
+    let in_change = steps.filter(|step| step.change == Some(change.change.serial));
+    let nodes: BTreeSet<_> = in_change.map(|step| &step.node).collect();
     let nodes = list(&nodes.into_iter().collect::<Vec<_>>());
     match (change.is_done() || run.succeeded(), nodes.is_empty()) {
         _ if change.status == ChangeStatus::NotNeeded => "not needed".to_owned(),

@@ -158,8 +158,9 @@ impl Row {
         if to_left || to_right {
             let left = if to_left { left } else { center_x - HALF_STROKE };
             let right = if to_right { right } else { center_x + HALF_STROKE };
-            let (top, bottom, fill) =
-                (center_y - HALF_STROKE, center_y + HALF_STROKE, fill.clone());
+            let top = center_y - HALF_STROKE;
+            let bottom = center_y + HALF_STROKE;
+            let fill = fill.clone();
             self.push_rect(Rect { left, right, top, bottom, fill, opacity: "" });
         }
         if up || down {

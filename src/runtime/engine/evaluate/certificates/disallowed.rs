@@ -96,7 +96,7 @@ pub(super) fn on_nodes(
 pub(in crate::runtime::engine::evaluate) fn all_have_peer_name(config: &RunConfig) -> bool {
     config.vault.node_files().values().all(|files| {
         let certificate = X509::from_pem(files.cert.as_bytes());
-        certificate.is_ok_and(|own| host_names(&own).iter().any(|name| allows(PEER_NAME, name)))
+        certificate.is_ok_and(|leaf| host_names(&leaf).iter().any(|name| allows(PEER_NAME, name)))
     })
 }
 
@@ -134,7 +134,8 @@ mod tests {
         for (name, is_in_force, is_refused) in
             [("db.test", false, true), ("db.test", true, false), (PEER_NAME, false, false)]
         {
-            let (common_name, dns) = ("n1".to_owned(), vec![name.to_owned()]);
+            let common_name = "n1".to_owned();
+            let dns = vec![name.to_owned()];
             let subject = Subject { common_name, dns, ..Subject::default() };
             let pair = Authority::new("CA", 0, 1).unwrap().issue(&subject, 0, 1).unwrap();
             let setting = is_in_force.then(|| (variable(PEER_NAME_FLAG), PEER_NAME.to_owned()));

@@ -38,7 +38,8 @@ fn columns(row: &Row) -> Vec<(&'static str, Option<String>)> {
     let text = |text: &Option<String>| text.as_deref().map(as_text);
     let number = |number: Option<usize>| number.map(|number| number.to_string());
     let yes_or_no = |is_true: bool| if is_true { "yes" } else { "no" }.to_owned();
-    let same_cluster: Vec<_> = Relation::ALL.iter().filter_map(|own| row.describe(*own)).collect();
+    let same_cluster: Vec<_> =
+        Relation::ALL.iter().filter_map(|relation| row.describe(*relation)).collect();
     let missing = row.missing.as_ref().map(|missing| match missing.as_slice() {
         [] => "nothing".to_owned(),
         missing => missing.join("; "),
@@ -50,18 +51,18 @@ fn columns(row: &Row) -> Vec<(&'static str, Option<String>)> {
         ("verified", Some(yes_or_no(row.verified))),
         ("problems", Some(as_text(&row.problems.join("; ")))),
         ("same_cluster", Some(as_text(&same_cluster.join("; ")))),
-        ("steps_by_hand", number(totals.map(|own| own.steps_by_hand))),
-        ("procedures_by_hand", number(totals.map(|own| own.procedures_by_hand))),
-        ("help_uses", number(totals.map(|own| own.help_uses))),
-        ("mistakes", number(totals.and_then(|own| own.mistakes))),
-        ("predictions_right", number(totals.map(|own| own.predictions_right))),
-        ("predictions_answered", number(totals.map(|own| own.predictions_answered))),
-        ("predictions_asked", number(totals.map(|own| own.predictions_asked))),
-        ("exercises_done", number(totals.map(|own| own.exercises_done))),
-        ("exercises_begun", number(totals.map(|own| own.exercises_begun))),
+        ("steps_by_hand", number(totals.map(|totals| totals.steps_by_hand))),
+        ("procedures_by_hand", number(totals.map(|totals| totals.procedures_by_hand))),
+        ("help_uses", number(totals.map(|totals| totals.help_uses))),
+        ("mistakes", number(totals.and_then(|totals| totals.mistakes))),
+        ("predictions_right", number(totals.map(|totals| totals.predictions_right))),
+        ("predictions_answered", number(totals.map(|totals| totals.predictions_answered))),
+        ("predictions_asked", number(totals.map(|totals| totals.predictions_asked))),
+        ("exercises_done", number(totals.map(|totals| totals.exercises_done))),
+        ("exercises_begun", number(totals.map(|totals| totals.exercises_begun))),
         ("missing", text(&missing)),
-        ("questions", number(totals.map(|own| own.questions))),
-        ("questions_required", totals.map(|own| yes_or_no(own.questions_required))),
+        ("questions", number(totals.map(|totals| totals.questions))),
+        ("questions_required", totals.map(|totals| yes_or_no(totals.questions_required))),
         ("unanswered", number(row.unanswered.as_ref().map(Vec::len))),
         ("unanswered_questions", Some(unanswered.collect::<Vec<_>>().join(" "))),
         ("not_checked", Some(row.describe_unchecked().join("; "))),

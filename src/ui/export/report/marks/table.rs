@@ -38,14 +38,15 @@ pub fn table(rows: &[Row], max_width: usize) -> String {
     for (row, cells) in rows.iter().zip(&cells) {
         out.push_str(&line(&cells[..shown]));
         let file = (!fits).then(|| format!("file: {}", row.file));
-        let course = course(row).filter(|_| courses.len() > 1).map(|own| format!("course: {own}"));
+        let course =
+            course(row).filter(|_| courses.len() > 1).map(|name| format!("course: {name}"));
         for remark in file.into_iter().chain(remarks(row)).chain(course) {
             out.push_str(&paragraph("     ", &remark, max_width));
         }
     }
     out.push('\n');
     let course =
-        courses.first().filter(|_| courses.len() == 1).map(|own| format!("Course: {own}."));
+        courses.first().filter(|_| courses.len() == 1).map(|name| format!("Course: {name}."));
     for text in [Some(conclusion(rows)), course, Some(LIMITS.to_owned())].into_iter().flatten() {
         out.push_str(&paragraph("", &text, max_width));
     }
@@ -77,13 +78,14 @@ fn cells(row: &Row) -> [String; 9] {
     [
         Some(symbol.to_owned()),
         row.student.clone(),
-        totals.map(|own| match own.procedures_by_hand {
-            0 => own.steps_by_hand.to_string(),
-            procedures => format!("{} + {procedures}", own.steps_by_hand),
+        totals.map(|totals| match totals.procedures_by_hand {
+            0 => totals.steps_by_hand.to_string(),
+            procedures => format!("{} + {procedures}", totals.steps_by_hand),
         }),
-        totals.map(|own| own.help_uses.to_string()),
-        totals.map(|own| format!("{} of {}", own.predictions_right, own.predictions_asked)),
-        totals.map(|own| format!("{} of {}", own.exercises_done, own.exercises_begun)),
+        totals.map(|totals| totals.help_uses.to_string()),
+        totals
+            .map(|totals| format!("{} of {}", totals.predictions_right, totals.predictions_asked)),
+        totals.map(|totals| format!("{} of {}", totals.exercises_done, totals.exercises_begun)),
         row.missing.as_ref().map(|missing| missing.len().to_string()),
         row.unanswered.as_ref().map(|numbers| numbers.len().to_string()),
         Some(row.file.clone()),
@@ -109,7 +111,8 @@ fn conclusion(rows: &[Row]) -> String {
         (Relation::OtherName, "From a cluster with more than one name"),
         (Relation::Duplicate, "From a student with more than one report"),
     ] {
-        let has_relation = |row: &&Row| row.same_cluster.iter().any(|own| own.relation == relation);
+        let has_relation =
+            |row: &&Row| row.same_cluster.iter().any(|other| other.relation == relation);
         let related = rows.iter().filter(has_relation).count();
         if related > 0 {
             let _ = write!(out, " {label}: {related}.");
