@@ -50,7 +50,8 @@ pub struct Entry {
     pub detail: Option<Box<Detail>>,
 }
 
-/// Variants and fields can be added, but never renamed.
+/// The internal data of a record. It is stored in logs, so variants and fields can be added, but
+/// never renamed. "With" names the public event that a variant is logged with.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "snake_case")]
 pub enum Detail {
@@ -96,7 +97,8 @@ pub enum Detail {
     Paused {
         pause: Option<Pause>,
     },
-    /// For the review, and again after each survey of an existing cluster.
+    /// The remaining changes. Logged for the review of the plan, and again after each survey of an
+    /// existing cluster.
     Changes {
         /// The current change comes first.
         remaining: Vec<PlannedChange>,
@@ -157,6 +159,7 @@ pub enum Detail {
     MistakeCaught(Mistake),
 }
 
+/// Deserializes a detail. One that this version cannot read becomes `None` instead of an error.
 fn if_known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Box<Detail>>, D::Error> {
     Ok(serde_json::from_value(serde_json::Value::deserialize(deserializer)?).ok())
 }
@@ -167,7 +170,8 @@ impl Record {
         Self { ms, event, detail }
     }
 
-    /// Whether the line is from a newer version, and means nothing to this one.
+    /// Whether the line is from a newer version, and this one can read neither its event nor its
+    /// detail.
     pub fn is_unknown(&self) -> bool {
         self.event == RunEvent::Unknown && self.detail.is_none()
     }

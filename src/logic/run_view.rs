@@ -28,7 +28,7 @@ use self::{
     guidance::Guidance,
     history::History,
     predictions::Predictions,
-    sightings::Sightings,
+    sightings::MemberTracker,
 };
 use crate::{
     cluster::{EtcdVersion, MemberName},
@@ -48,7 +48,7 @@ use crate::{
     },
 };
 
-/// Extends the public [`RunState`], to which it dereferences, with what the details say.
+/// Extends the public [`RunState`], to which it dereferences, with the records' [`Detail`]s.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct RunView {
@@ -86,19 +86,19 @@ pub struct RunView {
     pub status: Option<(u64, Status)>,
     /// A poll has found the cluster unhealthy.
     pub was_unhealthy: bool,
-    /// Each with its time in milliseconds.
+    /// The events of exercises, each with its time in milliseconds since the run began.
     pub exercise_events: Vec<(u64, ExerciseEvent)>,
     /// The node and the rows of a shell that is being recorded.
     pub shell_screen: Option<(MemberName, Vec<String>)>,
     /// Set while a shell is being recorded, except in older logs.
     pub shell_purpose: Option<ShellPurpose>,
-    /// The wizard's page that the latest record has.
+    /// The wizard's page and answers; set only while they are the latest record.
     pub wizard: Option<WizardAnswers>,
     /// The version that each member ran at its latest survey, by name.
     pub versions: BTreeMap<String, EtcdVersion>,
     /// The cluster as the run before this one last saw it, if it existed.
     pub earlier: Option<ClusterState>,
-    sightings: Sightings,
+    tracker: MemberTracker,
     /// The source of each finding in `state`.
     diagnoses: Vec<(Finding, Diagnosis)>,
     mistakes: BTreeMap<MemberName, Vec<Diagnosis>>,
@@ -134,7 +134,8 @@ impl RunView {
     }
 
     pub fn apply(&mut self, record: &Record) {
-        let (ms, event) = (record.ms, &record.event);
+        let ms = record.ms;
+        let event = &record.event;
         if matches!(event, RunEvent::RunStarted(_)) {
             let legacy = record.detail.is_none().then(legacy::Decoder::default);
             let earlier = self.last_seen_cluster();
@@ -143,15 +144,19 @@ impl RunView {
         }
         self.wizard = None;
         self.state.apply(ms, event);
-        let legacy = self.legacy.as_mut().filter(|_| record.detail.is_none());
-        let decoded =
-            legacy.and_then(|legacy| legacy.decode(&self.state, &mut self.changes, event));
-        self.sightings.apply(ms, &self.state, event);
+        let decoded = if record.detail.is_none()
+            && let Some(legacy) = &mut self.legacy
+        {
+            legacy.decode(&self.state, &mut self.changes, event)
+        } else {
+            None
+        };
+        self.tracker.apply(ms, &self.state, event);
         self.apply_event(ms, event);
         if let Some(detail) = record.detail.as_deref().or(decoded.as_ref()) {
             self.apply_detail(ms, event, detail);
         }
-        if self.sightings.take_news() {
+        if self.tracker.take_dirty() {
             self.history.observe(ms, self.cluster(None));
         }
     }
@@ -163,14 +168,14 @@ impl RunView {
         self.guidance.apply(event);
         self.credits.apply(event, &self.guidance);
         match event {
-            // Older logs reveal the method only by its tasks.
+            // Older logs show that a release is installed only by the task that unpacks it.
             RunEvent::Planned { step: Step::Install, tasks, .. } => {
                 self.installs_release |= tasks.iter().any(|task| task.id.name == task_name::UNPACK);
             }
             RunEvent::Ready => {
                 let mut surveys = self.state.nodes.iter().filter_map(|node| node.seen.as_ref());
                 self.was_running = surveys.any(NodeSeen::runs);
-                // That a node is about to join is the plan, and nothing to warn about.
+                // The plan makes the node join, so a warning that it is not a member is noise.
                 if !self.changes.is_empty() {
                     self.state
                         .findings
@@ -178,8 +183,8 @@ impl RunView {
                 }
             }
             RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
-                let own = Some((*average_us, node.clone()));
-                self.slowest_disk = self.slowest_disk.take().max(own);
+                let flush = Some((*average_us, node.clone()));
+                self.slowest_disk = self.slowest_disk.take().max(flush);
             }
             RunEvent::Looked(looked) if !looked.by_hand => self.shell_screen = None,
             RunEvent::Drill { what: Drilled::Began { .. } } => self.drill_began_ms = Some(ms),
@@ -199,7 +204,8 @@ impl RunView {
                 self.is_for_kubeadm = *is_for_kubeadm;
                 self.course.clone_from(course);
                 self.student.clone_from(student);
-                (self.operation, self.installs_release) = (Some(*kind), *installs_release);
+                self.operation = Some(*kind);
+                self.installs_release = *installs_release;
             }
             (Detail::Upload { sent, bytes }, RunEvent::Progress { node, .. }) => {
                 self.activities.set_upload(node, Some((*sent, *bytes)));
@@ -223,7 +229,7 @@ impl RunView {
                 Detail::Leadership { id, leader, version },
                 RunEvent::Seen { what: Observation::Node(seen) },
             ) => {
-                self.sightings.set_leader(&seen.node, *id, *leader);
+                self.tracker.set_leader(&seen.node, *id, *leader);
                 self.versions.extend(version.map(|version| (seen.node.to_string(), version)));
             }
             (
@@ -236,7 +242,7 @@ impl RunView {
             ) => {}
             (Detail::Changes { remaining, voters }, _) => {
                 self.changes.update(ms, remaining, voters);
-                self.sightings.set_voters(ms, &self.state, voters);
+                self.tracker.set_voters(ms, &self.state, voters);
             }
             (Detail::Checklist { commands, mode }, _) => {
                 self.guidance.set_commands(event, commands, *mode);
@@ -278,23 +284,25 @@ impl RunView {
         }
     }
 
-    /// Takes in a poll. Only those that differ from the previous one also arrive as records.
+    /// Applies a status poll. The log has a record only for a poll that differs from the previous
+    /// one, so this is also called directly.
     pub fn set_status(&mut self, ms: u64, status: Status) {
         self.was_unhealthy |= matches!(status.health(), Health::Degraded | Health::NoWrites);
-        self.sightings.set_status(ms, &status);
+        self.tracker.set_status(ms, &status);
         self.status = Some((ms, status));
         self.history.observe(ms, self.cluster(None));
     }
 
-    /// Takes in a poll during a run. It updates the members' states, and is not a verdict.
+    /// Applies a status poll that arrives during a run. Unlike [`Self::set_status`], it updates
+    /// only the cluster's state, not `status`, `was_unhealthy` or the history.
     pub fn set_sightings(&mut self, ms: u64, status: &Status) {
-        self.sightings.set_status(ms, status);
+        self.tracker.set_status(ms, status);
     }
 
     /// The cluster's state at `now_ms`. Pass `None` for a recording: a log has only the changes, so
     /// its last observations do not expire.
     pub fn cluster(&self, now_ms: Option<u64>) -> ClusterState {
-        self.sightings.state_at(&self.state, now_ms)
+        self.tracker.state_at(&self.state, now_ms)
     }
 
     /// What the next run can show until it has surveyed the nodes; `None` if there is no cluster.
@@ -322,7 +330,10 @@ impl RunView {
     /// The typed source of a finding. Decisions read this; the finding is only shown.
     pub fn diagnosis(&self, finding: &Finding) -> Diagnosis {
         let logged = self.diagnoses.iter().find(|(known, _)| known == finding);
-        logged.map_or_else(|| legacy::diagnosis(&self.state, finding), |(_, own)| own.clone())
+        logged.map_or_else(
+            || legacy::diagnosis(&self.state, finding),
+            |(_, diagnosis)| diagnosis.clone(),
+        )
     }
 
     /// One for each current finding.
@@ -344,8 +355,9 @@ impl RunView {
 
     /// Whether `task` is among the latest tasks of `step` on `node`, and not from an earlier round.
     pub fn is_planned(&self, node: &MemberName, step: Step, task: &TaskState) -> bool {
-        let checklist = self.guidance.checklist(node, step).filter(|_| task.plan.id.step == step);
-        checklist.is_some_and(|checklist| checklist.names.contains(&task.plan.id.name))
+        let checklist = self.guidance.checklist(node, step);
+        task.plan.id.step == step
+            && checklist.is_some_and(|checklist| checklist.names.contains(&task.plan.id.name))
     }
 
     /// What quorate can do about the problems that stop the run, each once.

@@ -42,14 +42,17 @@ pub struct Case<'a> {
     pub facts: &'a BTreeMap<MemberName, Facts>,
     /// What `up` would do now. `None` if `up` has just been tried.
     pub plan: Option<&'a Plan>,
-    /// The survey's findings with [`Tag::PossibleCause`](crate::logic::findings::Tag::PossibleCause).
+    /// The survey's findings that were held back because they may explain a failure: those with
+    /// [`Tag::PossibleCause`](crate::logic::findings::Tag::PossibleCause).
     pub deferred: &'a [Diagnosis],
 }
 
 /// Whether anything has failed that evidence from the nodes could explain.
 pub fn needs_evidence(state: &RunView, measurements: &Measurements) -> bool {
     let answers = |name| state.node(name).is_some_and(|node| node.member.is_some());
-    measurements.values().any(|own| own.failure.is_some() || own.recent_restarts.is_some())
+    measurements
+        .values()
+        .any(|measured| measured.failure.is_some() || measured.recent_restarts.is_some())
         || state.nodes.iter().any(|node| {
             failed_to_start(node)
                 || failed_task(node).is_some() && !has_problem(&state.diagnoses(), node)
@@ -86,7 +89,8 @@ impl<'a> Case<'a> {
     /// they do not explain.
     pub fn explain(self, verdict: Vec<Diagnosis>) -> Vec<Diagnosis> {
         let mut causes: Vec<_> = self.wrong_certificates().into_iter().collect();
-        let (mut waiting, mut members) = (Vec::new(), Vec::new());
+        let mut waiting = Vec::new();
+        let mut members = Vec::new();
         for node in &self.state.nodes {
             match self.explain_member(node) {
                 Some(finding) if self.is_waiting(node) => waiting.push(finding),
@@ -98,7 +102,8 @@ impl<'a> Case<'a> {
             verdict.into_iter().partition(|f| f.id() == "path");
         causes.extend(members);
         for finding in self.explain_network(network) {
-            // One difference can both keep a member out and break its connections.
+            // The same configuration difference can both keep a member from joining and break its
+            // connections. Report it only once.
             let is_repeated =
                 |cause: &Diagnosis| cause.lead.is_some() && cause.lead == finding.lead;
             if !causes.iter().any(is_repeated) {
@@ -121,7 +126,7 @@ impl<'a> Case<'a> {
         };
         let refused = nodes_with(&["foreign-etcd"]);
         let foreign = nodes_with(&["foreign-etcd", "other-cluster"]);
-        let misaddressed = nodes_with(&network::WRONG_ADDRESS);
+        let misaddressed = nodes_with(&network::WRONG_ADDRESS_IDS);
         let explains_election = has_cause || !foreign.is_empty();
         let lacks_quorum = !nodes_with(&["no-read"]).is_empty();
         found.retain(|finding| match finding.id() {
@@ -135,9 +140,9 @@ impl<'a> Case<'a> {
         let add_evidence = |finding: Diagnosis| match finding.node.clone() {
             Some(node) if matches!(finding.id(), "no-read" | "restart-loop") => {
                 let mut finding = self.lead_with_difference(&node, finding);
-                let line = self.evidence.get(&node).and_then(|own| match own.state() {
-                    UnitState::Failed => own.decisive_line(),
-                    _ => own.last_complaint(),
+                let line = self.evidence.get(&node).and_then(|evidence| match evidence.state() {
+                    UnitState::Failed => evidence.decisive_line(),
+                    _ => evidence.last_warning(),
                 });
                 finding.evidence.extend(line);
                 finding
@@ -166,7 +171,8 @@ impl<'a> Case<'a> {
         } else {
             "no-answer/other-address"
         };
-        Some(found(key, Some(first).filter(|_| names.len() == 1), &[("nodes", &list(&names))]))
+        let node = (names.len() == 1).then_some(first);
+        Some(found(key, node, &[("nodes", &list(&names))]))
     }
 
     /// Quotes the error of a failed task that has no finding yet.
@@ -175,7 +181,7 @@ impl<'a> Case<'a> {
         if self.has_earlier_cause(node) || failed_to_start(node) {
             return None;
         }
-        if let Some(cause) = self.path_of_task(&node.plan.name, title, tail) {
+        if let Some(cause) = self.explain_task_by_path(&node.plan.name, title, tail) {
             return Some(cause);
         }
         let texts: Vec<_> = tail.iter().map(String::as_str).collect();
@@ -193,7 +199,8 @@ impl<'a> Case<'a> {
         self.state.nodes.iter().any(|node| self.serves(node))
     }
 
-    /// A run that fails before verification has only its surveys.
+    /// Whether the member answers consistent reads. If the run failed before verification, the
+    /// survey decides instead.
     fn serves(self, node: &NodeState) -> bool {
         let name = &node.plan.name;
         let surveyed = || self.facts.get(name)?.running.as_ref().map(|etcd| etcd.quorum);
@@ -207,10 +214,12 @@ impl<'a> Case<'a> {
 
     fn planned_changes(self, name: &MemberName) -> impl Iterator<Item = ChangeKind> {
         let index = self.cluster.members.iter().position(|member| member.name == *name);
-        // `up` would refuse because of that problem.
+        // `up` refuses to run while the node has a blocking problem, so the plan does not count.
         let is_refused = self.state.node(name).is_some_and(|node| self.has_earlier_cause(node));
-        let changes = self.plan.filter(|_| !is_refused).into_iter().flat_map(|plan| &plan.changes);
-        let own = changes.filter(move |change| index.is_some_and(|at| change.nodes.contains(&at)));
-        own.map(|change| change.kind)
+        let plan = if is_refused { None } else { self.plan };
+        let changes = plan.into_iter().flat_map(|plan| &plan.changes);
+        let on_node =
+            changes.filter(move |change| index.is_some_and(|at| change.nodes.contains(&at)));
+        on_node.map(|change| change.kind)
     }
 }

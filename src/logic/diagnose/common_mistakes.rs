@@ -38,7 +38,8 @@ pub fn find(
     let known = findings::journal(&member.name, &lines).into_iter();
     // Warnings about unreachable peers are expected while the member waits for them to start.
     found.extend(known.filter(|f| waiting_finding.is_none() || f.severity == Severity::Stop));
-    // Once a learner is up, the status polls of this computer reach its peer port, and are refused.
+    // Once a learner is up, quorate's status polls reach its peer port and are refused, which etcd
+    // logs as a certificate mismatch. So that counts only while the member is still starting.
     found.retain(|f| waiting_finding.is_some() || f.id() != "san-dns-mismatch");
     found.extend(waiting_finding);
     let mut seen = Vec::new();

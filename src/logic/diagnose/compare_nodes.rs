@@ -35,7 +35,7 @@ pub fn parse_dns_check(output: &str) -> Option<bool> {
 
 /// Describes how `node` differs from all other nodes, one line per difference.
 pub fn differences(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Vec<String> {
-    let Some(own) = nodes.get(node) else { return Vec::new() };
+    let Some(facts) = nodes.get(node) else { return Vec::new() };
     let others = other_nodes(nodes, node);
     // With only two nodes, either could be the outlier.
     if others.len() < 2 {
@@ -44,12 +44,12 @@ pub fn differences(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Ve
     let count = others.len();
     let mut lines = Vec::new();
     let first = others.first().map(|f| &f.shared_config).into_iter().flatten();
-    for item in first.filter(|item| !own.shared_config.contains(*item)) {
+    for item in first.filter(|item| !facts.shared_config.contains(*item)) {
         if others.iter().all(|f| f.shared_config.contains(item)) {
             lines.push(format!("missing on {node}, but on the other {count}: {item}"));
         }
     }
-    for item in own
+    for item in facts
         .shared_config
         .iter()
         .filter(|item| !others.iter().any(|f| f.shared_config.contains(*item)))
@@ -57,37 +57,41 @@ pub fn differences(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Ve
         lines.push(format!("only on {node}: {item}"));
     }
     if let Some(theirs) =
-        common_value(&others, Facts::system).filter(|theirs| *theirs != own.system())
+        common_value(&others, Facts::system).filter(|theirs| *theirs != facts.system())
     {
-        lines.push(format!("{node} has {}; the other {count} have {theirs}", own.system()));
+        lines.push(format!("{node} has {}; the other {count} have {theirs}", facts.system()));
     }
     let offer = |f: &Facts| f.installed.or(f.offered);
-    if let Some(Some(theirs)) = common_value(&others, offer).filter(|theirs| *theirs != offer(own))
+    if let Some(Some(theirs)) =
+        common_value(&others, offer).filter(|theirs| *theirs != offer(facts))
     {
-        let ours = offer(own).map_or("none".to_owned(), |version| version.to_string());
+        let ours = offer(facts).map_or("none".to_owned(), |version| version.to_string());
         lines.push(format!("etcd in apt: {theirs} on the other {count}; {ours} on {node}"));
     }
-    let skew = clock_skew_ms(own, &others);
+    let skew = clock_skew_ms(facts, &others);
     if skew.unsigned_abs() > MAX_SKEW_MS {
         let direction = if skew > 0 { "ahead of" } else { "behind" };
         lines.push(format!("its clock is {} s {direction} the others", skew.unsigned_abs() / 1000));
     }
-    if free_kib(own) < MIN_FREE_KIB && others.iter().all(|f| free_kib(f) >= MIN_FREE_KIB) {
-        lines.push(format!("{} MB free; the other {count} have more", free_kib(own) >> 10));
+    if free_kib(facts) < MIN_FREE_KIB && others.iter().all(|f| free_kib(f) >= MIN_FREE_KIB) {
+        lines.push(format!("{} MB free; the other {count} have more", free_kib(facts) >> 10));
     }
     lines
 }
 
 /// An apt settings file that is the same on all other nodes, and missing on this one.
 pub fn missing_file(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Option<MissingItem> {
-    let own = nodes.get(node)?;
+    let facts = nodes.get(node)?;
     let others = other_nodes(nodes, node);
     // With only two nodes, either could be right.
-    let first = others.first().filter(|_| others.len() >= 2)?;
+    if others.len() < 2 {
+        return None;
+    }
+    let first = others.first()?;
     first.shared_config.iter().find_map(|item| {
         let (path, sum) = item.strip_suffix(')')?.rsplit_once(" (")?;
         let same = others.iter().all(|f| f.shared_config.contains(item));
-        let absent = !own.shared_config.iter().any(|o| o.starts_with(&format!("{path} (")));
+        let absent = !facts.shared_config.iter().any(|o| o.starts_with(&format!("{path} (")));
         let missing = MissingItem::File { path: path.to_owned(), sum: sum.to_owned() };
         (peer_copy::is_apt_config(path) && same && absent).then_some(missing)
     })
@@ -99,14 +103,17 @@ pub fn ruled_out(
     node: &MemberName,
     resolves: Option<bool>,
 ) -> Vec<String> {
-    let Some(own) = nodes.get(node) else { return Vec::new() };
+    let Some(facts) = nodes.get(node) else { return Vec::new() };
     let others = other_nodes(nodes, node);
     let checks = [
-        ("apt's lock", own.apt_lock.is_none()),
+        ("apt's lock", facts.apt_lock.is_none()),
         ("name resolution", resolves == Some(true)),
-        ("disk", own.disk.is_some() && free_kib(own) >= MIN_FREE_KIB),
-        ("package name", own.installed.or(own.offered).is_some()),
-        ("clock", !others.is_empty() && clock_skew_ms(own, &others).unsigned_abs() <= MAX_SKEW_MS),
+        ("disk", facts.disk.is_some() && free_kib(facts) >= MIN_FREE_KIB),
+        ("package name", facts.installed.or(facts.offered).is_some()),
+        (
+            "clock",
+            !others.is_empty() && clock_skew_ms(facts, &others).unsigned_abs() <= MAX_SKEW_MS,
+        ),
     ];
     checks.iter().filter(|(_, passed)| *passed).map(|(item, _)| (*item).to_owned()).collect()
 }
@@ -122,10 +129,10 @@ fn common_value<T: PartialEq>(nodes: &[&Facts], property: impl Fn(&Facts) -> T) 
 }
 
 /// Returns how far the node's clock is ahead of the other nodes' median.
-fn clock_skew_ms(own: &Facts, others: &[&Facts]) -> i64 {
+fn clock_skew_ms(facts: &Facts, others: &[&Facts]) -> i64 {
     let mut clocks: Vec<_> = others.iter().map(|f| f.ahead_ms).collect();
     clocks.sort_unstable();
-    clocks.get(clocks.len() / 2).map_or(0, |median| own.ahead_ms - median)
+    clocks.get(clocks.len() / 2).map_or(0, |median| facts.ahead_ms - median)
 }
 
 fn free_kib(facts: &Facts) -> u64 {

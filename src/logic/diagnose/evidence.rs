@@ -37,7 +37,8 @@ pub struct Evidence {
     fatal: Option<String>,
     /// The end of the log of etcd's last start, with systemd's lines.
     pub log: Vec<String>,
-    /// The end of the unit's log, if systemd has forgotten its last start. It proves nothing.
+    /// The end of the unit's log, if systemd has forgotten its last start. These lines may be from
+    /// any earlier start, so they are shown, but never used to name a cause.
     earlier_log: Vec<String>,
     /// How many seconds ago etcd ended.
     pub ended_secs: Option<u64>,
@@ -161,9 +162,9 @@ impl Evidence {
 
     /// The lines to show as etcd's log, systemd's last.
     pub fn recent_log(&self) -> Vec<String> {
-        let (systemd, own): (Vec<_>, Vec<_>) =
+        let (systemd, etcd): (Vec<_>, Vec<_>) =
             self.log.iter().cloned().partition(|line| line.contains("etcd.service"));
-        [self.earlier_log.clone(), own, systemd].concat()
+        [self.earlier_log.clone(), etcd, systemd].concat()
     }
 
     /// Whether systemd has given up waiting for etcd to become ready.
@@ -180,7 +181,8 @@ impl Evidence {
         matches!(self.property("LoadState"), Some("bad-setting" | "error"))
     }
 
-    /// The network cannot end etcd, unless its error is about a socket or a name.
+    /// Which differences from other nodes are relevant. Network settings cannot explain why etcd
+    /// has exited, unless its error is about a socket or a name lookup.
     pub fn scope(&self) -> Scope {
         let error = self.decisive_line().unwrap_or_default();
         let is_network = ["listen ", "dial ", "lookup "].iter().any(|word| error.contains(word));
@@ -207,28 +209,29 @@ impl Evidence {
         let find = |marks: &[&str]| {
             self.log.iter().find(|line| marks.iter().any(|mark| line.contains(mark)))
         };
-        let is_systemds = |line: &&String| line.contains("etcd.service");
-        let last_own = || self.log.iter().rev().find(|line| !is_systemds(line));
+        let is_from_systemd = |line: &&String| line.contains("etcd.service");
+        let last_from_etcd = || self.log.iter().rev().find(|line| !is_from_systemd(line));
         let line = (self.fatal.as_ref())
             .or_else(|| find(&[".service: Failed to ", ".service: Failed at step"]))
             .or_else(|| find(&["'watchdog'", "'oom-kill'", "'timeout'", "'protocol'"]))
             .or_else(|| find(&["code=killed", "code=dumped", "Control process exited"]))
-            .or_else(last_own)
+            .or_else(last_from_etcd)
             .or_else(|| find(&["code=exited", "Failed with result"]))?;
         Some(excerpt(line))
     }
 
     /// The last warning or error of a running etcd.
-    pub fn last_complaint(&self) -> Option<String> {
-        // quorate's own tests of the network cause these two.
-        let is_own = |line: &str| line.contains("EOF") || line.contains("first record does not");
-        let is_complaint = |line: &&String| {
+    pub fn last_warning(&self) -> Option<String> {
+        // quorate's connection tests make etcd log these two errors.
+        let is_from_quorate =
+            |line: &str| line.contains("EOF") || line.contains("first record does not");
+        let is_warning = |line: &&String| {
             let line = line.as_str();
-            !is_own(line)
+            !is_from_quorate(line)
                 && !ROUTINE_WARNINGS.iter().any(|warning| line.contains(warning))
                 && ["rejected", "error", "failed", "WARNING"].iter().any(|w| line.contains(w))
         };
-        self.log.iter().rev().find(is_complaint).map(|line| excerpt(line))
+        self.log.iter().rev().find(is_warning).map(|line| excerpt(line))
     }
 }
 

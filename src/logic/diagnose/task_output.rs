@@ -1,4 +1,4 @@
-//! The failures that quorate's own scripts announce, each with a prefix.
+//! Recognizes the failures that quorate's scripts report with a line that has a known prefix.
 
 use crate::{
     cluster::{ClusterName, MemberName},

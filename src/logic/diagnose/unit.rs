@@ -17,7 +17,8 @@ pub fn cause_in_log(node: &MemberName, lines: &[&str]) -> Option<Diagnosis> {
     findings::journal(node, lines).into_iter().find(is_cause)
 }
 
-/// A cause that was seen directly.
+/// A cause that the evidence shows without the log: a suspended process, a locked database, or
+/// another unit that blocks etcd.
 pub(super) fn observed_cause(name: &MemberName, evidence: &Evidence) -> Option<Diagnosis> {
     let node = Some(name);
     if evidence.is_suspended {
@@ -29,11 +30,15 @@ pub(super) fn observed_cause(name: &MemberName, evidence: &Evidence) -> Option<D
         return Some(found("database-locked", node, &[("pid", pid), ("program", program)]));
     }
     let is_down = matches!(evidence.state(), UnitState::Stopped | UnitState::Failed);
-    let dependency = evidence.dependency.as_ref().filter(|_| is_down)?;
+    if !is_down {
+        return None;
+    }
+    let dependency = evidence.dependency.as_ref()?;
     Some(found("unit-dependency", node, &[("dependency", dependency)]))
 }
 
-/// The cause that etcd's last line names, or else the `symptom` for the variant of the unit's state.
+/// The cause that etcd's log names, or else a symptom. `symptom` builds that finding from a suffix
+/// of its ID, such as `/inactive`, which depends on the unit's state.
 pub(super) fn diagnose(
     name: &MemberName,
     evidence: &Evidence,
@@ -53,7 +58,8 @@ pub(super) fn diagnose(
             let line = evidence.decisive_line();
             let known = line.as_deref().and_then(|line| cause_in_log(name, &[line]));
             match known {
-                // etcd says the same whether all its data is gone, or only the log.
+                // etcd logs the same error whether all its data is gone, or only the write-ahead
+                // log.
                 Some(known) if known.id() == "member-was-wiped" && evidence.lacks_log => {
                     Diagnosis { evidence: known.evidence, ..found("damaged-data", Some(name), &[]) }
                 }
@@ -61,8 +67,8 @@ pub(super) fn diagnose(
             }
         }
         UnitState::Starting if !has_quorum => symptom("/activating"),
-        UnitState::Starting => quoting(evidence.last_complaint(), "/left-out"),
-        UnitState::Active => quoting(evidence.last_complaint(), "/active"),
+        UnitState::Starting => quoting(evidence.last_warning(), "/left-out"),
+        UnitState::Active => quoting(evidence.last_warning(), "/active"),
     }
 }
 

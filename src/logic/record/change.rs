@@ -47,7 +47,8 @@ pub enum Subject {
         flag: String,
     },
     EtcdVersion,
-    /// A takeover writes these flags into quorate's settings, with their values.
+    /// The flags of a cluster that is taken over, which are copied into quorate's settings with
+    /// their current values.
     KeptSettings {
         flags: Vec<String>,
     },
@@ -90,7 +91,7 @@ pub enum Subject {
     Other,
 }
 
-/// What removing a difference costs.
+/// The side effect of applying the change that resolves a difference.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cost {

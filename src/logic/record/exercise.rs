@@ -14,7 +14,7 @@ pub struct ExerciseId {
     pub name: String,
     /// quorate chose the fault.
     pub is_surprise: bool,
-    /// Nothing is broken, so no run ends the exercise.
+    /// A tutorial breaks nothing, so unlike a fault, it does not end when a later run succeeds.
     #[serde(default)]
     pub is_tutorial: bool,
 }
@@ -47,7 +47,8 @@ pub enum ExerciseAction {
     StepPassed {
         step: usize,
     },
-    /// A repair by quorate has no event: it is a later run that succeeds.
+    /// The user has finished the exercise by hand. A repair by quorate has no such event; the log
+    /// shows it as a later run that succeeds.
     #[serde(rename = "repaired_by_hand")]
     DoneByHand,
     GivenUp,
@@ -66,7 +67,8 @@ impl ExerciseId {
 
     /// Logs `action` beside the public `event` that is closest to it.
     pub fn entry(&self, node: &MemberName, action: ExerciseAction, event: RunEvent) -> Entry {
-        let (exercise, node) = (self.clone(), node.clone());
+        let exercise = self.clone();
+        let node = node.clone();
         Entry::new(event, Detail::Exercise(ExerciseEvent { exercise, node, action }))
     }
 }

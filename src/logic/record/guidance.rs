@@ -8,7 +8,7 @@ use crate::{cluster::MemberName, event::Step, logic::plan::ChangeKind};
 #[serde(tag = "before", rename_all = "snake_case")]
 pub enum Pause {
     Change(PausedChange),
-    /// The changes are over.
+    /// The pause after the last change, before verification.
     Verify,
 }
 
@@ -22,7 +22,8 @@ pub struct PausedChange {
     pub part: Option<Part>,
 }
 
-/// The next step of a round in which some nodes have work left.
+/// The part of a change that the user does next: the first step of the current round that some
+/// nodes have not finished.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
     pub step: Step,

@@ -29,7 +29,7 @@ pub struct AskedQuestion {
 pub struct ObservedAnswer {
     /// `None` if the cluster could not be observed.
     pub answer: Option<String>,
-    /// What was seen, or why nothing was: a sentence without its period.
+    /// What was observed, or why nothing could be: a sentence without its final period.
     pub evidence: String,
 }
 

@@ -7,7 +7,7 @@ use crate::{cluster::Digest, event::Step};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Syllabus {
     pub title: String,
-    /// Of the course's files, whatever their encoding and line endings.
+    /// The digest of the course's files. It does not depend on their encoding or line endings.
     pub digest: Digest,
     /// The report's questions, in their order.
     pub questions: Vec<ReportQuestion>,

@@ -14,7 +14,7 @@ pub struct WorkByHand {
     pub mistakes: Vec<Mistake>,
     /// The hidden commands that the user has asked to see, each once.
     pub revealed: Vec<(MemberName, TaskId)>,
-    /// The user's latest choice in this run, if there was one.
+    /// Whether checklists hide their commands; `None` if the user has not chosen in this run.
     pub hides_commands: Option<bool>,
     /// Whether the commands were hidden each time that the checklist was open.
     was_hidden: BTreeMap<(MemberName, Step), bool>,
@@ -34,7 +34,7 @@ pub enum CommandsSeen {
 impl WorkByHand {
     /// `None` if the step's checklist was never open on this node, and in older logs.
     pub fn commands_seen(&self, node: &MemberName, step: Step) -> Option<CommandsSeen> {
-        let asked = self.revealed.iter().filter(|(own, task)| own == node && task.step == step);
+        let asked = self.revealed.iter().filter(|(other, task)| other == node && task.step == step);
         Some(match (self.was_hidden.get(&(node.clone(), step))?, asked.count()) {
             (false, _) => CommandsSeen::All,
             (true, 0) => CommandsSeen::None,
@@ -66,7 +66,8 @@ mod tests {
 
     #[test]
     fn a_step_is_unaided_only_if_its_commands_were_never_on_the_screen() {
-        let (node, step) = ("n1".parse().unwrap(), Step::Install);
+        let node = "n1".parse().unwrap();
+        let step = Step::Install;
         let mut work = WorkByHand::default();
         assert_eq!(work.commands_seen(&node, step), None);
         work.open_checklist(&node, step, true);

@@ -1,4 +1,4 @@
-//! The progress of the changes to an existing cluster, and who votes meanwhile.
+//! The progress of the changes to an existing cluster, and the status of its voting members.
 
 use crate::{
     cluster::MemberName,
@@ -87,7 +87,8 @@ impl Changes {
         self.busy_node.as_ref()
     }
 
-    /// The node that the latest task is about. Another member adds, promotes or removes it.
+    /// The node that the latest task is about. This differs from [`Self::busy_node`] if the task
+    /// adds, promotes or removes a member, because such a task runs on another member.
     pub fn subject(&self) -> Option<&MemberName> {
         self.subject.as_ref()
     }
@@ -96,12 +97,13 @@ impl Changes {
         &self.voters
     }
 
-    /// Whether a voter counts as up. Beside members that serve, one that only waits is cut off.
+    /// Whether a voter counts as up. One that answers without a quorum counts only while no voter
+    /// serves; otherwise it must be cut off from those that do.
     pub fn is_up(&self, voter: &Voter) -> bool {
         voting::is_up(&self.voters, voter)
     }
 
-    /// Whether enough voters serve for the cluster to decide.
+    /// Whether the voters that serve requests make a quorum.
     pub fn has_quorum(&self) -> bool {
         voting::has_quorum(&self.voters)
     }
@@ -159,7 +161,8 @@ impl Changes {
         }
     }
 
-    /// The wait before a change is not part of its time.
+    /// Restarts the timer of the running change, so that a pause before the change does not count
+    /// toward its duration.
     pub(super) fn restart_clock(&mut self, ms: u64) {
         for row in &mut self.rows {
             if let ChangeStatus::Running { since_ms } = &mut row.status {
@@ -169,21 +172,23 @@ impl Changes {
     }
 
     fn start_task(&mut self, run: &RunState, node: &MemberName, task: &TaskId) {
-        // Every node notes the cluster file, whichever one the change is about.
+        // The `APPLIED` task records the cluster file on every node, so it does not show which node
+        // the change is about.
         if task.name != task_name::APPLIED {
             let verb = task_name::verb(&task.name);
-            let target = run.nodes.iter().map(|own| &own.plan).find(|plan| {
+            let target = run.nodes.iter().map(|other| &other.plan).find(|plan| {
                 [task_name::with_target(verb, &plan.name), task_name::with_target(verb, plan.id)]
                     .contains(&task.name)
             });
-            // A node that has lost its data no longer has the ID of its old entry.
-            let has_old_entry = |own: &&NodeState| {
+            // A removal names the old member ID. A node that has lost its data no longer has that
+            // ID, so it is matched by its name among the voters.
+            let has_old_entry = |other: &&NodeState| {
                 verb == task_name::REMOVE
-                    && own.is_outside()
-                    && self.voters.iter().any(|voter| voter.name == own.plan.name)
+                    && other.is_outside()
+                    && self.voters.iter().any(|voter| voter.name == other.plan.name)
             };
             let target =
-                target.or_else(|| run.nodes.iter().find(has_old_entry).map(|own| &own.plan));
+                target.or_else(|| run.nodes.iter().find(has_old_entry).map(|other| &other.plan));
             self.subject = Some(target.map_or(node, |plan| &plan.name).clone());
             self.busy_node = Some(node.clone());
         }

@@ -115,11 +115,12 @@ impl ClusterState {
         self.voters().filter(|member| member.state == state).count()
     }
 
-    /// The number of voters that are up. Beside members that serve, one that only waits is cut off.
+    /// The number of voters that are up. One that answers without a quorum counts only while the
+    /// cluster is forming or no voter serves; otherwise it must be cut off from those that do.
     pub fn up(&self) -> usize {
         let serving = self.count(MemberState::Up);
-        let are_gathering = serving == 0 || self.health == ClusterHealth::Forming;
-        serving + if are_gathering { self.count(MemberState::Waiting) } else { 0 }
+        let counts_waiting = serving == 0 || self.health == ClusterHealth::Forming;
+        serving + if counts_waiting { self.count(MemberState::Waiting) } else { 0 }
     }
 
     /// The number of voters that make a quorum.

@@ -1,6 +1,7 @@
 //! The steps that the user has finished by hand in one run.
 //!
-//! A node's own state keeps only the last end of each step, and a change can end a step many times.
+//! `NodeState` keeps only the last outcome of each step, but the changes to an existing cluster can
+//! run a step many times. So the steps are collected here.
 
 use std::collections::BTreeMap;
 
@@ -13,9 +14,10 @@ use crate::{
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Credits {
-    /// Without those that were undone afterwards.
+    /// The steps done by hand, except those that were undone afterwards.
     pub steps: Vec<CreditedStep>,
-    /// Undoing a step also undoes the later ones, and what earlier runs did there.
+    /// The steps that were undone in this run. Undoing a step also cancels the later steps on that
+    /// node, even if they were done in an earlier run.
     pub(super) undone: Vec<(MemberName, Step)>,
     /// Whether each node's first survey found nothing of etcd.
     pub(super) was_fresh: BTreeMap<MemberName, bool>,
@@ -32,7 +34,7 @@ pub struct CreditedStep {
 impl Credits {
     /// Whether the user has done a part of the change with this serial number.
     pub fn has_change(&self, serial: usize) -> bool {
-        self.steps.iter().any(|own| own.change == Some(serial))
+        self.steps.iter().any(|credited| credited.change == Some(serial))
     }
 
     pub(super) fn apply(&mut self, event: &RunEvent, guidance: &Guidance) {
@@ -43,7 +45,7 @@ impl Credits {
                 self.steps.push(CreditedStep { node: node.clone(), step: *step, change });
             }
             RunEvent::StepUndone { node, step } => {
-                self.steps.retain(|own| own.node != *node || own.step < *step);
+                self.steps.retain(|credited| credited.node != *node || credited.step < *step);
                 self.undone.push((node.clone(), *step));
             }
             RunEvent::Seen { what: Observation::Node(seen) } => {

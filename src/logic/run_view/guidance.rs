@@ -20,7 +20,8 @@ pub struct Guidance {
     has_just_ended: bool,
 }
 
-/// The latest tasks of a step. A node also keeps those of its earlier rounds.
+/// The tasks that were last planned for a step on one node. `NodeState` is not enough, because it
+/// also keeps the tasks of earlier rounds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Checklist {
     pub names: Vec<String>,
@@ -44,7 +45,7 @@ impl Checklist {
 
 impl Guidance {
     pub fn pause(&self) -> Option<&Pause> {
-        self.last_pause.as_ref().filter(|_| self.is_paused)
+        if self.is_paused { self.last_pause.as_ref() } else { None }
     }
 
     pub fn paused_change(&self) -> Option<&PausedChange> {
@@ -60,7 +61,8 @@ impl Guidance {
         self.checklists.get(&(node.clone(), step))
     }
 
-    /// Whether the user has done every change by hand that can be, at least on one node.
+    /// Whether the user has done each change that was offered for work by hand, on at least one
+    /// node.
     pub fn is_all_by_hand(&self) -> bool {
         !self.offered.is_empty() && self.offered.values().all(|is_by_hand| *is_by_hand)
     }
@@ -69,7 +71,8 @@ impl Guidance {
         let is_end = matches!(event, RunEvent::StepEnded { .. });
         let has_just_ended = std::mem::replace(&mut self.has_just_ended, is_end);
         match event {
-            // After its end, a step is watched without a break.
+            // A `Watching` event right after `StepEnded` only continues the same watch, so the
+            // results of the probes are still current.
             RunEvent::Watching { node, step, .. } if !has_just_ended => {
                 self.set_checked(node, *step, false);
             }
@@ -107,7 +110,8 @@ impl Guidance {
         if let RunEvent::Planned { node, step, .. } = event
             && let Some(checklist) = self.checklists.get_mut(&(node.clone(), *step))
         {
-            (checklist.commands, checklist.mode) = (commands.clone(), Some(mode));
+            checklist.commands.clone_from(commands);
+            checklist.mode = Some(mode);
         }
     }
 

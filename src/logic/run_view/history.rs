@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::cluster::{ClusterHealth, ClusterState, MemberState};
 
-/// Older moments are forgotten.
+/// The length of the history. Beyond it, the oldest moment is dropped.
 pub const MAX_MOMENTS: usize = 100;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -58,7 +58,9 @@ impl History {
 
     /// What has changed, oldest first. A value that was unknown for a while has not changed.
     pub fn transitions(&self) -> Vec<(u64, Transition<'_>)> {
-        let (mut states, mut leader, mut health) = (BTreeMap::new(), None, None);
+        let mut states = BTreeMap::new();
+        let mut leader = None;
+        let mut health = None;
         let mut transitions = Vec::new();
         for moment in &self.moments {
             let mut add = |transition| transitions.push((moment.ms, transition));
@@ -66,13 +68,15 @@ impl History {
                 let state = match state {
                     MemberState::Unknown | MemberState::NotStarted => continue,
                     MemberState::Outside if !states.contains_key(name) => continue,
-                    // A unit that keeps restarting alternates between the two.
+                    // A unit that keeps restarting alternates between `NoAnswer` and `Down`, which
+                    // is not worth a transition.
                     MemberState::NoAnswer => MemberState::Down,
                     state => *state,
                 };
                 if states.insert(name, state) != Some(state) {
                     add(Transition::Member(name, state));
-                    // If the leader returns to its role, it has won another election.
+                    // Forget a leader that is no longer up. If it leads again later, it has won
+                    // another election, which is a new transition.
                     leader.take_if(|leader| *leader == name && state != MemberState::Up);
                 }
             }

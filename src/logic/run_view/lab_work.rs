@@ -19,22 +19,24 @@ const SETUP_STEPS: [Step; 5] =
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LabWork {
-    /// The steps of the setup.
+    /// The steps of the setup that the user has done by hand, each with its node.
     pub steps: BTreeSet<(MemberName, Step)>,
     /// The later work on the cluster, oldest first.
     pub procedures: Vec<ManualProcedure>,
-    /// In steps and procedures. Exercises count their own.
+    /// How often the user has used help in steps and procedures. Help in exercises is counted
+    /// separately.
     pub help_uses: usize,
     /// The step and the question of each prediction that was answered before its step began.
     pub predictions: BTreeSet<(Step, String)>,
     pub has_drilled: bool,
-    /// The user's latest choice, if there was one.
+    /// Whether checklists hide their commands; `None` if the user has never chosen.
     pub hides_commands: Option<bool>,
     /// The steps of the setup that are done, by the user or by quorate.
     pub finished: BTreeSet<(MemberName, Step)>,
-    /// Where a checklist has had its commands on the screen without being asked, or may have had.
-    shown: BTreeSet<(MemberName, Step)>,
-    /// Everyone who has been a member.
+    /// The steps, each with its node, whose checklist showed the commands without a request.
+    /// Includes steps done by hand for which the log does not record this.
+    commands_shown: BTreeSet<(MemberName, Step)>,
+    /// The members of all finished runs, to tell a rejoin from the join of a new node.
     members: BTreeSet<MemberName>,
 }
 
@@ -117,30 +119,35 @@ impl LabWork {
         }
         for (node, undone) in &run.credits.undone {
             for steps in [&mut self.steps, &mut self.finished] {
-                steps.retain(|(own, step)| own != node || step < undone);
+                steps.retain(|(other, step)| other != node || step < undone);
             }
         }
-        let in_setup = run.credits.steps.iter().filter(|own| own.change.is_none());
-        self.steps.extend(in_setup.clone().map(|own| (own.node.clone(), own.step)));
-        let unlogged =
-            in_setup.filter(|own| run.by_hand.commands_seen(&own.node, own.step).is_none());
-        self.shown.extend(unlogged.map(|own| (own.node.clone(), own.step)));
+        let in_setup = run.credits.steps.iter().filter(|credited| credited.change.is_none());
+        self.steps.extend(in_setup.clone().map(|credited| (credited.node.clone(), credited.step)));
+        let unlogged = in_setup
+            .filter(|credited| run.by_hand.commands_seen(&credited.node, credited.step).is_none());
+        self.commands_shown.extend(unlogged.map(|credited| (credited.node.clone(), credited.step)));
         for node in run.nodes.iter().map(|node| &node.plan.name) {
             let is_shown = |step: &Step| {
                 run.changes.is_empty()
                     && run.by_hand.commands_seen(node, *step) == Some(CommandsSeen::All)
             };
             let shown = SETUP_STEPS.into_iter().filter(is_shown);
-            self.shown.extend(shown.map(|step| (node.clone(), step)));
+            self.commands_shown.extend(shown.map(|step| (node.clone(), step)));
         }
         for node in &run.nodes {
             let finished = SETUP_STEPS.into_iter().filter(|step| node.is_past(*step));
             self.finished.extend(finished.map(|step| (node.plan.name.clone(), step)));
         }
         self.help_uses += run.help_uses().len();
-        let answered =
-            run.predictions.all().iter().filter(|own| own.has_begun && own.predicted.is_some());
-        self.predictions.extend(answered.map(|own| (own.question.step, own.question.text.clone())));
+        let answered = run
+            .predictions
+            .all()
+            .iter()
+            .filter(|prediction| prediction.has_begun && prediction.predicted.is_some());
+        self.predictions.extend(
+            answered.map(|prediction| (prediction.question.step, prediction.question.text.clone())),
+        );
         self.has_drilled |= run.drill_began_ms.is_some();
         self.hides_commands = run.by_hand.hides_commands.or(self.hides_commands);
         if run.went && !run.changes.is_empty() {
@@ -154,36 +161,41 @@ impl LabWork {
 
     fn add_changes(&mut self, run: &RunView) {
         let procedure = self.procedure_of(run);
-        let in_changes = run.credits.steps.iter().filter(|own| own.change.is_some());
-        let steps = in_changes.map(|own| (own.node.clone(), own.step)).collect();
-        // A run that stops has only offered its last change.
+        let in_changes = run.credits.steps.iter().filter(|credited| credited.change.is_some());
+        let steps = in_changes.map(|credited| (credited.node.clone(), credited.step)).collect();
+        // An unfinished run has offered its last change, but nobody has done it. So only the
+        // completed changes are considered.
         let is_all_by_hand = if is_finished(run) {
             run.guidance.is_all_by_hand()
         } else {
             let mut done = run.changes.rows().iter().filter(|row| row.is_done());
             done.all(|row| run.credits.has_change(row.change.serial))
         };
-        let mut own =
+        let mut manual =
             ManualProcedure { procedure, steps, is_all_by_hand, is_finished: is_finished(run) };
-        // The next visit continues a procedure that was left half-way.
+        // A procedure that an earlier run left unfinished is merged with this one. After its
+        // removal, the rest of a rejoin looks like a join.
         let is_continued = |last: &mut ManualProcedure| {
-            let is_rest = (last.procedure, procedure) == (Procedure::Rejoin, Procedure::Join);
-            !last.is_finished && (last.procedure == procedure || is_rest)
+            let finishes_rejoin =
+                (last.procedure, procedure) == (Procedure::Rejoin, Procedure::Join);
+            !last.is_finished && (last.procedure == procedure || finishes_rejoin)
         };
         if let Some(begun) = self.procedures.pop_if(is_continued) {
-            own.procedure = begun.procedure;
-            own.steps.extend(begun.steps);
-            own.is_all_by_hand &= begun.is_all_by_hand;
+            manual.procedure = begun.procedure;
+            manual.steps.extend(begun.steps);
+            manual.is_all_by_hand &= begun.is_all_by_hand;
         }
-        if !own.steps.is_empty() {
-            self.procedures.push(own);
+        if !manual.steps.is_empty() {
+            self.procedures.push(manual);
         }
     }
 
-    /// Only meaningful for the changes that can be done by hand.
+    /// Classifies the changes of `run`. Only meaningful for changes that can be done by hand.
     fn procedure_of(&self, run: &RunView) -> Procedure {
         let changes = || run.changes.rows().iter().map(|row| &row.change);
-        let removes_entry = |own: &Difference| own.subject == Subject::Member && own.new.is_none();
+        let removes_entry = |difference: &Difference| {
+            difference.subject == Subject::Member && difference.new.is_none()
+        };
         if run.is_restore() {
             Procedure::Restore
         } else if changes().any(|change| change.removes.is_some()) {
@@ -199,21 +211,24 @@ impl LabWork {
 
     /// Whether the user has done this step of the setup on some node.
     pub fn has_step(&self, step: Step) -> bool {
-        self.steps.iter().any(|(_, own)| *own == step)
+        self.steps.iter().any(|(_, done)| *done == step)
     }
 
     /// Whether a step of the setup was done with commands that appeared only on request.
     pub fn had_hidden_commands(&self, work: &(MemberName, Step)) -> bool {
-        self.steps.contains(work) && !self.shown.contains(work)
+        self.steps.contains(work) && !self.commands_shown.contains(work)
     }
 
     /// `a rejoin`, `two restores`, `part of a join`.
     pub fn describe_procedures(&self) -> Vec<String> {
-        let kinds: Vec<_> =
-            self.procedures.iter().map(|own| (own.procedure.noun(), own.is_complete())).collect();
+        let kinds: Vec<_> = self
+            .procedures
+            .iter()
+            .map(|manual| (manual.procedure.noun(), manual.is_complete()))
+            .collect();
         let mut phrases = Vec::new();
         for kind @ (noun, is_complete) in &kinds {
-            let phrase = match (kinds.iter().filter(|own| *own == kind).count(), is_complete) {
+            let phrase = match (kinds.iter().filter(|other| *other == kind).count(), is_complete) {
                 (1, true) => format!("a {noun}"),
                 (1, false) => format!("part of a {noun}"),
                 (many, true) => format!("{} {noun}s", number(many)),
@@ -230,7 +245,7 @@ impl LabWork {
     pub fn summary(&self) -> Option<String> {
         let nodes: BTreeSet<_> = self.steps.iter().map(|(node, _)| node).collect();
         let on_node = |node: &MemberName| {
-            let done = self.steps.iter().filter(|(own, _)| own == node).count();
+            let done = self.steps.iter().filter(|(other, _)| other == node).count();
             format!("{done} of {} steps on {node}", SETUP_STEPS.len())
         };
         let parts: Vec<_> =
@@ -279,7 +294,8 @@ mod tests {
             took_ms: 0,
             by,
         };
-        let (first, start) = (view(SETUP, []), SETUP.lines().next().unwrap());
+        let first = view(SETUP, []);
+        let start = SETUP.lines().next().unwrap();
         let summary = |next: RunView| LabWork::of([&first, &next]).summary().unwrap();
         let again = [ended(Step::Start, By::Quorate), ended(Step::Verify, By::Person)];
         assert_eq!(summary(view(start, again)), "5 of 5 steps on icc-etcd-1, with two hints");

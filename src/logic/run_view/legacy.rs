@@ -1,7 +1,8 @@
 //! Recovers the details of logs that were written without them, up to version 0.2.
 //!
-//! Those versions disguised new facts as old events, and as sentences. The sentences here are part of
-//! that stored format, so they never follow the catalog.
+//! Those versions encoded newer facts in the existing event types, and in English sentences. The
+//! sentences matched here are part of that stored format, so they must not change when the findings
+//! catalog is reworded.
 
 use super::changes::{ChangeStatus, Changes};
 use crate::{
@@ -63,12 +64,13 @@ impl Decoder {
             RunEvent::Seen { what: Observation::Changes { changes: sentences } } => {
                 self.has_reports |= !self.reported.is_empty();
                 let reported = std::mem::take(&mut self.reported);
-                let voters = if self.has_reports { reported } else { surveyed(run).collect() };
-                Some(Detail::Changes { remaining: self.identify(changes, sentences), voters })
+                let voters =
+                    if self.has_reports { reported } else { surveyed_voters(run).collect() };
+                Some(Detail::Changes { remaining: self.match_changes(changes, sentences), voters })
             }
             RunEvent::Seen { what: Observation::Node(seen) } if !self.has_reports => {
                 let voter = changes.voters.iter_mut().find(|voter| voter.name == seen.node)?;
-                *voter = surveyed(run).find(|voter| voter.name == seen.node)?;
+                *voter = surveyed_voters(run).find(|voter| voter.name == seen.node)?;
                 None
             }
             RunEvent::StepStarted { step: Step::Verify, .. } if !self.has_reports => {
@@ -90,8 +92,9 @@ impl Decoder {
         }
     }
 
-    /// Finds each sentence among the open changes. Of two equal ones, the earlier has finished.
-    fn identify(&mut self, changes: &Changes, sentences: &[String]) -> Vec<PlannedChange> {
+    /// Matches each logged sentence to an unfinished change, or else creates a change for it. The
+    /// search runs backward: if only one of two equal changes remains, it is the later one.
+    fn match_changes(&mut self, changes: &Changes, sentences: &[String]) -> Vec<PlannedChange> {
         let open = changes.rows.iter().filter(|row| !row.is_finished());
         let mut open: Vec<_> = open.map(|row| &row.change).collect();
         let mut remaining = Vec::new();
@@ -106,7 +109,7 @@ impl Decoder {
     }
 }
 
-fn surveyed(run: &RunState) -> impl Iterator<Item = Voter> {
+fn surveyed_voters(run: &RunState) -> impl Iterator<Item = Voter> {
     run.nodes.iter().filter_map(|node| {
         let status =
             if node.seen.as_ref()?.runs() { VoterStatus::Serving } else { VoterStatus::Down };
@@ -131,7 +134,8 @@ fn planned_change(serial: usize, sentence: &str) -> PlannedChange {
     }
 }
 
-/// As much of a finding's diagnosis as decisions need. It cannot be worded again.
+/// Reconstructs the parts of a finding's diagnosis that decisions need. Most placeholder values are
+/// lost, so the result must not be turned into text again.
 pub(super) fn diagnosis(run: &RunState, finding: &Finding) -> Diagnosis {
     let Finding { id, node, severity, says, evidence, remedy, .. } = finding;
     let variant = if says.contains("is for other addresses") { "/other-address" } else { "" };
@@ -181,15 +185,18 @@ fn polled_member(run: &RunState, node: &NodeState) -> Option<MemberStatus> {
             (Err(error), cause)
         }
         problem => {
-            // The run has no report from a member that was down then.
+            // A member that was down during verification has no report, so the report of any other
+            // member serves as a template.
             let any = || run.nodes.iter().find_map(|other| other.member.as_ref());
             let seen = node.member.as_ref().or_else(any)?.clone();
-            let id = node.member.as_ref().map_or(node.plan.id, |own| own.id);
-            let (node, reads) = (node.plan.name.clone(), problem.is_none());
+            let id = node.member.as_ref().map_or(node.plan.id, |member| member.id);
+            let node = node.plan.name.clone();
+            let reads = problem.is_none();
             (Ok(MemberSeen { node, id, reads, ..seen }), None)
         }
     };
-    let (name, address) = (node.plan.name.to_string(), node.plan.address);
+    let name = node.plan.name.to_string();
+    let address = node.plan.address;
     Some(MemberStatus {
         name,
         address,
@@ -221,8 +228,11 @@ fn polled_error(problem: &Finding) -> (NoAnswer, Option<DownCause>) {
 
 /// A fault was known only by the name of a drill task: `fault-ID` or `surprise-ID`.
 fn exercise_event(event: &RunEvent) -> Option<ExerciseEvent> {
-    let of = |node: &MemberName, task: &TaskId, action| {
-        let (kind, fault) = task.name.split_once('-').filter(|_| task.step == Step::Drill)?;
+    let to_event = |node: &MemberName, task: &TaskId, action| {
+        if task.step != Step::Drill {
+            return None;
+        }
+        let (kind, fault) = task.name.split_once('-')?;
         let exercise = ExerciseId {
             name: fault.to_owned(),
             is_surprise: kind == "surprise",
@@ -234,16 +244,16 @@ fn exercise_event(event: &RunEvent) -> Option<ExerciseEvent> {
     match event {
         RunEvent::Planned { node, tasks, .. } => {
             let task = tasks.first()?;
-            of(node, &task.id, ExerciseAction::SettingUp { title: task.title.clone() })
+            to_event(node, &task.id, ExerciseAction::SettingUp { title: task.title.clone() })
         }
         RunEvent::TaskEnded { node, task, outcome: TaskOutcome::Failed { .. }, .. } => {
-            of(node, task, ExerciseAction::SetupFailed)
+            to_event(node, task, ExerciseAction::SetupFailed)
         }
-        RunEvent::TaskEnded { node, task, .. } => of(node, task, ExerciseAction::SetUp),
+        RunEvent::TaskEnded { node, task, .. } => to_event(node, task, ExerciseAction::SetUp),
         RunEvent::Hinted { node, task, hint } => {
-            of(node, task, ExerciseAction::Helped { hint: *hint, step: None })
+            to_event(node, task, ExerciseAction::Helped { hint: *hint, step: None })
         }
-        RunEvent::TaskUndone { node, task, .. } => of(node, task, ExerciseAction::DoneByHand),
+        RunEvent::TaskUndone { node, task, .. } => to_event(node, task, ExerciseAction::DoneByHand),
         _ => None,
     }
 }

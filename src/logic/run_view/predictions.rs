@@ -56,7 +56,8 @@ impl Predictions {
     pub(super) fn record(&mut self, event: &PredictionEvent) {
         match (event, self.0.last_mut()) {
             (PredictionEvent::Asked(question), _) => {
-                // The student has done something else than the last question was about.
+                // Drop the previous question if its step never began: the student did something
+                // else.
                 self.0.pop_if(|last| !last.has_begun);
                 let question = question.clone();
                 self.0.push(Prediction {

@@ -20,14 +20,15 @@ use crate::{
     },
 };
 
-/// How long a sighting counts: ten polls.
+/// How long an observation of a member stays valid: ten polls.
 pub const FRESH_MS: u64 = 30_000;
-/// The same during a change, whose surveys can be a download apart.
+/// How long an observation stays valid during a change, when a whole download can pass between two
+/// surveys.
 const FRESH_DURING_CHANGE_MS: u64 = 180_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Sightings {
-    by_name: BTreeMap<String, Sighting>,
+pub(super) struct MemberTracker {
+    by_name: BTreeMap<String, MemberObservation>,
     membership: Membership,
     /// The verdict of the latest poll, until something newer is seen.
     polled: Option<ClusterHealth>,
@@ -35,12 +36,13 @@ pub(super) struct Sightings {
     /// The cluster is past its first start, so a member that does not run is down.
     has_existed: bool,
     broken_paths: Vec<(MemberName, MemberName)>,
-    /// A member was seen since [`Self::take_news`] was called.
-    has_news: bool,
+    /// The state may have changed since [`Self::take_dirty`] was last called.
+    is_dirty: bool,
 }
 
+/// The latest observation of one member.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Sighting {
+struct MemberObservation {
     state: MemberState,
     ms: u64,
     id: Option<MemberId>,
@@ -51,13 +53,16 @@ struct Sighting {
 /// The best source for who belongs to the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 enum Membership {
+    /// The cluster file, until a survey or etcd reports the members.
     #[default]
     File,
+    /// The names of the voters that a survey has found.
     Voters(Vec<String>),
+    /// etcd's member list.
     Listed(Vec<KnownMember>),
 }
 
-impl Sightings {
+impl MemberTracker {
     /// `run` already includes the event.
     pub(super) fn apply(&mut self, ms: u64, run: &RunState, event: &RunEvent) {
         match event {
@@ -95,10 +100,10 @@ impl Sightings {
             Observation::Node(seen) => {
                 let is_check = run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
                 self.has_existed |= is_check && !seen.there.is_empty();
-                self.survey(ms, seen);
+                self.apply_survey(ms, seen);
             }
             Observation::Member(seen) => {
-                self.report(ms, seen.node.as_str(), seen);
+                self.apply_report(ms, seen.node.as_str(), seen);
                 self.refuses_writes = seen.has_alarm("NOSPACE")
                     || seen.has_alarm("CORRUPT")
                     || Stall::of(seen).is_some();
@@ -126,8 +131,9 @@ impl Sightings {
         }
     }
 
-    /// A survey cannot tell a member that serves from one that is cut off, or keeps failing to start.
-    fn survey(&mut self, ms: u64, seen: &NodeSeen) {
+    /// A survey shows only whether the process runs. It cannot tell a member that serves from one
+    /// that is cut off or keeps failing to start, so it never marks a member as up.
+    fn apply_survey(&mut self, ms: u64, seen: &NodeSeen) {
         let state = match (seen.runs(), self.state(seen.node.as_str())) {
             (true, MemberState::Down | MemberState::NotStarted) => MemberState::Unknown,
             (true, _) => return,
@@ -173,24 +179,27 @@ impl Sightings {
                     (true, Some(_)) => MemberState::Up,
                 };
                 self.set(ms, node.as_str(), state);
-                self.sighting(node.as_str()).leader = leader.map(|leader| (leader, Some(*term)));
+                self.last_seen_mut(node.as_str()).leader =
+                    leader.map(|leader| (leader, Some(*term)));
             }
             Drilled::Stopped { node } => self.set(ms, node.as_str(), MemberState::Down),
             Drilled::Starting { node } => self.set(ms, node.as_str(), MemberState::Starting),
-            Drilled::Stopping { .. } | Drilled::Back { .. } => self.has_news = true,
+            Drilled::Stopping { .. } | Drilled::Back { .. } => self.is_dirty = true,
             // A drill watches all members until it ends, but reports only changes.
-            Drilled::Ended => self.by_name.values_mut().for_each(|sighting| sighting.ms = ms),
+            Drilled::Ended => self.by_name.values_mut().for_each(|last_seen| last_seen.ms = ms),
             _ => {}
         }
     }
 
-    /// Takes in what a member has told a survey about its leader.
+    /// Records the ID and the leader that a member has reported to a survey.
     pub(super) fn set_leader(&mut self, node: &MemberName, id: MemberId, leader: Option<MemberId>) {
-        let sighting = self.sighting(node.as_str());
-        (sighting.id, sighting.leader) = (Some(id), leader.map(|id| (id, None)));
+        let last_seen = self.last_seen_mut(node.as_str());
+        last_seen.id = Some(id);
+        last_seen.leader = leader.map(|id| (id, None));
     }
 
-    /// Takes in the voters of a survey. Any other node that runs etcd is a learner, or outside.
+    /// Records the voters that a survey has found. Any other node that runs etcd is a learner, or
+    /// not in the cluster.
     pub(super) fn set_voters(&mut self, ms: u64, run: &RunState, voters: &[Voter]) {
         if voters.is_empty() {
             return;
@@ -218,11 +227,12 @@ impl Sightings {
     }
 
     pub(super) fn set_status(&mut self, ms: u64, status: &Status) {
-        let (health, was_healthy) = (status.health(), self.all_are(MemberState::Up));
+        let health = status.health();
+        let was_healthy = self.all_are(MemberState::Up);
         for member in &status.members {
             let state = match &member.response {
                 Ok(seen) => {
-                    self.report(ms, &member.name, seen);
+                    self.apply_report(ms, &member.name, seen);
                     continue;
                 }
                 Err(error) => match error.kind {
@@ -239,11 +249,12 @@ impl Sightings {
         if !status.member_list().is_empty() {
             self.membership = Membership::Listed(status.member_list().to_vec());
         }
-        // The paths were measured before the repair.
+        // The cluster has recovered, so the broken paths that were measured earlier are outdated.
         if health == Health::Healthy && !was_healthy {
             self.broken_paths.clear();
         }
-        (self.has_existed, self.refuses_writes) = (true, status.has_alarm());
+        self.has_existed = true;
+        self.refuses_writes = status.has_alarm();
         self.polled = Some(match health {
             Health::Healthy => ClusterHealth::Healthy,
             Health::Degraded => ClusterHealth::Degraded,
@@ -255,28 +266,31 @@ impl Sightings {
         });
     }
 
-    fn report(&mut self, ms: u64, name: &str, seen: &MemberSeen) {
+    fn apply_report(&mut self, ms: u64, name: &str, seen: &MemberSeen) {
         let state = match (seen.is_learner(), seen.reads) {
             (true, _) => MemberState::Learner,
             (_, true) => MemberState::Up,
             (_, false) => MemberState::Waiting,
         };
         self.set(ms, name, state);
-        let sighting = self.sighting(name);
-        (sighting.id, sighting.leader) =
-            (Some(seen.id), seen.leader.map(|id| (id, Some(seen.term))));
+        let last_seen = self.last_seen_mut(name);
+        last_seen.id = Some(seen.id);
+        last_seen.leader = seen.leader.map(|id| (id, Some(seen.term)));
         self.has_existed |= self.all_are(MemberState::Up);
     }
 
     fn set(&mut self, ms: u64, name: &str, state: MemberState) {
         self.polled = None;
-        let sighting = self.sighting(name);
+        let last_seen = self.last_seen_mut(name);
         let has_stopped = matches!(state, MemberState::Starting | MemberState::Down)
-            && sighting.state == MemberState::Up;
-        (sighting.state, sighting.ms) = (state, ms);
-        // A leader that stops does not lead again just because it comes back.
-        if let Some((leader, term)) = sighting.leader.take_if(|_| has_stopped)
-            && sighting.id == Some(leader)
+            && last_seen.state == MemberState::Up;
+        last_seen.state = state;
+        last_seen.ms = ms;
+        // When the leader stops, forget all reports that name it as the leader of this term.
+        // Otherwise, it would be shown as the leader again as soon as it is back up.
+        if has_stopped
+            && let Some((leader, term)) = last_seen.leader.take()
+            && last_seen.id == Some(leader)
         {
             for other in self.by_name.values_mut() {
                 other.leader.take_if(|named| *named == (leader, term));
@@ -284,22 +298,22 @@ impl Sightings {
         }
     }
 
-    fn sighting(&mut self, name: &str) -> &mut Sighting {
-        self.has_news = true;
+    fn last_seen_mut(&mut self, name: &str) -> &mut MemberObservation {
+        self.is_dirty = true;
         self.by_name.entry(name.to_owned()).or_default()
     }
 
     /// Whether the state may have changed since the last call. Most records are only output.
-    pub(super) fn take_news(&mut self) -> bool {
-        std::mem::take(&mut self.has_news)
+    pub(super) fn take_dirty(&mut self) -> bool {
+        std::mem::take(&mut self.is_dirty)
     }
 
     fn state(&self, name: &str) -> MemberState {
-        self.by_name.get(name).map(|sighting| sighting.state).unwrap_or_default()
+        self.by_name.get(name).map(|last_seen| last_seen.state).unwrap_or_default()
     }
 
     fn all_are(&self, state: MemberState) -> bool {
-        self.by_name.values().all(|sighting| sighting.state == state)
+        self.by_name.values().all(|last_seen| last_seen.state == state)
     }
 
     /// The state at `now_ms`. Without a time, nothing expires.
@@ -307,14 +321,16 @@ impl Sightings {
         let is_changing = run.went && run.ended.is_none();
         let is_watched = run.drill.as_ref().is_some_and(|drill| !drill.ended) && !run.over;
         let limit_ms = if is_changing { FRESH_DURING_CHANGE_MS } else { FRESH_MS };
-        let is_fresh = |sighting: &&Sighting| {
-            // The run holds the nodes' locks, and reports every start.
+        let is_fresh = |last_seen: &&MemberObservation| {
+            // A member of a new cluster that is not up yet stays so until the run reports
+            // otherwise: the run has locked the nodes, and reports every start.
             let is_settled =
-                !run.over && !self.has_existed && !matches!(sighting.state, MemberState::Up);
-            is_watched || is_settled || now_ms.is_none_or(|now| now <= sighting.ms + limit_ms)
+                !run.over && !self.has_existed && !matches!(last_seen.state, MemberState::Up);
+            is_watched || is_settled || now_ms.is_none_or(|now| now <= last_seen.ms + limit_ms)
         };
         let fresh = |name: &str| self.by_name.get(name).filter(is_fresh);
-        // From the order to stop until the drill has seen it return, a member does not count as up.
+        // A member that a drill stops does not count as up from the stop request until the drill
+        // has seen it return.
         let drill = run.drill.as_ref().filter(|drill| is_watched && drill.trouble.is_none());
         let stopped = |name: &str| {
             let seen = drill?.stopped().find(|seen| seen.node.as_str() == name)?;
@@ -322,7 +338,7 @@ impl Sightings {
         };
         let mut members = self.members(run);
         for member in members.iter_mut().filter(|member| member.state != MemberState::Outside) {
-            member.state = match fresh(&member.name).map(|sighting| sighting.state) {
+            member.state = match fresh(&member.name).map(|last_seen| last_seen.state) {
                 Some(MemberState::Up) if !member.is_voter => MemberState::Learner,
                 Some(MemberState::Up) => stopped(&member.name).unwrap_or(MemberState::Up),
                 Some(MemberState::NotStarted) if member.is_voter && self.has_existed => {
@@ -333,13 +349,15 @@ impl Sightings {
         }
         let serves =
             |member: &Member| matches!(member.state, MemberState::Up | MemberState::Learner);
-        let named = |member: &Member| fresh(&member.name).filter(|_| serves(member))?.leader;
-        let newest = members.iter().filter_map(named).max_by_key(|(_, term)| *term);
+        let leader_of = |member: &Member| fresh(&member.name).filter(|_| serves(member))?.leader;
+        let newest = members.iter().filter_map(leader_of).max_by_key(|(_, term)| *term);
         let leads = |member: &Member| serves(member) && member.id == newest.map(|(id, _)| id);
         let leader = newest.filter(|_| members.iter().any(leads));
-        for member in members.iter_mut().filter(|_| leader.is_some()) {
-            let follows = (named(member) == leader).then_some(Role::Follower);
-            member.role = if leads(member) { Some(Role::Leader) } else { follows };
+        if leader.is_some() {
+            for member in &mut members {
+                let follows = (leader_of(member) == leader).then_some(Role::Follower);
+                member.role = if leads(member) { Some(Role::Leader) } else { follows };
+            }
         }
         let index = |name: &MemberName| {
             let is_known = |member: &Member| member.state != MemberState::Unknown;
@@ -349,7 +367,7 @@ impl Sightings {
         let mut state = ClusterState {
             broken_paths: paths.collect(),
             term: leader.and_then(|(_, term)| term),
-            seen_ms: self.by_name.values().map(|sighting| sighting.ms).max(),
+            seen_ms: self.by_name.values().map(|last_seen| last_seen.ms).max(),
             health: ClusterHealth::Unknown,
             members,
         };
@@ -376,7 +394,7 @@ impl Sightings {
         for node in &run.nodes {
             let name = node.plan.name.to_string();
             let planned = (!node.is_outside()).then_some(node.plan.id);
-            let id = self.by_name.get(&name).and_then(|sighting| sighting.id).or(planned);
+            let id = self.by_name.get(&name).and_then(|last_seen| last_seen.id).or(planned);
             let member = match &self.membership {
                 Membership::File => planned.map(|_| new(name.clone(), id, true, None)),
                 Membership::Voters(voters) if voters.contains(&name) => {

@@ -44,18 +44,33 @@ fn older_logs_show_the_changes_that_version_0_2_showed() {
         include_str!("../../../tests/stored-by-ca5c682/exercise.ndjson"),
         include_str!("../../../tests/stored-by-ca5c682/restore.ndjson"),
     ] {
-        let (mut view, mut then, mut compared) = (RunView::default(), ChangeProgress::default(), 0);
+        let mut view = RunView::default();
+        let mut old_progress = ChangeProgress::default();
+        let mut compared = 0;
         for record in records(log) {
             view.apply(&record);
-            then.apply(record.ms, &record.event);
+            old_progress.apply(record.ms, &record.event);
             let now =
                 view.changes.rows().iter().map(|row| format!("{} {:?}", row.change, row.status));
-            let old =
-                then.changes().iter().map(|row| format!("{} {:?}", row.description, row.status));
+            let old = old_progress
+                .changes()
+                .iter()
+                .map(|row| format!("{} {:?}", row.description, row.status));
             assert_eq!(now.collect::<Vec<_>>(), old.collect::<Vec<_>>(), "at {}", record.ms);
-            assert_eq!(view.changes.describe_count(), then.describe_count(), "at {}", record.ms);
-            assert_eq!(view.changes.is_verifying(), then.is_verifying(), "at {}", record.ms);
-            compared += usize::from(then.current().is_some() || then.is_verifying());
+            assert_eq!(
+                view.changes.describe_count(),
+                old_progress.describe_count(),
+                "at {}",
+                record.ms
+            );
+            assert_eq!(
+                view.changes.is_verifying(),
+                old_progress.is_verifying(),
+                "at {}",
+                record.ms
+            );
+            compared +=
+                usize::from(old_progress.current().is_some() || old_progress.is_verifying());
         }
         assert!(compared > 0);
     }
@@ -83,10 +98,11 @@ fn changes_with_the_same_title_are_told_apart() {
     report(&mut view, 30, &[1]);
     let rows: Vec<_> =
         view.changes.rows().iter().map(|row| (row.change.serial, row.status)).collect();
-    let (done, running) =
-        (ChangeStatus::Done { took_ms: Some(20) }, ChangeStatus::Running { since_ms: 30 });
+    let done = ChangeStatus::Done { took_ms: Some(20) };
+    let running = ChangeStatus::Running { since_ms: 30 };
     assert_eq!(rows, [(2, done), (0, ChangeStatus::NotNeeded), (1, running)]);
-    let (node, task) = (view.nodes[0].plan.name.clone(), TaskId::new(Step::Start, "started"));
+    let node = view.nodes[0].plan.name.clone();
+    let task = TaskId::new(Step::Start, "started");
     view.apply(&Record::new(31, RunEvent::TaskStarted { node, task }));
     assert_eq!(view.changes.voters()[0].status, VoterStatus::Restarting);
 }
@@ -107,7 +123,9 @@ fn up_is_offered_only_for_problems_that_it_fixes() {
         (vec![repairable, down], Repair::Partial),
     ] {
         let mut view = check();
-        let (node, step, outcome) = (node.clone(), Step::Start, StepOutcome::Differs);
+        let node = node.clone();
+        let step = Step::Start;
+        let outcome = StepOutcome::Differs;
         view.apply(&Record::new(
             1,
             RunEvent::StepEnded { node, step, outcome, took_ms: 0, by: By::Quorate },
@@ -145,7 +163,8 @@ fn a_mistake_is_logged_with_its_headline_for_the_nodes_own_page() {
     assert_eq!(older_log, "apt has no package etcd.");
 
     finding.says = "On n1, the wording has changed.".to_owned();
-    let (finding, mut view) = (finding.clone(), RunView::default());
+    let finding = finding.clone();
+    let mut view = RunView::default();
     view.apply(&record);
     assert_eq!(view.local_headline(&finding), older_log);
 }

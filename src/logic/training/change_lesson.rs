@@ -11,7 +11,8 @@ pub fn tls_move_lesson() -> Lesson<'static> {
     change_lesson(ChangeKind::MoveToTls)
 }
 
-/// Explains a change that has no whole lesson behind it. Its file has a title and paragraphs.
+/// Builds a short lesson for a change that no full lesson covers. Its Markdown file has only a
+/// title and paragraphs.
 pub fn change_lesson(kind: ChangeKind) -> Lesson<'static> {
     let text = if kind == ChangeKind::Upgrade { UPGRADE } else { ANY_CHANGE };
     let mut paragraphs = text.split("\n\n").map(str::trim);

@@ -121,7 +121,7 @@ impl Course {
         self.exercise(name).or_else(|| self.exercise(exercises::name_of(name)))
     }
 
-    /// For a message.
+    /// The names of all exercises, separated by commas, for an error message.
     pub fn exercise_names(&self) -> String {
         let names: Vec<_> = self.exercises.iter().map(|exercise| exercise.name).collect();
         if names.is_empty() { "none".to_owned() } else { names.join(", ") }
@@ -129,7 +129,9 @@ impl Course {
 
     /// The first question for `step`, after which `down` members will have been stopped.
     pub fn prediction(&self, step: Step, down: usize) -> Option<&Question> {
-        let fits = |own: &&Question| own.before == step && own.down.is_none_or(|own| own == down);
+        let fits = |question: &&Question| {
+            question.before == step && question.down.is_none_or(|count| count == down)
+        };
         self.predictions.iter().find(fits)
     }
 

@@ -26,7 +26,8 @@ pub const PAGE_SIZE: u64 = 1_000;
 /// Sets the restart timer and kills etcd.
 pub fn stop() -> Task {
     let probe = include_str!("drill/probe_stopped.sh");
-    // The timer comes first. KILL, not TERM: on TERM, a leader would hand over.
+    // The timer is set before etcd is stopped. The signal is SIGKILL, because on SIGTERM a leader
+    // would transfer its leadership, unlike in a power cut.
     let change = Script::builder()
         .var("restart_after", RESTART_AFTER_SECS)
         .include(include_str!("drill/stop.sh"));
@@ -59,7 +60,8 @@ pub enum StopPermission {
 
 /// Decides whether another of `total` members may be stopped while `stopped` are down.
 pub fn may_stop(total: usize, stopped: usize, practice: bool) -> StopPermission {
-    let (quorum, remaining) = (quorum(total), total.saturating_sub(stopped + 1));
+    let quorum = quorum(total);
+    let remaining = total.saturating_sub(stopped + 1);
     if remaining >= quorum {
         StopPermission::Safe
     } else if practice && remaining + 1 == quorum {

@@ -20,7 +20,7 @@ pub struct Exercise {
     pub title: String,
     /// Shown before the exercise begins, so it must not give a fault away.
     pub summary: String,
-    /// What a tutorial has shown, or the answer to a fault.
+    /// Shown at the end: the takeaway of a tutorial, or the explanation of a fault.
     pub conclusion: String,
     #[serde(default)]
     needs_root: bool,
@@ -91,7 +91,8 @@ pub struct Progress {
 impl Exercise {
     /// The repair that guided mode teaches, if single commands on the broken node are not enough.
     pub fn guided_repair(&self) -> Option<Repair> {
-        self.repair().filter(|_| self.steps.iter().any(|step| step.command.is_none()))
+        let lacks_command = self.steps.iter().any(|step| step.command.is_none());
+        if lacks_command { self.repair() } else { None }
     }
 
     pub fn is_fault(&self) -> bool {

@@ -1,15 +1,15 @@
-//! What the probe of a task by hand has found.
+//! Parses the output of the probe for a task that the user does by hand.
 //!
-//! Its first line says what is missing or wrong. Lines with one of the tags below are for the
-//! checklist; `manual/tags.sh` prints them.
+//! The first line of the output describes what is missing or wrong. Lines with one of the tags
+//! below are for the checklist; `manual/tags.sh` prints them.
 
 /// On a line of its own: the user did the task, and did it wrong.
 const MISTAKE: &str = "[mistake]";
-/// Precedes the command that helps now, if the task's own command no longer does.
+/// Precedes a command to show instead of the task's usual one, which would no longer work.
 const COMMAND: &str = "[command] ";
-/// Precedes a warning about a way that works, but should not be learned.
+/// Precedes a warning about a solution that works, but is bad practice.
 const RISK: &str = "[risk] ";
-/// The labels of `compare_settings`.
+/// The prefixes with which the shell function `compare_settings` prints a wrong setting.
 const ACTUAL: &str = "is: ";
 const EXPECTED: &str = "should be: ";
 /// More missing settings than this are only counted.
@@ -48,9 +48,11 @@ impl<'a> Feedback<'a> {
         }
     }
 
-    /// One line for each setting that differs, with only the part that does.
+    /// One line for each wrong or missing setting, shortened to the part of the value that differs.
     pub fn wrong_settings(self) -> Vec<String> {
-        let (mut wrong, mut missing, mut actual) = (Vec::new(), Vec::new(), None);
+        let mut wrong = Vec::new();
+        let mut missing = Vec::new();
+        let mut actual = None;
         for line in self.lines() {
             let Some(expected) = line.strip_prefix(EXPECTED) else {
                 actual = line.strip_prefix(ACTUAL).and_then(|rest| rest.trim().split_once('='));

@@ -113,7 +113,7 @@ pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
     blocks(body.unwrap_or_default())
 }
 
-/// The whole lesson that a change belongs to, if there is one.
+/// The full lesson that covers this kind of change, if there is one.
 pub fn behind_change(kind: ChangeKind) -> Option<Lesson<'static>> {
     match kind {
         ChangeKind::Restore | ChangeKind::FinishRestore | ChangeKind::BackUp => Some(backups()),

@@ -43,7 +43,7 @@ pub fn tasks(step: Step, node: &NodeContext<'_>, is_assisted: bool) -> Vec<Task>
     let taught = taught.into_iter().map(|task| with_exact_probe(task, node));
     if is_assisted {
         let mut tasks: Vec<_> = taught.flat_map(|task| split(task, node)).chain(extras).collect();
-        // The user can then do the tasks in any order.
+        // Supply the starter files first, so that the user can do the tasks in any order.
         tasks.sort_by_key(|task| !task.id.name.ends_with(starter::SUFFIX));
         tasks
     } else {
@@ -52,7 +52,7 @@ pub fn tasks(step: Step, node: &NodeContext<'_>, is_assisted: bool) -> Vec<Task>
     }
 }
 
-/// Supplies the files that the Certificates step copies, on machines that a course has brought.
+/// Supplies the files that the Certificates step copies, on a course's own (disposable) machines.
 pub fn certificate_starters(node: &NodeContext<'_>) -> Vec<Task> {
     let taught = certificates::tasks(node);
     let starter = |supply: Task| {
@@ -60,16 +60,16 @@ pub fn certificate_starters(node: &NodeContext<'_>) -> Vec<Task> {
         let probe = Script::builder()
             .subshell(&copy.probe.text, ">/dev/null 2>&1 && exit 0")
             .include(&supply.probe.text);
-        let (id, title) =
-            (format!("{}{}", supply.id.name, starter::SUFFIX), "Put a TLS file into /root");
+        let id = format!("{}{}", supply.id.name, starter::SUFFIX);
+        let title = "Put a TLS file into /root";
         Some(Task::new(Step::Certificates, &id, title, probe.build(), supply.change))
     };
     certificates::starters(node).into_iter().filter_map(starter).collect()
 }
 
-/// Replaces a task that needs more than one command.
+/// Splits a task that needs more than one command into tasks that need at most one each.
 fn split(task: Task, node: &NodeContext<'_>) -> Vec<Task> {
-    let record = node.inputs.assignment.as_ref().and_then(|own| own.restore.as_ref());
+    let record = node.inputs.assignment.as_ref().and_then(|assignment| assignment.restore.as_ref());
     let snapshot = node.inputs.request.operation.snapshot();
     let is_plain_script =
         task.command.is_none() && task.change.upload.is_none() && task.change.inline_file.is_none();

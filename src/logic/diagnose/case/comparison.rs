@@ -1,4 +1,5 @@
-//! Leads a finding with how its node differs from the healthy ones.
+//! Compares a failed node with the healthy ones, and puts the first difference into its finding as
+//! the likely cause (the `Lead`).
 
 use super::Case;
 use crate::{
@@ -9,9 +10,9 @@ use crate::{
     },
 };
 
-/// More would bury the decisive line.
+/// The most differences in one finding. More would distract from etcd's error.
 const MAX_DIFFERENCES: usize = 4;
-/// A hardened unit has dozens of directives.
+/// Limits the length of one difference, because a hardened systemd unit has dozens of directives.
 const MAX_DIFFERENCE_CHARS: usize = 600;
 
 impl Case<'_> {
@@ -29,10 +30,13 @@ impl Case<'_> {
             .filter(|node| !has_healthy || self.serves(node))
             .filter_map(|node| Some(&self.evidence.get(&node.plan.name)?.properties))
             .collect();
-        let own = self.evidence.get(name).filter(|_| has_healthy || references.len() > 1);
-        let Some(own) = own else { return Vec::new() };
-        let error = own.decisive_line().filter(|_| own.state() == UnitState::Failed);
-        let lines = own.properties.differences(&references, scope, &error.unwrap_or_default());
+        if !has_healthy && references.len() < 2 {
+            return Vec::new();
+        }
+        let Some(evidence) = self.evidence.get(name) else { return Vec::new() };
+        let error =
+            if evidence.state() == UnitState::Failed { evidence.decisive_line() } else { None };
+        let lines = evidence.properties.differences(&references, scope, &error.unwrap_or_default());
         let shorten = |(source, line): &(String, String)| Lead {
             node: name.clone(),
             source: source.clone(),
@@ -49,7 +53,7 @@ impl Case<'_> {
     ) -> Diagnosis {
         let differences = self.differences(name);
         let Some((first, rest)) = differences.split_first() else { return finding };
-        finding.evidence.extend(also(rest));
+        finding.evidence.extend(as_evidence(rest));
         Diagnosis { lead: Some(first.clone()), ..finding }
     }
 
@@ -85,6 +89,6 @@ impl Case<'_> {
 }
 
 /// Formats differences as further evidence.
-pub(super) fn also(differences: &[Lead]) -> Vec<String> {
+pub(super) fn as_evidence(differences: &[Lead]) -> Vec<String> {
     differences.iter().map(|lead| format!("also on {}: {}", lead.node, lead.description)).collect()
 }

@@ -10,8 +10,8 @@ use crate::{
     },
 };
 
-/// What the survey reports for an address that is missing, or belongs to another member.
-pub(super) const WRONG_ADDRESS: [&str; 2] = ["address-not-there", "address-taken"];
+/// The IDs of the survey's findings for an address that is missing, or belongs to another member.
+pub(super) const WRONG_ADDRESS_IDS: [&str; 2] = ["address-not-there", "address-taken"];
 
 impl<'a> Case<'a> {
     /// Replaces the findings about broken `paths` with their causes, where those were seen.
@@ -28,7 +28,8 @@ impl<'a> Case<'a> {
             if self.has_wrong_address(member) {
                 culprits.push(member);
             } else if let Some(finding) = self.wrong_route(member, &peers) {
-                // The headline says what the fault means for the cluster.
+                // Attach the finding about the broken path, whose headline states the effect on the
+                // cluster.
                 let effect = paths.iter().find(|path| path.node == finding.node);
                 causes.push(match effect {
                     Some(path) => Diagnosis { effect: Some(Box::new(path.clone())), ..finding },
@@ -54,7 +55,8 @@ impl<'a> Case<'a> {
         };
         let suspects: Vec<_> = self.cluster.members.iter().filter(is_suspect).collect();
         let differing = suspects.iter().find(|member| !self.differences(&member.name).is_empty());
-        if let Some(suspect) = differing.or(suspects.first().filter(|_| suspects.len() == 1)) {
+        let sole_suspect = if suspects.len() == 1 { suspects.first() } else { None };
+        if let Some(suspect) = differing.or(sole_suspect) {
             let mut paths = paths.into_iter();
             if let Some(mut first) = paths.next() {
                 first.evidence.extend(paths.map(|other| other.finding().says));
@@ -66,8 +68,9 @@ impl<'a> Case<'a> {
     }
 
     fn has_wrong_address(self, member: &Member) -> bool {
-        let mut own = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(&member.name));
-        own.any(|f| WRONG_ADDRESS.contains(&f.id.as_str()))
+        let mut on_node =
+            self.state.findings.iter().filter(|f| f.node.as_ref() == Some(&member.name));
+        on_node.any(|f| WRONG_ADDRESS_IDS.contains(&f.id.as_str()))
     }
 
     /// The connections that fail although their target listens.
@@ -116,10 +119,13 @@ impl<'a> Case<'a> {
         Some(Diagnosis { evidence: affected.iter().filter_map(line).collect(), ..finding })
     }
 
-    /// Verification reports only the paths to members that answer, so this covers the others.
+    /// Reports closed peer ports where a member is stuck starting. Verification misses these,
+    /// because it reports only the paths to members that answer.
     fn blocked_port(self, pairs: &[&(&Member, &Member)]) -> Option<Diagnosis> {
         let is_stuck = |member: &Member| {
-            self.evidence.get(&member.name).is_some_and(|own| own.state() == UnitState::Starting)
+            self.evidence
+                .get(&member.name)
+                .is_some_and(|evidence| evidence.state() == UnitState::Starting)
         };
         let pairs = || pairs.iter().filter(|(from, to)| is_stuck(from) || is_stuck(to));
         let line = |(from, to): &&(&Member, &Member)| {

@@ -1,4 +1,4 @@
-//! Explains an error by what was seen of the path that it names.
+//! Explains an error by a problem with the file path that it names, such as a read-only mount.
 
 use super::Case;
 use crate::{
@@ -9,11 +9,11 @@ use crate::{
     },
 };
 
-const RESTART: &str = "; systemctl reset-failed etcd; systemctl restart etcd";
+const RESTART_COMMANDS: &str = "; systemctl reset-failed etcd; systemctl restart etcd";
 
 impl Case<'_> {
     /// Explains etcd's `error` by a problem with the path that it names.
-    pub(super) fn path_of_etcd(
+    pub(super) fn explain_etcd_by_path(
         self,
         name: &MemberName,
         evidence: &Evidence,
@@ -22,17 +22,19 @@ impl Case<'_> {
         let problem = evidence.path_problems.iter().find(|problem| problem.explains(&error))?;
         let failure = format!("etcd on {name} cannot start");
         let finding = match problem.kind {
-            ProblemKind::Denied => self.denied(name, evidence, &problem.place)?,
-            ProblemKind::BrokenLink => {
-                self.with_repair(name, evidence, describe(name, problem, &failure, RESTART)?)
-            }
-            _ => describe(name, problem, &failure, RESTART)?,
+            ProblemKind::Denied => self.explain_denied_access(name, evidence, &problem.place)?,
+            ProblemKind::BrokenLink => self.with_repair(
+                name,
+                evidence,
+                describe(name, problem, &failure, RESTART_COMMANDS)?,
+            ),
+            _ => describe(name, problem, &failure, RESTART_COMMANDS)?,
         };
         Some(Diagnosis { evidence: [vec![error], finding.evidence].concat(), ..finding })
     }
 
     /// Explains why the task `title` has failed with `output`.
-    pub(super) fn path_of_task(
+    pub(super) fn explain_task_by_path(
         self,
         name: &MemberName,
         title: &str,
@@ -46,7 +48,12 @@ impl Case<'_> {
         })
     }
 
-    fn denied(self, name: &MemberName, evidence: &Evidence, path: &str) -> Option<Diagnosis> {
+    fn explain_denied_access(
+        self,
+        name: &MemberName,
+        evidence: &Evidence,
+        path: &str,
+    ) -> Option<Diagnosis> {
         let actual = evidence.properties.permissions(path)?;
         let mut others = self.state.nodes.iter().filter(|node| self.serves(node));
         let usual = others
@@ -58,7 +65,8 @@ impl Case<'_> {
             found(key, Some(name), &values)
         };
         Some(match usual {
-            // Then the user's groups or an ACL differ.
+            // The owner and mode are the same as on a healthy node, so the groups of etcd's user or
+            // an ACL must differ.
             Some(usual) if usual == actual => {
                 self.lead_with_difference(name, finding("path-denied", ("", "")))
             }

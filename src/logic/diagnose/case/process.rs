@@ -1,6 +1,6 @@
 //! Explains a member that does not answer, or did not start.
 
-use super::{Case, comparison::also, failed_task, failed_to_start};
+use super::{Case, comparison::as_evidence, failed_task, failed_to_start};
 use crate::{
     cluster::MemberName,
     event::{Step, state::NodeState},
@@ -19,7 +19,10 @@ const REPAIRABLE: &str = "no-answer/repairable";
 
 /// The cause in the output of a failed start, which includes etcd's log.
 fn cause_of_failed_start(node: &NodeState) -> Option<Diagnosis> {
-    let (.., tail) = failed_task(node).filter(|_| failed_to_start(node))?;
+    if !failed_to_start(node) {
+        return None;
+    }
+    let (.., tail) = failed_task(node)?;
     unit::cause_in_log(&node.plan.name, &tail.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
@@ -78,13 +81,13 @@ impl Case<'_> {
         mut finding: Diagnosis,
         is_untried: bool,
     ) -> Diagnosis {
-        // A masked unit lacks all directives.
+        // A masked unit has no directives, so each one on the other nodes would be a difference.
         let differences = if evidence.is_masked() { Vec::new() } else { self.differences(name) };
         // systemd has skipped the start, or etcd has exited without an error.
         if evidence.was_started && !differences.is_empty() {
             return self.lead_with_difference(name, finding);
         }
-        finding.evidence = also(&differences);
+        finding.evidence = as_evidence(&differences);
         if is_untried && self.plans_change(name) {
             finding.with_remedy_of(REPAIRABLE)
         } else {
@@ -117,7 +120,8 @@ impl Case<'_> {
                 || is_starting && self.differences_in(name, Scope::Process).is_empty())
     }
 
-    /// A plain start helps only if etcd did not fail by itself, or if its files are corrected first.
+    /// Whether the changes that `up` plans would repair the member. A mere start or restart helps
+    /// only if etcd was killed from outside, or if `up` corrects its files first.
     fn up_helps(self, name: &MemberName, evidence: &Evidence, finding: &Diagnosis) -> bool {
         let drift = self.facts.get(name).and_then(|facts| facts.drift.as_ref());
         let corrects_files = drift.into_iter().flatten().any(|(task, _)| task.step != Step::Start);
@@ -129,18 +133,23 @@ impl Case<'_> {
                 .any(|kind| corrects_files || may_recover || !is_retry(kind))
     }
 
-    /// A cause that was seen directly. For a path, etcd's or systemd's error has to confirm it.
+    /// A cause that the evidence shows directly. An SELinux denial or a problem with a file path
+    /// counts only if etcd's or systemd's error confirms it.
     fn observed_cause(self, name: &MemberName, evidence: &Evidence) -> Option<Diagnosis> {
         if let Some(cause) = unit::observed_cause(name, evidence) {
             return Some(cause);
         }
-        let error = evidence.decisive_line().filter(|_| evidence.state() == UnitState::Failed)?;
+        if evidence.state() != UnitState::Failed {
+            return None;
+        }
+        let error = evidence.decisive_line()?;
         let is_denied = error.to_lowercase().contains("permission denied");
-        let denial =
-            evidence.selinux_denial.clone().filter(|_| is_denied).map(|denial| Diagnosis {
+        if is_denied && let Some(denial) = &evidence.selinux_denial {
+            return Some(Diagnosis {
                 evidence: vec![error.clone(), format!("SELinux: {denial}")],
                 ..found("selinux-denial", Some(name), &[("data", &self.cluster.data_dir.display())])
             });
-        denial.or_else(|| self.path_of_etcd(name, evidence, error))
+        }
+        self.explain_etcd_by_path(name, evidence, error)
     }
 }

@@ -53,16 +53,17 @@ impl Scene {
             frame: String::new(),
         };
         state.apply(&Record::new(0, RunEvent::RunStarted(started)));
-        let (mut evidence, mut measurements) = (BTreeMap::new(), Measurements::new());
+        let mut evidence = BTreeMap::new();
+        let mut measurements = Measurements::new();
         let named = members.iter().map(|m| (m.name.clone(), m.address, m.id));
         let knows = crate::event::table::predicted(&named.collect::<Vec<_>>());
         for (member, id) in cluster.members.iter().zip(1..) {
-            let own = format!(
+            let printed = format!(
                 "{HEALTHY}variable /etc/default/etcd ETCD_NAME={}\n{}",
                 member.name,
                 if id == 3 { output } else { "" }
             );
-            evidence.insert(member.name.clone(), Evidence::parse(&cluster, member, &own));
+            evidence.insert(member.name.clone(), Evidence::parse(&cluster, member, &printed));
             if id == 3 && !answers {
                 let failure = Some(FailedRequest::Other("no answer".to_owned()));
                 let measurement = Measurement { failure, ..Measurement::default() };
@@ -92,8 +93,8 @@ impl Scene {
     fn break_path(&mut self, from: usize, to: usize) {
         let (from, to) = (&self.cluster.members[from], &self.cluster.members[to]);
         let fault = verify::PathFault::Timeout(2380);
-        let own = self.measurements.entry(from.name.clone()).or_default();
-        own.path_faults.insert(to.name.clone(), fault.clone());
+        let measurement = self.measurements.entry(from.name.clone()).or_default();
+        measurement.path_faults.insert(to.name.clone(), fault.clone());
         let path = PathSeen {
             from: from.name.clone(),
             to: to.name.clone(),
@@ -319,7 +320,8 @@ fn a_failed_task_quotes_its_error_and_names_what_blocks_its_path() {
         let mut scene = Scene::new(output, true);
         let node = scene.cluster.members[2].name.clone();
         let task = Task::new(Step::Configure, "odd", "Do it", Script::new(":"), Script::new(":"));
-        let (id, plan): (TaskId, TaskPlan) = (task.id.clone(), task.plan());
+        let id: TaskId = task.id.clone();
+        let plan: TaskPlan = task.plan();
         let tail = ["working", error, ""].map(str::to_owned).into();
         let outcome = TaskOutcome::Failed { error: "the command failed".to_owned(), tail };
         let planned = RunEvent::Planned { node: node.clone(), step: id.step, tasks: vec![plan] };

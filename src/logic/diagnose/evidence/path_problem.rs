@@ -14,7 +14,7 @@ pub enum ProblemKind {
     ReadOnly,
     NoExec,
     NoInodes,
-    /// The attribute is `i` or `a`.
+    /// The file has the `chattr` attribute `i` (immutable) or `a` (append-only).
     Immutable,
     /// A symbolic link is dangling, or part of a loop.
     BrokenLink,

@@ -10,7 +10,7 @@ use crate::cluster::{Cluster, Member};
 
 const PERMISSIONS: &str = "owner and mode ";
 const ROUTE: &str = "the route to another member";
-/// A shorter name or value occurs in an error by chance.
+/// A shorter name or value could occur in an error by chance, so it does not count as mentioned.
 const MIN_MENTION_CHARS: usize = 5;
 
 /// What a property belongs to. Differences are listed in this order.
@@ -78,7 +78,8 @@ impl Properties {
                 self.insert(Kind::Setting, first, &format!("{name}="), &variable(name, value));
             }
             ("directive", Some((name, value)), _) => {
-                let (value, name) = (directive(name, value), format!("{name}="));
+                let value = directive(name, value);
+                let name = format!("{name}=");
                 let earlier = self.values.get(&(Kind::Setting, first.to_owned(), name.clone()));
                 let earlier = earlier.map(|earlier| format!("{} ", earlier.value));
                 self.insert(Kind::Setting, first, &name, &(earlier.unwrap_or_default() + &value));
@@ -122,11 +123,11 @@ impl Properties {
     }
 
     fn insert(&mut self, kind: Kind, source: &str, name: &str, value: &str) {
-        let hide = |text: String, own: &String| text.replace(own, HIDDEN);
+        let hide = |text: String, identifier: &String| text.replace(identifier, HIDDEN);
         // Each network has its own gateway, so only its presence is compared.
         let comparable = if source == ROUTE { "" } else { value }.replace(['"', '\''], "");
         let comparable = self.identity.iter().fold(comparable, hide);
-        // Each node's rules name other members.
+        // Each node's firewall rules name different members, so their addresses are masked.
         let is_member = |word: &str| {
             let address = word.trim_matches(['`', ',']).split('/').next().unwrap_or(word);
             address.parse().is_ok_and(|address| self.members.contains(&address))
@@ -151,30 +152,33 @@ impl Properties {
         scope: Scope,
         error: &str,
     ) -> Vec<(String, String)> {
-        let Some(first) = others.first().filter(|_| !self.values.is_empty()) else {
+        if self.values.is_empty() {
             return Vec::new();
-        };
+        }
+        let Some(first) = others.first() else { return Vec::new() };
         let keys: BTreeSet<_> = self.values.keys().chain(first.values.keys()).collect();
         let mut differences = Vec::new();
         for key in keys {
-            let (kind, usual) = (key.0, first.comparable(key));
+            let kind = key.0;
+            let usual = first.comparable(key);
             if scope == Scope::Process && matches!(kind, Kind::Filter | Kind::Network)
                 || others.iter().any(|other| other.comparable(key) != usual)
                 || self.comparable(key) == usual
             {
                 continue;
             }
-            let (own, theirs) = (self.values.get(key), first.values.get(key));
-            let text = match (own, theirs) {
-                (Some(own), Some(theirs)) => format!("{own}, elsewhere {}", theirs.value),
-                // Only a node with data has its paths, and only a running etcd has limits and sockets.
+            let (ours, theirs) = (self.values.get(key), first.values.get(key));
+            let text = match (ours, theirs) {
+                (Some(ours), Some(theirs)) => format!("{ours}, elsewhere {}", theirs.value),
+                // A property of these kinds that one side lacks is no difference: only a node with
+                // data has the data paths, and only a running etcd has limits and sockets.
                 _ if matches!(kind, Kind::File | Kind::Network | Kind::Limit) => continue,
                 (Some(only), None) | (None, Some(only)) => only.to_string(),
                 (None, None) => continue,
             };
-            let Some(property) = own.or(theirs) else { continue };
-            let rank = (!property.is_mentioned_in(error), kind, own.is_none());
-            differences.push((rank, (own.is_none(), &property.source), text));
+            let Some(property) = ours.or(theirs) else { continue };
+            let rank = (!property.is_mentioned_in(error), kind, ours.is_none());
+            differences.push((rank, (ours.is_none(), &property.source), text));
         }
         differences.sort_by_key(|(rank, ..)| *rank);
         let mut lines: Vec<(_, Vec<String>)> = Vec::new();

@@ -16,8 +16,9 @@ pub(super) fn name_of(folder: &str) -> &str {
 pub(super) fn read(files: &'static CourseFiles) -> Result<Vec<Exercise>, CourseError> {
     let folders = files.exercise_folders();
     let read_one = |folder: &&'static str| {
-        let (name, location) = (name_of(folder), Location::whole(&format!("{EXERCISES}/{folder}")));
-        // Like a member's name, it becomes a part of a task's ID.
+        let name = name_of(folder);
+        let location = Location::whole(&format!("{EXERCISES}/{folder}"));
+        // The name becomes part of a task ID, so it follows the same rules as a member name.
         if let Err(error) = name.parse::<MemberName>() {
             return Err(location.error(format!("the folder's name {error}")));
         }
@@ -28,7 +29,9 @@ pub(super) fn read(files: &'static CourseFiles) -> Result<Vec<Exercise>, CourseE
         let script = |file| files.text(&in_exercise(folder, file));
         let mut exercise: Exercise =
             TomlFile::parse(files, &in_exercise(folder, EXERCISE))?.read()?;
-        (exercise.name, exercise.setup, exercise.cleanup) = (name, script(SETUP), script(CLEANUP));
+        exercise.name = name;
+        exercise.setup = script(SETUP);
+        exercise.cleanup = script(CLEANUP);
         Ok(exercise)
     };
     folders.iter().map(read_one).collect()

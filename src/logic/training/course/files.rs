@@ -29,7 +29,7 @@ pub fn in_exercise(folder: &str, file: &str) -> String {
 }
 
 impl<P: Into<String>, T: AsRef<str>> FromIterator<(P, T)> for CourseFiles {
-    /// A shell would take the carriage return of a CRLF for a part of the command.
+    /// Converts CRLF to LF, because a shell would treat the carriage return as part of a command.
     fn from_iter<I: IntoIterator<Item = (P, T)>>(files: I) -> Self {
         let files = files.into_iter();
         Self(files.map(|(path, text)| (path.into(), text.as_ref().replace("\r\n", "\n"))).collect())
@@ -46,7 +46,7 @@ impl CourseFiles {
         self.0.get(path).map_or("", String::as_str)
     }
 
-    /// Their names, ordered by the numbers that they begin with.
+    /// The names of the exercises' folders, ordered by their leading numbers.
     pub(super) fn exercise_folders(&self) -> Vec<&str> {
         let paths =
             self.0.keys().filter_map(|path| path.strip_prefix(EXERCISES)?.strip_prefix('/'));

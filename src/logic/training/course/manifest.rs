@@ -13,7 +13,7 @@ use crate::{
     logic::record::syllabus::{RequiredExercise, Requirements},
 };
 
-/// In characters. The member table has room for this at 80 columns.
+/// The longest machine name, in characters, that fits into the member table at 80 columns.
 const MAX_NAME_LEN: usize = 16;
 
 #[derive(Deserialize)]
@@ -36,7 +36,8 @@ struct RequiredTable {
     questions: bool,
 }
 
-/// Completes a course that has its exercises, predictions and questions.
+/// Reads the manifest into `course`. Its exercises, predictions and questions must be loaded
+/// already, because the requirements are checked against them.
 pub(super) fn read_into(course: &mut Course) -> Result<(), CourseError> {
     let file = TomlFile::parse(course.files, MANIFEST)?;
     let Manifest { title, machines, hide_commands, required } = file.read()?;
@@ -47,7 +48,7 @@ pub(super) fn read_into(course: &mut Course) -> Result<(), CourseError> {
     Ok(())
 }
 
-/// Parses each item of the list at `key`, which must not have one twice.
+/// Parses each item of the list at `key`, and rejects duplicates.
 fn parse_list<T: PartialEq>(
     file: &TomlFile<'_>,
     key: &str,
@@ -101,7 +102,8 @@ fn requirements(
         let exercise = course.exercise_in_folder(name).ok_or_else(|| {
             format!("no exercise is named {name:?}; the course has {}", course.exercise_names())
         })?;
-        let (name, title) = (exercise.name.to_owned(), exercise.public_title().to_owned());
+        let name = exercise.name.to_owned();
+        let title = exercise.public_title().to_owned();
         Ok(RequiredExercise { name, title })
     })?;
     let RequiredTable { predictions, questions, .. } = *required;

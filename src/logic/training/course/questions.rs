@@ -6,15 +6,16 @@ use crate::{event::Step, logic::record::syllabus::ReportQuestion};
 /// Text before the first step's heading is for the teacher, and is skipped.
 pub(super) fn read(files: &CourseFiles) -> Result<Vec<ReportQuestion>, CourseError> {
     let mut questions: Vec<ReportQuestion> = Vec::new();
-    let (mut step, mut is_in_question) = (None, false);
+    let mut step = None;
+    let mut is_in_question = false;
     for (number, line) in (1..).zip(files.text(QUESTIONS).lines()) {
         let error = |problem: String| Location::line(QUESTIONS, number).error(problem);
         let words = line.split_whitespace().collect::<Vec<_>>().join(" ");
         if let Some(heading) = line.strip_prefix("##") {
             step = Some(parse_step(heading.trim_matches(['#', ' ', '\t'])).map_err(error)?);
             is_in_question = false;
-        } else if let Some(text) =
-            list_item(&words).filter(|_| !is_in_question || line.trim_start() == line)
+        } else if let Some(text) = list_item(&words)
+            && (!is_in_question || line.trim_start() == line)
         {
             let problem = "this question has no step; put a heading such as \"## verify\" above it";
             let step = step.ok_or_else(|| error(problem.to_owned()))?;
@@ -27,7 +28,7 @@ pub(super) fn read(files: &CourseFiles) -> Result<Vec<ReportQuestion>, CourseErr
             is_in_question = true;
         } else if step.is_some() && !words.is_empty() {
             let problem = "this line is not part of a question; begin a question with \"- \"";
-            let question = questions.last_mut().filter(|_| is_in_question);
+            let question = if is_in_question { questions.last_mut() } else { None };
             question.ok_or_else(|| error(problem.to_owned()))?.text.extend([" ", &words]);
         }
     }

@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-/// For a course that names no machines.
+/// The number of machines in a course that does not name them.
 const DEFAULT_MACHINES: usize = 5;
 
 pub(super) fn check(course: &Course) -> Result<(), CourseError> {
@@ -52,14 +52,14 @@ fn check_kind(
     if exercise.is_fault() && exercise.setup.trim().is_empty() {
         return Err(file.error("fault", format!("a fault needs a {SETUP} that causes it")));
     }
-    let hits = exercise.node_count();
-    if exercise.is_fault() && hits != usize::MAX && !(1..=machines).contains(&hits) {
+    let node_count = exercise.node_count();
+    if exercise.is_fault() && node_count != usize::MAX && !(1..=machines).contains(&node_count) {
         return Err(file.error("fault.members", format!("choose from 1 to {machines} members")));
     }
     if exercise.is_exam() && exercise.is_fault() {
         return Err(file.error("exam", "an exercise is a fault or an exam; remove one table"));
     }
-    if exercise.is_exam() && !(1..=machines).contains(&hits) {
+    if exercise.is_exam() && !(1..=machines).contains(&node_count) {
         return Err(file.error("exam.members", format!("choose from 1 to {machines} members")));
     }
     Ok(())
@@ -89,46 +89,47 @@ fn check_steps(file: &TomlFile<'_>, exercise: &Exercise) -> Result<(), CourseErr
 
 /// The key that is wrong, and why.
 fn prediction_problem(
-    own: &Question,
+    question: &Question,
     earlier: &[Question],
 ) -> Option<(&'static str, &'static str)> {
-    let is_drill = own.before == Step::Drill;
+    let is_drill = question.before == Step::Drill;
     let hides = |other: &Question| {
-        other.before == own.before && other.down.is_none_or(|down| Some(down) == own.down)
+        other.before == question.before && other.down.is_none_or(|down| Some(down) == question.down)
     };
-    let has_twice = (1..)
-        .zip(&own.answers)
-        .any(|(next, answer)| own.answers.get(next..).is_some_and(|later| later.contains(answer)));
-    Some(match &own.source {
+    let has_duplicate = (1..).zip(&question.answers).any(|(next, answer)| {
+        question.answers.get(next..).is_some_and(|later| later.contains(answer))
+    });
+    Some(match &question.source {
         _ if !is_drill
-            && (own.before == Step::Preflight || !Step::BOOTSTRAP.contains(&own.before)) =>
+            && (question.before == Step::Preflight
+                || !Step::BOOTSTRAP.contains(&question.before)) =>
         {
             (
                 "before",
                 "nothing is asked there; choose from certificates, install, configure, start, verify, drill",
             )
         }
-        _ if !is_drill && own.down.is_some() => {
+        _ if !is_drill && question.down.is_some() => {
             ("down", "only a question of the drill has `down`; remove it")
         }
-        _ if own.down == Some(0) => {
+        _ if question.down == Some(0) => {
             ("down", "a stop takes at least one member down; write 1 or more")
         }
         _ if earlier.iter().any(hides) => {
             ("before", "an earlier question is always asked in place of this one; remove one")
         }
-        _ if !(2..=3).contains(&own.answers.len()) => ("answers", "list two or three answers"),
-        _ if has_twice => ("answers", "an answer is in the list twice; remove one"),
+        _ if !(2..=3).contains(&question.answers.len()) => ("answers", "list two or three answers"),
+        _ if has_duplicate => ("answers", "an answer is in the list twice; remove one"),
         Source::Script(_) | Source::Watch(Watch::TestValue) if is_drill => {
             ("source", "a question of the drill needs source.watch = \"writes\"")
         }
         Source::Watch(Watch::Writes) if !is_drill => {
             ("source", "\"writes\" answers only a question of the drill; use source.script")
         }
-        Source::Watch(Watch::TestValue) if own.before != Step::Verify => {
+        Source::Watch(Watch::TestValue) if question.before != Step::Verify => {
             ("source", "\"test-value\" answers only a question before verify; use source.script")
         }
-        Source::Watch(_) if own.answers != ["yes", "no"] => {
+        Source::Watch(_) if question.answers != ["yes", "no"] => {
             ("answers", "with source.watch, the answers are [\"yes\", \"no\"]")
         }
         _ => return None,

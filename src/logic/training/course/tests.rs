@@ -59,11 +59,12 @@ fn a_course_has_what_its_files_say() {
     let course = parse_with("", "", "").unwrap();
     let Syllabus { title, digest, questions, required } = &course.syllabus;
     assert_eq!((title.as_str(), course.exercise_names().as_str()), ("Ops", "stop, key"));
-    let questions: Vec<_> = questions.iter().map(|own| (own.step, own.text.as_str())).collect();
+    let questions: Vec<_> =
+        questions.iter().map(|question| (question.step, question.text.as_str())).collect();
     assert_eq!(questions, [(Step::Start, "Why not?"), (Step::Start, "How?")]);
     assert_eq!(required.by_hand, [Step::Install, Step::Start]);
     let exercises: Vec<_> =
-        required.exercises.iter().map(|own| (&*own.name, &*own.title)).collect();
+        required.exercises.iter().map(|exercise| (&*exercise.name, &*exercise.title)).collect();
     assert_eq!(exercises, [("key", "Key"), ("stop", "Down")]);
     assert_eq!(*digest, parse_with(SETUP, "\n", "\r\n").unwrap().syllabus.digest);
     assert_ne!(*digest, parse_with(SETUP, "stop", "kill").unwrap().syllabus.digest);

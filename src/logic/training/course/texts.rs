@@ -8,7 +8,7 @@ use crate::{
     cluster::{MemberName, character},
 };
 
-/// The inside of a panel in a window of 80×24.
+/// The inner width of a panel in a terminal of 80×24.
 const COLUMNS: usize = 76;
 const LONGEST_ADDRESS: &str = "198.18.230.132";
 
@@ -19,13 +19,14 @@ pub(super) enum Kind {
     Predictions,
 }
 
-/// The room that the screen has for a string.
+/// The space that the screen has for a string.
 #[derive(Clone, Copy)]
-enum Room {
+enum SizeLimit {
     /// One line of this many columns.
     Line(usize),
     /// A paragraph of this many rows.
     Rows(usize),
+    /// A script is not shown, so it can have any size.
     Script,
 }
 
@@ -56,11 +57,11 @@ pub(super) fn check(file: &TomlFile<'_>, kind: Kind, course: &Course) -> Result<
     };
     for (key, text) in file.strings() {
         let name = key.rsplit('.').find(|part| part.parse::<usize>().is_err()).unwrap_or(&key);
-        // TOML's escapes can make a character that the file does not have.
+        // Check again after parsing: a TOML escape can produce a character that is not in the file.
         let problem = hidden_character(text)
             .or_else(|| text.trim().is_empty().then(|| format!("`{name}` is empty; fill it in")))
             .or_else(|| placeholder_problem(kind, name, text, placeholders))
-            .or_else(|| size_problem(name, room(kind, &key, name), text, placeholders));
+            .or_else(|| size_problem(name, limit(kind, &key, name), text, placeholders));
         problem.map_or(Ok(()), |problem| Err(file.error(&key, problem)))?;
     }
     Ok(())
@@ -70,29 +71,30 @@ fn is_script(name: &str) -> bool {
     matches!(name, "check" | "solution" | "script")
 }
 
-/// `name` is the last word of `key`. A step and an exam's task can be long, because `w` shows what
-/// does not fit above the shell.
-fn room(kind: Kind, key: &str, name: &str) -> Room {
+/// The size limit of the string at `key`, whose last component is `name`. A step and an exam's task
+/// can be long, because pressing `w` shows what does not fit above the shell.
+fn limit(kind: Kind, key: &str, name: &str) -> SizeLimit {
     match (kind, name) {
-        _ if is_script(name) => Room::Script,
-        (Kind::Manifest, "title") => Room::Line(60),
-        (Kind::Predictions, "text") => Room::Line(68),
-        (_, "answers") => Room::Line(16),
-        (_, "title" | "symptom" | "goal") => Room::Line(40),
-        (_, "command") => Room::Line(1000),
-        _ if name == "task" || key.starts_with("step.") => Room::Rows(20),
-        (_, "hint" | "reason") => Room::Rows(2),
-        _ => Room::Rows(3),
+        _ if is_script(name) => SizeLimit::Script,
+        (Kind::Manifest, "title") => SizeLimit::Line(60),
+        (Kind::Predictions, "text") => SizeLimit::Line(68),
+        (_, "answers") => SizeLimit::Line(16),
+        (_, "title" | "symptom" | "goal") => SizeLimit::Line(40),
+        (_, "command") => SizeLimit::Line(1000),
+        _ if name == "task" || key.starts_with("step.") => SizeLimit::Rows(20),
+        (_, "hint" | "reason") => SizeLimit::Rows(2),
+        _ => SizeLimit::Rows(3),
     }
 }
 
 fn hidden_character(text: &str) -> Option<String> {
-    // Emoji, Persian and Indic scripts need joiners and selectors. After ASCII, they only hide something.
-    let is_spelling = |(before, c): &(char, char)| {
+    // Emoji, Persian and Indic scripts need zero-width joiners and variation selectors. After an
+    // ASCII character, these have no use but to hide something.
+    let is_legitimate = |(before, c): &(char, char)| {
         !before.is_ascii() && matches!(c, '\u{200c}' | '\u{200d}' | '\u{fe0f}')
     };
     let mut pairs = std::iter::once(' ').chain(text.chars()).zip(text.chars());
-    let (_, hidden) = pairs.find(|pair| sanitize::is_unsafe(pair.1) && !is_spelling(pair))?;
+    let (_, hidden) = pairs.find(|pair| sanitize::is_unsafe(pair.1) && !is_legitimate(pair))?;
     Some(match hidden {
         '\r' => {
             "found a lone carriage return; save the file with LF or CRLF line endings".to_owned()
@@ -125,9 +127,12 @@ fn placeholder_problem(
     };
     let is_script = is_script(name);
     words_in_braces(text).find_map(|(before, word)| {
-        let is_known = known.iter().any(|(own, _)| *own == word);
-        let is_typo = known.iter().any(|(own, _)| strsim::damerau_levenshtein(own, word) == 1);
-        // The braces of the shell, of curl, and of awk or jq.
+        let is_known = known.iter().any(|(placeholder, _)| *placeholder == word);
+        let is_typo = known
+            .iter()
+            .any(|(placeholder, _)| strsim::damerau_levenshtein(placeholder, word) == 1);
+        // These braces are syntax, not placeholders: `${…}` in the shell, `%{…}` in curl, and
+        // `'{…}` in awk or jq.
         let is_code = matches!(before, Some('$' | '%')) || before == Some('\'') && !is_typo;
         match (is_known, is_filled) {
             (true, true) if before == Some('$') => Some(format!(
@@ -143,30 +148,36 @@ fn placeholder_problem(
             (false, _) if is_script || is_code => None,
             (false, false) => Some(format!("`{name}` has no placeholders; remove {{{word}}}")),
             (false, true) => {
-                let known: Vec<_> = known.iter().map(|(own, _)| format!("{{{own}}}")).collect();
+                let known: Vec<_> =
+                    known.iter().map(|(placeholder, _)| format!("{{{placeholder}}}")).collect();
                 Some(format!("{{{word}}} is not a placeholder; choose from {}", known.join(", ")))
             }
         }
     })
 }
 
-fn size_problem(name: &str, room: Room, text: &str, known: &[(&str, &str)]) -> Option<String> {
+fn size_problem(
+    name: &str,
+    limit: SizeLimit,
+    text: &str,
+    known: &[(&str, &str)],
+) -> Option<String> {
     let fill =
         |text: String, (word, value): &(&str, &str)| text.replace(&format!("{{{word}}}"), value);
     let text = known.iter().fold(text.to_owned(), fill);
-    match room {
-        Room::Script => None,
+    match limit {
+        SizeLimit::Script => None,
         // In a shell, a line break would run a command, and a tab would complete it.
-        Room::Line(_) if text.contains(['\n', '\t']) => {
+        SizeLimit::Line(_) if text.contains(['\n', '\t']) => {
             Some(format!("`{name}` has a line break or a tab; write it in one line"))
         }
-        Room::Line(most) => (text.width() > most).then(|| {
+        SizeLimit::Line(most) => (text.width() > most).then(|| {
             format!(
                 "`{name}` has {} characters, too many for 80×24; the limit is {most}",
                 text.width()
             )
         }),
-        Room::Rows(most) => {
+        SizeLimit::Rows(most) => {
             let label = if name == "hint" { "Hint:" } else { "" };
             let words = label.split_whitespace().chain(text.split_whitespace()).collect::<Vec<_>>();
             let rows = textwrap::wrap(&words.join(" ").replace('`', ""), COLUMNS).len();

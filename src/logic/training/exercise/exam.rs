@@ -52,7 +52,7 @@ impl Exam {
     /// Stops the lab's member. On the student's nodes, also moves its files aside, and prints the
     /// keys that [`Self::connect_script`] needs. Leaves a script on the node that undoes it.
     pub(super) fn set_aside(&self, cluster: &Cluster, member: &Member) -> ScriptBuilder {
-        let undo = String::from(Self::bring_back(cluster));
+        let undo = String::from(Self::restore_lab(cluster));
         Script::builder()
             .line(r#"install -d -m 0700 "$exam" || exit 1"#)
             .line(format!(r#"cat >"$exam/end.sh" {}"#, here_doc(&undo)))
@@ -63,7 +63,7 @@ impl Exam {
 
     /// Moves the student's work aside, and starts the lab's member again. Does nothing on a node
     /// that is not set aside.
-    pub(super) fn bring_back(cluster: &Cluster) -> ScriptBuilder {
+    pub(super) fn restore_lab(cluster: &Cluster) -> ScriptBuilder {
         data_dir::prelude(cluster)
             .var("exam", EXAM_DIR)
             .include(include_str!("exam/lab_files.sh"))
@@ -73,7 +73,9 @@ impl Exam {
     /// Lets root on the student's nodes log in to each other. `outputs` has what the setup script
     /// has printed on each of them.
     pub fn connect_script(outputs: &[(&Member, String)]) -> Script {
-        let (mut users, mut hosts, mut config) = (Vec::new(), Vec::new(), Vec::new());
+        let mut users = Vec::new();
+        let mut hosts = Vec::new();
+        let mut config = Vec::new();
         for (Member { name, address, .. }, output) in outputs {
             let keys = |label| output.lines().filter_map(move |line| line.strip_prefix(label));
             users.extend(keys("user-key ").map(|key| format!("{key} quorate-exam")));
@@ -94,7 +96,7 @@ impl Exam {
 
     /// The solution, for the first of [`Self::nodes`].
     pub fn solution_script(&self, cluster: &Cluster, member: &Member) -> Script {
-        // As in the student's shell. Other scripts run under `umask 077`.
+        // Use the umask of the student's shell. quorate's other scripts run under `umask 077`.
         self.prelude(cluster, member)
             .line("umask 022")
             .line(self.solution.trim())

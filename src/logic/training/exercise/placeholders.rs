@@ -15,14 +15,14 @@ impl Placeholders {
         members: &[(&MemberName, Address)],
         version: Option<EtcdVersion>,
     ) -> Self {
-        let own = members.iter().find(|(name, _)| *name == node);
-        let other = members.iter().find(|(name, _)| *name != node).or(own);
+        let member = members.iter().find(|(name, _)| *name == node);
+        let other = members.iter().find(|(name, _)| *name != node).or(member);
         let has_etcdutl = version >= Some(FIRST_WITH_ETCDUTL);
         let mut values = vec![
             ("{node}", node.to_string()),
             ("{etcdutl}", if has_etcdutl { "etcdutl" } else { "etcdctl" }.to_owned()),
         ];
-        values.extend(own.map(|(_, address)| ("{address}", address.to_string())));
+        values.extend(member.map(|(_, address)| ("{address}", address.to_string())));
         values.extend(other.map(|(name, _)| ("{other_node}", name.to_string())));
         values.extend(other.map(|(_, address)| ("{other_address}", address.to_string())));
         Self(values)

@@ -51,17 +51,17 @@ impl Exercise {
     /// Runs when the exercise is done or given up.
     pub fn cleanup_script(&self, cluster: &Cluster, member: &Member) -> Option<Script> {
         if let Some(exam) = &self.exam {
-            let own = exam.prelude(cluster, member).subshell(self.cleanup, "");
-            let has_own = !self.cleanup.is_empty() && exam.includes(cluster, member);
-            let script = Script::builder().include_if(has_own, own);
-            let script = script.include(Exam::bring_back(cluster));
+            let cleanup = exam.prelude(cluster, member).subshell(self.cleanup, "");
+            let has_cleanup = !self.cleanup.is_empty() && exam.includes(cluster, member);
+            let script = Script::builder().include_if(has_cleanup, cleanup);
+            let script = script.include(Exam::restore_lab(cluster));
             return Some(script.build().with_timeout(exam::TIMEOUT));
         }
         (!self.cleanup.is_empty()).then(|| prelude(cluster, member).include(self.cleanup).build())
     }
 
-    /// The check of each step, with its index. Of the first `reached` steps, those that
-    /// count once are left out.
+    /// The check script of each step, with its index. Among the first `reached` steps, those marked
+    /// `once` are left out, because a later step undoes them.
     pub fn checks(
         &self,
         cluster: &Cluster,

@@ -152,7 +152,7 @@ fn lessons_avoid_filler_words_and_long_sentences() {
     for (step, lesson) in all() {
         for text in prose(&lesson) {
             assert!(!text.contains('!'), "{step}: {text}");
-            let words = text.split(|cluster: char| !cluster.is_alphabetic()).map(str::to_lowercase);
+            let words = text.split(|c: char| !c.is_alphabetic()).map(str::to_lowercase);
             for word in words {
                 assert!(!matches!(word.as_str(), "simply" | "just" | "please"), "{step}: {text}");
             }

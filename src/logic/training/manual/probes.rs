@@ -1,5 +1,6 @@
-//! The probes of a checklist. quorate's own probe asks whether a task can be skipped. A tick claims
-//! more, and a mistake has to be told from a task that is not done yet.
+//! The probes for the checklist of a step that is done by hand. A task's usual probe only decides
+//! whether quorate can skip the task. These are stricter: a ticked item must be exactly right, and
+//! a mistake has to be told apart from a task that is not done yet.
 
 use crate::{
     event::Step,
@@ -18,13 +19,14 @@ use crate::{
 pub(super) const TAGS: &str = include_str!("tags.sh");
 
 /// Starts a script in which the function `probe` runs quorate's own probe of `task`.
-fn around(task: &Task) -> ScriptBuilder {
+fn wrap_probe(task: &Task) -> ScriptBuilder {
     Script::builder().include(TAGS).line("probe() (").include(&task.probe.text).line(")")
 }
 
-/// A failure counts as a mistake once the shell word `path` exists.
+/// Wraps the probe of `task` so that its failure counts as a mistake once `path` exists. `path`
+/// must already be quoted for the shell.
 fn wrong_if_present(task: &Task, path: &str) -> ScriptBuilder {
-    around(task)
+    wrap_probe(task)
         .line(format!("said=$(probe) || [ $? = {OUTDATED} ] && exit 0"))
         .line(format!(r#"[ ! -e {path} ] || mistake "$said""#))
         .line(r#"echo "$said"; exit 1"#)
@@ -33,8 +35,9 @@ fn wrong_if_present(task: &Task, path: &str) -> ScriptBuilder {
 /// Accepts any profile with which etcdctl reaches the cluster.
 pub(super) fn with_any_profile(task: Task, node: &NodeContext<'_>) -> Task {
     let [cert, key] = node.client_pair();
-    let urls: Vec<_> = node.cluster.members.iter().map(|own| own.address.client_url()).collect();
-    let probe = around(&task)
+    let urls: Vec<_> =
+        node.cluster.members.iter().map(|member| member.address.client_url()).collect();
+    let probe = wrap_probe(&task)
         .var("outdated", OUTDATED)
         .var("profile", PROFILE)
         .var("ca", CA)
@@ -47,7 +50,7 @@ pub(super) fn with_any_profile(task: Task, node: &NodeContext<'_>) -> Task {
 
 pub(super) fn with_exact_probe(task: Task, node: &NodeContext<'_>) -> Task {
     let tls_file =
-        |path| around(&task).var("file", path).include(include_str!("probe_tls_file.sh"));
+        |path| wrap_probe(&task).var("file", path).include(include_str!("probe_tls_file.sh"));
     let key_owner = include_str!("probe_key_owner.sh");
     let probe = match (task.id.step, task.id.name.as_str()) {
         (Step::Certificates, task_name::CA) => tls_file(CA),
@@ -55,22 +58,24 @@ pub(super) fn with_exact_probe(task: Task, node: &NodeContext<'_>) -> Task {
         (Step::Certificates, task_name::CERTIFICATE) => tls_file(CERT),
         (Step::Certificates, task_name::KEY) => tls_file(KEY).include(key_owner),
         (Step::Install, task_name::HOLD_BACK) => {
-            around(&task).include(include_str!("probe_held_back.sh"))
+            wrap_probe(&task).include(include_str!("probe_held_back.sh"))
         }
         (Step::Install, task_name::RELEASE) => {
-            around(&task).include(include_str!("probe_unmasked.sh"))
+            wrap_probe(&task).include(include_str!("probe_unmasked.sh"))
         }
         (Step::Configure, task_name::DATA_DIR) => {
             wrong_if_present(&task, &quoted_data_dir(node.cluster))
         }
         (Step::Configure, task_name::KEY) => {
             let access = include_str!("probe_key_access.sh");
-            around(&task).var("file", KEY).include(access).include(key_owner)
+            wrap_probe(&task).var("file", KEY).include(access).include(key_owner)
         }
-        // The wrapper for scripts is not part of the lesson, so an outdated one passes.
+        // The etcdctl wrapper script is not part of the lesson, so an outdated one passes.
         (Step::Configure, task_name::ETCDCTL) => wrong_if_present(&task, PROFILE),
-        (Step::Start, task_name::ENABLED) => around(&task).include(include_str!("probe_enabled.sh")),
-        // The unit stays active when the quorum is lost.
+        (Step::Start, task_name::ENABLED) => {
+            wrap_probe(&task).include(include_str!("probe_enabled.sh"))
+        }
+        // The unit stays active when the quorum is lost, so also check that etcd has a leader.
         (Step::Start, task_name::READY) => Script::builder()
             .include(&task.probe.text)
             .line(format!(". {PROFILE}"))
@@ -82,7 +87,7 @@ pub(super) fn with_exact_probe(task: Task, node: &NodeContext<'_>) -> Task {
             Script::builder().include(TAGS).include(prelude).include(include_str!("probe_added.sh"))
         }
         (Step::Verify, task_name::WRITTEN) => {
-            around(&task).var("key", verify::KEY).include(include_str!("probe_written.sh"))
+            wrap_probe(&task).var("key", verify::KEY).include(include_str!("probe_written.sh"))
         }
         _ => return task,
     };

@@ -16,7 +16,8 @@ const SETTINGS: &str = "etcd.default";
 /// Ends the name of a task that supplies a starter file.
 pub(super) const SUFFIX: &str = "-starter";
 
-/// Sets `$starter`, and `$stamp`, a file that has `$sha256` once this `version` was supplied.
+/// Sets `$starter` to the path of the starter file, `$sha256` to the digest of `version`, and
+/// `$stamp` to the file that records the digest of the version that was last supplied.
 fn variables(name: &str, version: &str) -> ScriptBuilder {
     Script::builder()
         .var("starter", format!("/root/{name}"))
@@ -36,7 +37,8 @@ fn supply(task: &Task, name: &str, content: &str, version: &str, probe: ScriptBu
         .include(cat(content, r#""$starter""#))
         .line(r#"chmod 0644 "$starter""#)
         .line(r#"echo "$sha256" >"$stamp""#);
-    let (id, title) = (format!("{}{SUFFIX}", task.id.name), format!("Put {name} into /root"));
+    let id = format!("{}{SUFFIX}", task.id.name);
+    let title = format!("Put {name} into /root");
     Task::new(task.id.step, &id, &title, probe.build(), change.build())
 }
 
@@ -45,10 +47,12 @@ pub(super) fn file(task: &Task, name: &str, content: &str) -> Task {
     supply(task, name, content, content, unless_done(task).include(variables(name, content)))
 }
 
-/// Supplies the settings file with blanks, has them filled in, and then has the file put in place.
+/// Splits the settings task in three: quorate supplies the file with blanks, the user fills them
+/// in, and the user moves the file into place.
 pub(super) fn settings(task: Task, node: &NodeContext<'_>) -> Vec<Task> {
     let content = with_names(env_file::content(node), node);
-    let (name, address) = (node.member.name.as_str(), node.member.address.to_string());
+    let name = node.member.name.as_str();
+    let address = node.member.address.to_string();
     let is_new = content.contains(r#"ETCD_INITIAL_CLUSTER_STATE="new""#);
     let state = if is_new { "new" } else { "existing" };
     let with_blank = |line: &str| match line.split_once('=') {
@@ -74,7 +78,8 @@ pub(super) fn settings(task: Task, node: &NodeContext<'_>) -> Vec<Task> {
         .include(with_names(env_file::compare_function(node, &[]).into(), node))
         .include(include_str!("probe_settings.sh"));
     let command = format!("{fill} {SETTINGS}");
-    let (title, change) = ("Fill in the blanks", Script::new(format!("{command}\n")));
+    let title = "Fill in the blanks";
+    let change = Script::new(format!("{command}\n"));
     vec![
         supply(&task, SETTINGS, &starter, &version, is_supplied),
         Task::new(Step::Configure, task_name::BLANKS, title, is_filled.build(), change)
@@ -83,8 +88,8 @@ pub(super) fn settings(task: Task, node: &NodeContext<'_>) -> Vec<Task> {
     ]
 }
 
-/// For a join, quorate lists the other members by ID. `member add` prints their names, so a user
-/// sees those.
+/// Replaces member IDs in `text` with names. For a join, quorate lists the other members by ID, but
+/// the user sees their names in the output of `member add`.
 fn with_names(text: String, node: &NodeContext<'_>) -> String {
     let listed = node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
     listed.fold(text, |text, known| {
