@@ -160,7 +160,7 @@ impl Page for Access {
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        Some(&mut cx.access.form).filter(|_| cx.access.focus == Focus::Login)
+        if cx.access.focus == Focus::Login { Some(&mut cx.access.form) } else { None }
     }
 
     fn letter_keys(&self, cx: &Context) -> LetterKeys {

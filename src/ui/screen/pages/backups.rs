@@ -26,10 +26,12 @@ use crate::{
 
 #[derive(Debug, Default)]
 pub struct Backups {
-    /// The selected backup; `None` selects *Back up now*. A new listing never changes it to another.
+    /// The selected backup; `None` selects *Back up now*. It is not an index, so that a refreshed
+    /// list cannot move the selection to another backup.
     selected: Option<BackupEntry>,
     action: BackupAction,
-    /// The cluster has lost its data, so the first listing selects the newest backup's restore.
+    /// The cluster has lost its data, so Restore is selected on the newest good backup once the
+    /// list has loaded.
     suggests_restore: bool,
     job: Option<RunningJob>,
     /// The result of the last job.
@@ -55,7 +57,8 @@ fn entries(cx: &Context) -> &[BackupEntry] {
     backups::listing(cx).map_or(&[], |(status, _)| &status.backups)
 }
 
-/// Whether a backup is the way back: a check or the exercise says so, or no member is left to back up.
+/// Whether the cluster needs a restore: a check or the exercise advises one, or all members are
+/// down.
 fn needs_restore(cx: &Context) -> bool {
     let cluster = cx.cluster();
     outlook::current(cx).is_some_and(|outlook| outlook.needs_restore)
@@ -180,7 +183,9 @@ impl Page for Backups {
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
         *self = Self { suggests_restore: needs_restore(cx), ..Self::default() };
-        if let Some((status, _)) = backups::listing(cx).filter(|_| self.suggests_restore) {
+        if self.suggests_restore
+            && let Some((status, _)) = backups::listing(cx)
+        {
             self.suggest_restore(status);
         }
         vec![Effect::Job(Job::Backup(BackupJob::List))]

@@ -42,7 +42,7 @@ impl Default for Building {
 }
 
 /// Explains whether the demo's members have a quorum.
-pub fn verdict(up: &[bool; 5]) -> &'static str {
+pub fn describe_quorum(up: &[bool; 5]) -> &'static str {
     match up.iter().filter(|up| **up).count() {
         5 => "5 of 5 up: there is a quorum. Two can fail, and writes still succeed.",
         4 => "4 of 5 up: there is a quorum. One more can fail, and writes still succeed.",
@@ -152,6 +152,6 @@ fn three_of_five_are_enough_and_two_are_not() {
         if let Some(member) = up.get_mut(off) {
             *member = false;
         }
-        assert_eq!(verdict(&up).contains(": there is a quorum"), quorum, "{up:?}");
+        assert_eq!(describe_quorum(&up).contains(": there is a quorum"), quorum, "{up:?}");
     }
 }

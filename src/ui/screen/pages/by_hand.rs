@@ -75,15 +75,16 @@ pub struct ByHand {
     /// The ID of the task that `hint` applies to.
     pub hinted_task: Option<String>,
     pub is_replay: bool,
-    /// The replay is of an exercise that this course does not have.
+    /// The replay shows an exercise that the current course lacks, so only the shell is drawn.
     pub lacks_checklist: bool,
     pub is_enlarged: bool,
+    /// The shell has printed its first prompt.
     has_prompted: bool,
     /// The shell's current line is not empty.
     has_typed: bool,
-    /// The mistake that the last command's output has shown.
+    /// The mistake found in the output of the last command.
     shell_mistake: Option<Finding>,
-    /// Set while the shell's screen goes into the log.
+    /// Set while the shell's screen is recorded in the run log.
     pub recording: Option<recording::Recording>,
     pub shell: Emulator,
 }
@@ -208,7 +209,7 @@ impl ByHand {
     /// Records a mistake found in the shell's output: through the engine, or locally after the run.
     pub(crate) fn on_finding(&mut self, cx: &mut Context, found: &Diagnosis) -> Vec<Effect> {
         let entry = Entry::overheard(found);
-        self.shell_mistake = Some(found.finding()).filter(|_| !found.has_tag(Tag::Symptom));
+        self.shell_mistake = if found.has_tag(Tag::Symptom) { None } else { Some(found.finding()) };
         if !cx.running() {
             cx.run.apply(&Record::new(cx.run.ms, entry));
             return Vec::new();
@@ -221,7 +222,8 @@ impl ByHand {
         vec![Effect::Send(RunCommand::Record([entry].into_iter().chain(mistake).collect()))]
     }
 
-    /// Types the first command of a repair, once the shell has printed its first prompt.
+    /// Called after shell output. At the first prompt of a repair shell, points etcdctl to a member
+    /// that is up, if the node's own member does not answer.
     pub(crate) fn on_prompt(&mut self, cx: &Context) -> Vec<Effect> {
         if self.has_prompted || !self.is_at_prompt() {
             return Vec::new();
@@ -300,10 +302,11 @@ impl ByHand {
         self.checklist(cx).is_some_and(|checklist| checklist.is_automatic(&task.plan.id.name))
     }
 
-    /// Whether the results of the checks describe the node as it is now.
-    fn is_current(&self, cx: &Context) -> bool {
+    /// Whether the probe results are up to date: the node is connected, and its probes have run.
+    fn has_current_results(&self, cx: &Context) -> bool {
         let is_lost = self.node(cx).is_some_and(|node| matches!(node.link, Link::Lost(_)));
-        // Only a change that is done by hand checks its finished steps again.
+        // In a change to an existing cluster, a finished step is probed again only while the user
+        // does it by hand. Otherwise, its results are stale.
         let is_past =
             !cx.run.changes.is_empty() && self.ended(cx) && self.watch_state(cx).is_none();
         !is_lost && !is_past && self.checklist(cx).is_some_and(|checklist| checklist.is_checked)
@@ -311,15 +314,22 @@ impl ByHand {
 
     /// The command for the first open task, if one line is enough.
     pub fn next_command<'a>(&self, cx: &'a Context) -> Option<&'a str> {
-        let task = self.open_task(cx).filter(|_| self.is_current(cx))?;
+        if !self.has_current_results(cx) {
+            return None;
+        }
+        let task = self.open_task(cx)?;
         Feedback(&task.says).command().or(self.checklist(cx)?.command(&task.plan.id.name))
     }
 
-    /// The script of the first open task, if it is the user's, and needs no file from this computer.
+    /// The script of the first open task. `None` if quorate does that task itself, or if the script
+    /// has a placeholder for a file from this computer.
     fn next_script(&self, cx: &Context) -> Option<String> {
+        if !self.has_current_results(cx) {
+            return None;
+        }
         let is_placeholder = |line: &str| line.starts_with('<') && line.ends_with("…>");
         let task = self.open_task(cx).filter(|task| !self.is_automatic(cx, task))?;
-        let script = Some(&task.plan.change).filter(|_| self.is_current(cx))?;
+        let script = &task.plan.change;
         // A subshell keeps `set -e` and `exit` from ending the user's shell.
         (!script.lines().any(is_placeholder)).then(|| format!("(\n{script})"))
     }
@@ -340,14 +350,18 @@ impl ByHand {
         let tasks = self.tasks(cx);
         // Verify changes nothing, so it is done as soon as every check passes.
         let finished = self.ended(cx) || self.step == Some(Step::Verify);
-        finished && self.is_current(cx) && !tasks.is_empty() && tasks.iter().all(|task| task.holds)
+        finished
+            && self.has_current_results(cx)
+            && !tasks.is_empty()
+            && tasks.iter().all(|task| task.holds)
             || repair_shell::is_done(cx)
     }
 
     /// Whether the step has succeeded or failed on this node. From then on, it is only checked.
     fn ended(&self, cx: &Context) -> bool {
         let Some((node, step)) = self.node(cx).zip(self.step) else { return false };
-        // The outcome may be from an earlier round.
+        // A change can take a node through the same step twice. While guided mode waits for this
+        // node to do the step, its outcome is from an earlier round.
         let waits = |part: &Part| part.step == step && part.nodes.contains(&node.plan.name);
         node.outcome(step).is_some() && !cx.run.guidance.part().is_some_and(waits)
     }
@@ -374,7 +388,8 @@ impl ByHand {
         let Some(node) = self.node(cx) else { return Vec::new() };
         let findings = self.watch_state(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
         let findings = findings.iter().filter(|f| f.id != "start-waits");
-        // A new tick clears the run's findings, but the last command's error is still on the screen.
+        // A newly finished task clears the node's shell findings. The last command's error is still
+        // on the screen, so keep showing that mistake.
         let last = self.shell_mistake.iter().filter(|last| !node.overheard.contains(last));
         last.chain(node.overheard.iter().rev().take(2)).chain(findings).collect()
     }
@@ -422,7 +437,8 @@ impl ByHand {
         std::iter::once(Effect::ShellInput(encode_paste(&command, false))).chain(record).collect()
     }
 
-    /// Stops the run, whose end then closes the screen. Asks first, unless nothing can be harmed.
+    /// Stops the run; the screen closes once the run has ended. Asks first, except on practice
+    /// machines where no task is running.
     fn quit(&self, cx: &mut Context) -> Vec<Effect> {
         if !cx.running() {
             return vec![Effect::CloseShell, Effect::Exit(Exit::Quit)];
@@ -439,8 +455,9 @@ impl ByHand {
     pub(crate) fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
         let step = self.step;
         cx.live.shell = None;
-        // Keep checking a start that waits for the others, so that it counts as done by the user.
-        // A change would not continue while it is checked.
+        // Keep checking a start that waits for the other members, so that it counts as done by the
+        // user. A change to an existing cluster is the exception: it cannot continue during the
+        // checks.
         let keeps_checking = self.start_wait_time(cx).is_some() && cx.run.changes.is_empty();
         let unwatch =
             (cx.accepts_commands() && !keeps_checking).then_some(Effect::Send(RunCommand::Unwatch));
@@ -545,7 +562,9 @@ impl Page for ByHand {
             Command::Hint => return self.hint(cx),
             Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
             Command::Undo => {
-                if let Some(step) = self.step.filter(|_| self.can_undo(cx)) {
+                if let Some(step) = self.step
+                    && self.can_undo(cx)
+                {
                     let undo = Dialog::undo(cx.node, step);
                     cx.dialogs.push_front(undo);
                 }
@@ -592,7 +611,7 @@ impl Page for ByHand {
                 _ => format!("Your own shell on {name}. quorate runs {title} there."),
             };
         };
-        match watch.looked_ms.filter(|_| self.is_current(cx)) {
+        match watch.looked_ms.filter(|_| self.has_current_results(cx)) {
             None => format!("Checking {name}, now and every 2 s."),
             Some(_) => format!("{done} of {} done on {name}. Checked every 2 s.", tasks.len()),
         }
@@ -622,10 +641,10 @@ impl Page for ByHand {
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {
-        self.step
-            .or_else(|| cx.step())
-            .or(Some(Step::Verify))
-            .filter(|_| repair_shell::tutorial(cx).is_none())
+        if repair_shell::tutorial(cx).is_some() {
+            return None;
+        }
+        self.step.or_else(|| cx.step()).or(Some(Step::Verify))
     }
 }
 

@@ -21,16 +21,17 @@ use crate::{
     },
 };
 
-/// Its state is in [`Context::clients`].
+/// The Clients page. Its state is in [`Context::clients`].
 #[derive(Debug, Default)]
 pub struct Clients;
 
-/// Whether Left and Right choose in the selected row.
+/// Whether the selected row has options, which Left and Right switch between.
 fn is_choosing(cx: &Context) -> bool {
     cx.clients.form.focus == THIS_COMPUTER_FIELD && !clients::own_addresses(cx).is_empty()
 }
 
-/// Whether Enter edits the selected row. In an empty field, typing does that.
+/// Whether Enter starts editing the selected row. On an empty field, Enter moves on, and typing
+/// starts the edit.
 fn is_editable(form: &Form) -> bool {
     form.focus == ADDRESSES_FIELD && !form.text(ADDRESSES_FIELD).is_empty()
 }

@@ -38,8 +38,8 @@ use crate::{
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
-    /// One of [`choices`], unless the menu has lost it: then nothing is selected. `None` is the first
-    /// choice, until `pin_selection`.
+    /// The selected action. If [`choices`] no longer offers it, nothing is selected. `None` stands
+    /// for the first choice, until `pin_selection` stores that action here.
     pub choice: Option<ClusterAction>,
     /// The pointer is in the member table.
     pub in_table: bool,
@@ -59,7 +59,8 @@ impl Cluster {
         menu::selected(&choices(cx), self.choice)
     }
 
-    /// Ties the selection to the choice that the user sees, before a message can change the menu.
+    /// Stores the action that is shown as selected. Called before each message, so that a change of
+    /// the menu cannot move the selection to another action.
     pub(crate) fn pin_selection(&mut self, cx: &Context) {
         if cx.page != PageId::Cluster {
             return;
@@ -73,40 +74,44 @@ impl Cluster {
 
     /// Applies a polled status.
     pub(crate) fn on_status(&mut self, cx: &mut Context, status: Status) -> Vec<Effect> {
-        // The menu of a run that has not ended is not the one that the user will get.
+        // The menu changes when the run ends, so leave the selection alone until then.
         if cx.running() {
             return live::on_status(cx, status);
         }
-        let (was_failure, was_unhealthy) = (shows_failure(cx), live::if_unhealthy(cx).is_some());
-        let (had_selection, had_fault) = (self.selected(cx).is_some(), cx.live.fault().is_some());
+        let was_failure = shows_failure(cx);
+        let was_unhealthy = live::if_unhealthy(cx).is_some();
+        let had_selection = self.selected(cx).is_some();
+        let had_fault = cx.live.fault().is_some();
         let effects = live::on_status(cx, status);
         let is_unhealthy = live::if_unhealthy(cx).is_some();
         let recovered = (was_failure || was_unhealthy) && !shows_failure(cx) && !is_unhealthy;
         if is_unhealthy && !was_unhealthy {
             cx.notice = None;
-            self.follow_fault(cx);
+            self.reset_choice_for_fault(cx);
         }
         if recovered && had_fault {
             self.choice = Some(ClusterAction::Exercises).filter(|next| choices(cx).contains(next));
         } else if was_failure && !shows_failure(cx) && cx.live.fault().is_none() {
             self.choice =
                 Some(if recovered { ClusterAction::CheckAgain } else { ClusterAction::Repair });
-            self.offer_remedy(cx);
+            self.select_remedy(cx);
         } else if !had_selection {
-            self.offer_remedy(cx);
+            self.select_remedy(cx);
         }
         self.follow_down_member(cx);
         effects
     }
 
-    /// Selects what the cluster needs, if nothing is selected. That only leads to a plan or a list.
-    fn offer_remedy(&mut self, cx: &Context) {
+    /// Selects the action that helps an unhealthy cluster, if nothing is selected. This is safe,
+    /// because none of these actions changes a machine before the user has seen a plan.
+    fn select_remedy(&mut self, cx: &Context) {
         if self.selected(cx).is_none() {
             self.choice = remedy(cx).or(self.choice);
         }
     }
 
-    /// Selects a member that is down, unless the user is busy with another.
+    /// Selects a member that is down, unless the user is in the member table, in an overlay or on
+    /// another page.
     pub(crate) fn follow_down_member(&self, cx: &mut Context) {
         if cx.page == PageId::Cluster && cx.overlay.is_none() && !self.in_table {
             live::select_down_member(cx);
@@ -114,22 +119,23 @@ impl Cluster {
     }
 
     /// Selects the first choice during an exercise's fault, which has a menu of its own.
-    fn follow_fault(&mut self, cx: &Context) {
+    fn reset_choice_for_fault(&mut self, cx: &Context) {
         if cx.live.fault().is_some() {
             self.choice = None;
         }
     }
 
-    /// Takes in whether quorate can repair the fault.
+    /// Stores the result of the background check of whether quorate can repair the fault.
     pub(crate) fn on_repair_checked(&mut self, cx: &mut Context, result: Outlook) {
         let had_selection = self.selected(cx).is_some();
         outlook::on_checked(cx, result);
         if !had_selection {
-            self.offer_remedy(cx);
+            self.select_remedy(cx);
         }
     }
 
-    /// Gives the next help. The answer can add Repair to the choices, which then is the first.
+    /// Gives the exercise's next help: a hint, then the answer. After that, Help leaves the menu,
+    /// so the first choice is selected, which can now be Repair.
     fn give_help(&mut self, cx: &mut Context) -> Vec<Effect> {
         let effects = help::give(cx);
         if !choices(cx).contains(&ClusterAction::Help) {
@@ -138,7 +144,8 @@ impl Cluster {
         effects
     }
 
-    /// Selects the renewal if it is due. The first choice is harmless on real machines.
+    /// Selects Renew if the certificates expire soon. Otherwise keeps the selection if it is still
+    /// offered, or falls back to the first choice, which is harmless on real machines.
     pub(crate) fn select_default(&mut self, cx: &mut Context) {
         let choice = should_offer_renewal(cx).then_some(ClusterAction::Renew).or(self.choice);
         self.choice = choice.filter(|action| choices(cx).contains(action));
@@ -150,11 +157,15 @@ impl Page for Cluster {
         if shows_failure(cx) {
             return FailurePanel::status_line(cx);
         }
-        if let Some(line) = Self::member_status_line(cx).filter(|_| self.is_on_member(cx)) {
+        if self.is_on_member(cx)
+            && let Some(line) = Self::member_status_line(cx)
+        {
             return line;
         }
         // Once the fault shows, the Problem panel has the exercise's text.
-        if let Some(line) = exercise::status_line(cx).filter(|_| live::if_unhealthy(cx).is_none()) {
+        if live::if_unhealthy(cx).is_none()
+            && let Some(line) = exercise::status_line(cx)
+        {
             return line.to_owned();
         }
         self.selected(cx)
@@ -200,7 +211,8 @@ impl Page for Cluster {
         if let Some(effects) = self.handle_member_command(cx, command) {
             return effects;
         }
-        let (choices, selected) = (choices(cx), self.selected(cx));
+        let choices = choices(cx);
+        let selected = self.selected(cx);
         match command {
             Command::Left => self.choice = menu::previous(&choices, selected),
             Command::Right | Command::Down => self.choice = menu::next(&choices, selected),
@@ -224,7 +236,8 @@ impl Page for Cluster {
                 }
                 Some(ClusterAction::Shell) => return vec![Effect::Open(Destination::Shell)],
                 Some(ClusterAction::Help) => return self.give_help(cx),
-                // A reset does not know what an exercise has set up.
+                // A reset would not undo what the exercise has set up, so the exercise must end
+                // first.
                 Some(ClusterAction::StartOver) if cx.live.exercise.is_some() => {
                     cx.notice = exercise::obstacle(cx).map(str::to_owned);
                 }
@@ -315,7 +328,8 @@ impl Page for Cluster {
         cx.live.last_result.clone().or_else(by_hand)
     }
 
-    /// The setup's last step ends on this page.
+    /// Verify, the last step of a setup, ends on this page, so the result of its prediction is
+    /// shown here.
     fn prediction_topic(&self, cx: &Context) -> Option<Topic> {
         let topic = Topic::Setup { step: Step::Verify, is_running: false };
         let has_moved_on =
@@ -337,7 +351,7 @@ impl Page for Cluster {
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
         self.failure = FailurePanel::default();
-        self.follow_fault(cx);
+        self.reset_choice_for_fault(cx);
         if shows_failure(cx) {
             self.failure.select_node(cx);
         }
@@ -355,7 +369,7 @@ impl Page for Cluster {
             Choice::Surprise => exercise::begin(cx, None),
             _ => return Vec::new(),
         };
-        self.follow_fault(cx);
+        self.reset_choice_for_fault(cx);
         effects
     }
 

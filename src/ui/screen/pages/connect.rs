@@ -24,13 +24,14 @@ use crate::{
 
 #[derive(Debug, Default)]
 pub struct Connect {
-    /// The applications that have got their files.
+    /// The applications that are already connected, which means that their files were written.
     connections: Vec<Connection>,
     /// Index into [`Connect::clients`].
     choice: usize,
-    /// Only the first visit selects the application that the cluster is for.
+    /// The page has been opened before. Only the first visit preselects the application that the
+    /// cluster is meant for.
     was_open: bool,
-    /// The question for a further application's name, while it is open.
+    /// The open form that asks for a name, to connect another application of the selected kind.
     naming: Option<Questions>,
     /// The client that the front end is connecting.
     busy_with: Option<Client>,
@@ -39,7 +40,7 @@ pub struct Connect {
 }
 
 impl Connect {
-    /// Every kind, each followed by those of that kind that have a name.
+    /// The rows of the list: each kind of application, followed by its named instances.
     fn clients(&self) -> Vec<Client> {
         let known = self.connections.iter().map(|known| known.client.clone());
         let mut clients: Vec<_> =
@@ -70,8 +71,8 @@ impl Connect {
         self.connections.iter().find(|known| known.client == *client)
     }
 
-    /// The selected kind with the typed name. The error is a sentence.
-    fn named(&self, naming: &Questions) -> Result<Client, String> {
+    /// The client of the selected kind that has the typed name. The error is a sentence.
+    fn named_client(&self, naming: &Questions) -> Result<Client, String> {
         let name = naming.answer(0).parse().map_err(|error| format!("The name {error}."))?;
         Ok(Client { kind: self.selected().kind, name: Some(name) })
     }
@@ -135,7 +136,7 @@ impl Page for Connect {
             return format!("Testing the connection of {client} to every member.");
         }
         if let Some(naming) = &self.naming {
-            let error = self.named(naming).err().filter(|_| !naming.answer(0).is_empty());
+            let error = self.named_client(naming).err().filter(|_| !naming.answer(0).is_empty());
             return error.unwrap_or_else(|| {
                 format!(
                     "A name, such as billing, gives another {} its own certificate.",
@@ -162,7 +163,7 @@ impl Page for Connect {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match (command, &self.naming) {
             (Command::Quit | Command::Interrupt, _) => return vec![Effect::Exit(Exit::Quit)],
-            (Command::Enter, Some(naming)) => match self.named(naming) {
+            (Command::Enter, Some(naming)) => match self.named_client(naming) {
                 Ok(client) => return self.start(client),
                 Err(message) => cx.notice = Some(message),
             },
@@ -190,7 +191,9 @@ impl Page for Connect {
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        if let Some(application) = cx.used_for.filter(|_| !self.was_open) {
+        if !self.was_open
+            && let Some(application) = cx.used_for
+        {
             self.select(&application.into());
         }
         self.was_open = true;

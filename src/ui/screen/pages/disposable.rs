@@ -1,4 +1,5 @@
-//! Shown before a run if the cluster file calls its machines disposable, until the user confirms it.
+//! Asks the user to confirm that the machines are disposable, as the cluster file claims. Shown
+//! before each run until the user has confirmed it.
 
 use ratatui::buffer::Buffer;
 
@@ -21,12 +22,14 @@ impl Page for Disposable {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let name = cx.spec.as_ref().map(|spec| spec.cluster.name.to_string());
-        let Some(name) = name.filter(|_| command == Command::Enter) else {
-            return vec![Effect::Exit(Exit::Quit)];
-        };
-        cx.dialogs.push_front(Dialog::disposable(name));
-        Vec::new()
+        if command == Command::Enter
+            && let Some(spec) = &cx.spec
+        {
+            let name = spec.cluster.name.to_string();
+            cx.dialogs.push_front(Dialog::disposable(name));
+            return Vec::new();
+        }
+        vec![Effect::Exit(Exit::Quit)]
     }
 
     fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
@@ -46,7 +49,8 @@ impl Page for Disposable {
         writer.message(theme.warning(), &warning);
         writer.blank();
         let members = &spec.cluster.members;
-        let column = members.iter().map(|own| own.name.as_str().len()).max().unwrap_or_default();
+        let column =
+            members.iter().map(|member| member.name.as_str().len()).max().unwrap_or_default();
         for member in members {
             let route = member.ssh_host.as_ref().map(|host| format!(", as {host}"));
             let route =

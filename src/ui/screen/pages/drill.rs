@@ -28,8 +28,8 @@ use crate::{
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Drill {
-    /// The kind of action that the user has moved to; `None` for the first. Elections and timers change
-    /// the menu, so an index would come to mean another action.
+    /// The kind of the selected action; `None` for the first. Elections and timers change the menu,
+    /// so an index could end up on another action.
     choice: Option<Discriminant<DrillAction>>,
     /// Leave the page once all members are up again.
     pub leaving: bool,
@@ -124,7 +124,7 @@ fn kinds(cx: &Context) -> Vec<Discriminant<DrillAction>> {
 }
 
 impl Drill {
-    /// `None` if the menu has lost the selected action.
+    /// `None` if the menu no longer offers the selected action.
     fn selected_index(&self, cx: &Context) -> Option<usize> {
         kinds(cx).into_iter().position(|kind| self.choice.is_none_or(|choice| choice == kind))
     }
@@ -272,7 +272,7 @@ impl Page for Drill {
     }
 
     fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
-        // The log keeps the results of an earlier drill.
+        // Clear a finished drill from the screen; its results stay in the log.
         cx.run.state.drill.take_if(|drill| drill.ended);
         *self = Self { breaks_quorum: self.breaks_quorum, ..Self::default() };
         Vec::new()
@@ -288,7 +288,7 @@ pub(crate) fn stop(node: MemberName, typed: Option<String>) -> Vec<Effect> {
     vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed }))]
 }
 
-pub fn no_quorum(cx: &Context) -> bool {
+pub fn has_lost_quorum(cx: &Context) -> bool {
     cx.cluster().health == ClusterHealth::NoQuorum
 }
 

@@ -1,6 +1,6 @@
 //! Asks the questions of a change, and shows its edit to the cluster file. The plan comes next.
 
-mod admission;
+mod firewall;
 mod proposal;
 mod view;
 
@@ -29,11 +29,12 @@ pub struct Edit {
     /// `None` until the file has been read.
     file: Option<Box<ClusterFile>>,
     questions: Questions,
-    /// The request for the plan, while the front end prepares the edit.
+    /// The request to plan once the edit is ready. Set only while the front end prepares the edit.
     writing: Option<Arc<Request>>,
     /// The proposal's jobs that have not begun, the next one last.
     queued: Vec<EditJob>,
-    /// The job that restores the file's text, if the running one fails after others have succeeded.
+    /// The job that restores the file's original text, in case a job fails after earlier ones have
+    /// succeeded.
     undo: Option<EditJob>,
     /// Why the last Enter was refused, until the next edit.
     error: Option<String>,
@@ -113,7 +114,8 @@ impl Edit {
     }
 }
 
-/// An edit on top of an older file would undo what the newer one has changed.
+/// Why this cluster file cannot be edited: a newer copy has changed the cluster since, and applying
+/// this one would undo those changes.
 fn refusal(cx: &Context) -> Option<String> {
     let older = cx.run.findings.iter().find(|finding| finding.id == "older-file")?;
     Some(format!("{} {} {}", older.says, older.cause, older.remedy))
@@ -195,8 +197,8 @@ impl Page for Edit {
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>) {
         let cluster = cx.cluster_arg();
-        let (renew, up) =
-            (format!("  quorate certs renew {cluster}"), format!("  quorate up {cluster}"));
+        let renew = format!("  quorate certs renew {cluster}");
+        let up = format!("  quorate up {cluster}");
         let edit = "Make the same edit to the cluster file, then run".to_owned();
         let lines = match self.kind {
             EditKind::AddMember => vec![edit, renew, up],

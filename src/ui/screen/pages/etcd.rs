@@ -29,7 +29,7 @@ use crate::{
 #[derive(Debug, Default)]
 pub struct Etcd;
 
-/// Whether Left and Right choose in the selected row.
+/// Whether the selected row has options, which Left and Right switch between.
 fn is_choosing(cx: &Context) -> bool {
     purpose::is_choosing(cx) || version::is_choosing(cx)
 }
@@ -98,7 +98,8 @@ impl Page for Etcd {
         let choosing = is_choosing(cx);
         let choose = if purpose::is_choosing(cx) { purpose::choose } else { version::choose };
         if choosing && choose(&mut cx.etcd, command) {
-            // The choice after the package is a version of the user's own.
+            // If a machine cannot install the package, Right skips it and moves on to the next
+            // option: a version that the user types.
             if version::avoid_package(cx) && command == Command::Right && version::is_choosing(cx) {
                 version::begin_version(&mut cx.etcd);
             }

@@ -21,7 +21,7 @@ use crate::{
 
 #[derive(Debug, Default)]
 pub struct Exercises {
-    /// The row that the user has moved to. Without one, the pointer follows the progress.
+    /// The row that the user has selected. If `None`, the pointer is on the next entry to do.
     choice: Option<usize>,
 }
 
@@ -138,7 +138,8 @@ impl Page for Exercises {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let (index, last) = (self.selected_index(cx), entries(cx).len() - 1);
+        let index = self.selected_index(cx);
+        let last = entries(cx).len() - 1;
         match command {
             Command::Up => self.choice = Some(index.saturating_sub(1)),
             Command::Down => self.choice = Some((index + 1).min(last)),

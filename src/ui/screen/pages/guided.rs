@@ -36,7 +36,8 @@ pub struct Guided {
     pub step: Option<Step>,
     /// Index into [`Guided::choices`].
     pub choice: usize,
-    /// The user has begun a change by hand, and the engine is looking for its first part.
+    /// The user has begun a change by hand, and waits for the engine to report its first part: the
+    /// step to do, and on which nodes.
     awaits_part: bool,
     /// The setup was begun earlier, so the nodes are probed for the first step that is not done.
     is_resuming: bool,
@@ -80,7 +81,7 @@ impl Guided {
         let names =
             |nodes: &[&NodeState]| nodes.iter().map(|n| n.plan.name.clone()).collect::<Vec<_>>();
         let Some(first) = pending.first() else {
-            let next = steps(cx).iter().skip_while(|own| **own != step).nth(1).copied();
+            let next = steps(cx).iter().skip_while(|other| **other != step).nth(1).copied();
             return next
                 .map(GuidedChoice::Next)
                 .into_iter()
@@ -151,9 +152,12 @@ impl Guided {
         let step = self.step(cx);
         let undoable =
             step.has_tasks() && step != Step::Reset && !cx.run.was_running && !is_change(cx);
+        if !undoable || !cx.running() || self.is_running(cx) {
+            return None;
+        }
         let selected = cx.selected().is_some_and(|n| n.is_past(step)).then_some(cx.node);
         let first = || cx.run.nodes.iter().position(|n| n.is_past(step));
-        selected.or_else(first).filter(|_| undoable && cx.running() && !self.is_running(cx))
+        selected.or_else(first)
     }
 
     /// Opens a shell on the node offered for work by hand, or else on the selected one.
@@ -166,19 +170,22 @@ impl Guided {
         Some(Effect::Open(Destination::ByHand { node, step: self.step(cx) }))
     }
 
-    /// Opens the commands of the step shown, or of the first step with commands. The engine plans
-    /// a step that has not begun once it is probed.
+    /// Opens the commands of the step shown, or of the first step with commands. If the selected
+    /// node has no tasks for that step yet, a probe makes the engine plan them.
     pub(crate) fn show_commands(&self, cx: &mut Context) -> Vec<Effect> {
         cx.open_overlay(Overlay::Script);
-        let Some(step) = self.commands_step(cx).filter(|_| !is_change(cx)) else {
+        if is_change(cx) || self.is_running(cx) {
+            return Vec::new();
+        }
+        let Some(step) = self.commands_step(cx) else {
             return Vec::new();
         };
         let is_planned =
             |node: &&NodeState| node.tasks.iter().any(|task| task.plan.id.step == step);
         let node = cx.selected().filter(|node| !is_planned(node));
-        let watch =
+        let probe =
             |node: &NodeState| RunCommand::Probe { nodes: vec![node.plan.name.clone()], step };
-        node.filter(|_| !self.is_running(cx)).map(watch).map(Effect::Send).into_iter().collect()
+        node.map(probe).map(Effect::Send).into_iter().collect()
     }
 
     /// Resets the menu at each pause, and opens the shell once the first part of a change is known.
@@ -446,7 +453,7 @@ fn steps(cx: &Context) -> &[Step] {
 }
 
 /// Finds a node that has finished `step`, preferring one done by hand. The flag is set if it was.
-pub fn first_done(cx: &Context, step: Step) -> Option<(&MemberName, bool)> {
+pub fn first_node_done(cx: &Context, step: Step) -> Option<(&MemberName, bool)> {
     let mut nodes: Vec<_> = cx.run.nodes.iter().filter(|n| n.is_past(step)).collect();
     nodes.sort_by_key(|n| !n.by_hand.contains(&step));
     nodes.first().map(|n| (&n.plan.name, n.by_hand.contains(&step)))

@@ -1,4 +1,5 @@
-//! Opens a cluster that is already running: asks for one login, and before any key is copied.
+//! Imports a cluster that is already running. Asks for one SSH login, and for consent before any
+//! private key is copied.
 
 use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
@@ -24,12 +25,12 @@ use crate::{
 
 const HELP: &str = "Any machine whose member is up, as HOST or USER@HOST. quorate reads the other \
                     members from its etcd, and logs in to them too.";
-/// Indexed by whether the keys are copied.
+/// The title and note of the two ways to save: without the private keys, and with them.
 const KEY_CHOICES: [(&str, &str); 2] = [
     ("Save without keys", "only `quorate backup` works"),
     ("Copy the keys and save", "readable only by you"),
 ];
-/// The least that is worth a second panel, in rows.
+/// The cluster file is shown below the form only if this many rows remain.
 const MIN_SPARE_ROWS: usize = 8;
 /// Each step's title, summary and reason.
 const STEPS: [(&str, &str, &str); 5] = [
@@ -273,7 +274,10 @@ impl Page for Import {
         let rows = Panel::measure(&mut writer, write);
 
         write(&mut panel.around(theme, &mut writer, rows));
-        let Some(file) = self.stage.file().filter(|_| writer.rows_left() >= MIN_SPARE_ROWS) else {
+        if writer.rows_left() < MIN_SPARE_ROWS {
+            return;
+        }
+        let Some(file) = self.stage.file() else {
             return;
         };
         let state =

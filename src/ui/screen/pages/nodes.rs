@@ -167,7 +167,7 @@ impl Page for Nodes {
             return on_row_edited(cx, field);
         }
         cx.nodes.form.set(field, before);
-        take_list(cx, field, &text)
+        apply_list(cx, field, &text)
     }
 
     fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
@@ -178,7 +178,7 @@ impl Page for Nodes {
         // A single address belongs at the cursor.
         let field = Some(form.focus).filter(|field| is_list(*field, text))?;
         form.undo();
-        Some(take_list(cx, field, text))
+        Some(apply_list(cx, field, text))
     }
 
     fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
@@ -206,7 +206,8 @@ fn problem(cx: &Context) -> Option<String> {
 
 /// A problem for which neither its row nor the status line has room.
 fn long_problem(cx: &Context) -> Option<String> {
-    // Continue has just been refused, and has selected the row with the mistake.
+    // The user pressed Continue with a mistake in the table, and the status line refers to the
+    // error below it.
     if cx.notice.as_deref() == Some(SEE_BELOW) {
         return members(&cx.nodes.form).err();
     }
@@ -237,8 +238,9 @@ fn is_list(field: usize, text: &str) -> bool {
     !field.is_multiple_of(COLUMNS) && (address_list(text).is_some() || addresses() > 1)
 }
 
-/// A list with names replaces all rows, as it does anywhere on the page.
-fn take_list(cx: &mut Context, field: usize, text: &str) -> Vec<Effect> {
+/// Handles a list that was entered in an address field. Plain addresses fill the rows from that
+/// field on. A list with names replaces all rows, like any other paste.
+fn apply_list(cx: &mut Context, field: usize, text: &str) -> Vec<Effect> {
     let Some(list) = address_list(text) else { return paste(cx, text) };
     let form = &mut cx.nodes.form;
     if let Err(message) = fill_rows(form, field / COLUMNS, &list) {
@@ -271,7 +273,7 @@ fn skip_to_address(cx: &mut Context, request: InputRequest) {
     }
 }
 
-/// Tries an edited row again. In `user@host`, `user` is the SSH user.
+/// Retries the login for an edited row. In `user@host`, `user` becomes the SSH user.
 fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
     if let Some((user, host)) = split_user(cx.nodes.form.text(index)) {
         let (user, host) = (user.to_owned(), host.to_owned());
@@ -286,10 +288,12 @@ fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
     start_logins(cx)
 }
 
-/// Takes the machines in pasted text, or asks which of its lists is meant.
+/// Replaces the rows with the machines in pasted text. If the text has several lists, asks which
+/// one to use.
 fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
     let text = &address_list(text).map_or_else(|| text.to_owned(), |list| list.join("\n"));
-    let (all, mut lists) = (parse_paste(text).with_valid_names(), parse_lists(text));
+    let all = parse_paste(text).with_valid_names();
+    let mut lists = parse_lists(text);
     if lists.is_empty() {
         return replace_rows(cx, all);
     }

@@ -95,8 +95,9 @@ impl Review {
         actions.filter(|action| *action != ReviewAction::Save || can_save).chain(replace).collect()
     }
 
-    /// Selects guided mode for a new practice cluster or a fault that it teaches, and otherwise running: on real machines, that
-    /// asks once more. A reset is never preselected.
+    /// Preselects guided mode for a new practice cluster, or for an exercise with a guided repair.
+    /// Otherwise preselects running all steps, which asks for confirmation on real machines. For a
+    /// reset of real machines, Cancel is preselected.
     fn select_default(&mut self, cx: &mut Context) {
         let actions = self.actions(cx);
         let is_reset = cx.run.has_intent(Intent::Reset);

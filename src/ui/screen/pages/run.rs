@@ -55,7 +55,7 @@ impl Page for Run {
             });
             let activity = running.as_deref().unwrap_or("Checking the cluster");
             let full = format!("{activity}. q stops safely.");
-            // The node's panel has the task's title too.
+            // If the line is too long, drop the task's title: the node's panel shows it too.
             let fits = text::width(&full) + 2 <= usize::from(cx.window.0.max(80));
             return if fits { full } else { "Changing one member. q stops safely.".to_owned() };
         }
@@ -154,7 +154,8 @@ impl Page for Run {
     }
 }
 
-/// A change takes one node at a time through some of the steps.
+/// The step to show. A change to an existing cluster takes one node at a time through some of the
+/// steps, so the step of the current change is shown.
 fn shown_step(cx: &Context) -> Option<Step> {
     match cx.step() {
         Some(_) if cx.run.changes.is_verifying() => Some(Step::Verify),
@@ -163,7 +164,8 @@ fn shown_step(cx: &Context) -> Option<Step> {
     }
 }
 
-/// A guided change that was tried again also waits here.
+/// Whether the user has paused the run, or it waits at a pause of guided mode. The second happens
+/// on this page after a guided change is retried.
 fn is_paused(cx: &Context) -> bool {
     cx.run_until.is_some() || cx.run.went && cx.run.guidance.pause().is_some()
 }

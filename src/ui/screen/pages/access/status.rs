@@ -21,10 +21,13 @@ pub(super) fn selected_row(cx: &Context) -> Option<Row<'_>> {
 
 /// The time until the key age in the status line changes; `None` if no age is shown.
 pub(super) fn redraw_after(cx: &Context) -> Option<Duration> {
-    let covered = cx.notice.is_some()
+    let is_covered = cx.notice.is_some()
         || !cx.dialogs.is_empty()
         || cx.overlay.is_some_and(|overlay| overlay != Overlay::Why);
-    let age = key_age(&selected_row(cx).filter(|_| !covered)?, cx)?;
+    if is_covered {
+        return None;
+    }
+    let age = key_age(&selected_row(cx)?, cx)?;
     let (unit, _) = units::ago_unit(age.as_secs());
     let into_unit = Duration::new(age.as_secs() % unit, age.subsec_nanos());
     Some(Duration::from_secs(unit).saturating_sub(into_unit))

@@ -29,11 +29,12 @@ use crate::{
 /// Column widths, in cells.
 const NAME_WIDTH: usize = 15;
 const KEY_WIDTH: usize = 9;
-/// The login panel and the button.
+/// The rows that the host keys leave for the login panel and the button.
 const ROWS_BELOW: usize = 8;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let (machines, unconfirmed) = (rows(cx), unconfirmed_count(cx));
+    let machines = rows(cx);
+    let unconfirmed = unconfirmed_count(cx);
     let duplicates = duplicate_keys(&machines);
     let text = intro(&machines, unconfirmed, duplicates.as_ref());
     if duplicates.is_some() {

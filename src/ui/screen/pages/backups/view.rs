@@ -22,7 +22,7 @@ use crate::{
 };
 
 const NOTE_WIDTH: usize = 15;
-/// The columns of a row beside the place: pointer, age, size, note and buttons.
+/// The width of a row without its WHERE column, in cells: pointer, age, size, note and buttons.
 const FIXED_WIDTH: usize = 2 + 10 + 9 + 2 + NOTE_WIDTH + 19;
 pub(super) fn draw(page: &Backups, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let listing = backups::listing(cx);
@@ -65,7 +65,9 @@ fn draw_list(
     } else {
         writer.take(1);
     }
-    if let Some((_, now)) = backups::listing(cx).filter(|_| !entries(cx).is_empty()) {
+    if let Some((_, now)) = backups::listing(cx)
+        && !entries(cx).is_empty()
+    {
         let widest = entries(cx).iter().map(|entry| text::width(entry.place())).max();
         let place_width =
             widest.unwrap_or_default().min(writer.width().saturating_sub(FIXED_WIDTH)).max(5);

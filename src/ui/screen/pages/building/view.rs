@@ -7,7 +7,7 @@ use crate::{
     ui::screen::{
         Context,
         input::{keymap::Command, mouse::Target},
-        pages::building::{Building, verdict},
+        pages::building::{Building, describe_quorum},
         widgets::{
             layout::{split_left, split_right},
             panel::{Emphasis, Panel},
@@ -20,7 +20,7 @@ use crate::{
 
 /// The size of a member's box, in columns and rows.
 const BOX_SIZE: (u16, usize) = (12, 3);
-/// The least width of the game beside its picture, in columns.
+/// The minimum width of the quorum demo when the picture of the cluster is beside it, in columns.
 const GAME_WIDTH: u16 = 78;
 const GAME_ROWS: usize = 16;
 
@@ -73,5 +73,5 @@ fn draw_game(page: &Building, cx: &Context, theme: &Theme, writer: &mut RowWrite
         Panel::new(format!("{number}")).emphasis(emphasis).draw(theme, area, buf).line(state);
     }
     writer.take(gap);
-    writer.wrapped("", "", verdict(&page.members_up), theme.strong);
+    writer.wrapped("", "", describe_quorum(&page.members_up), theme.strong);
 }

@@ -1,5 +1,5 @@
-//! Help with the first open task of a step: a hint, its command if that is hidden, and at last
-//! quorate does the step.
+//! Help with the first open task of a step, in three levels: a hint, then the command if it is
+//! hidden, and finally quorate does the step.
 
 use super::{ByHand, record};
 use crate::{
@@ -26,7 +26,8 @@ impl ByHand {
         cx.hides_commands() && !is_revealed && self.command(cx).is_some()
     }
 
-    /// The last level is unavailable once the step has ended, until it is undone or retried.
+    /// The next level of help. quorate cannot do a step that has ended, until it is undone or
+    /// retried.
     pub(super) fn next_hint(&self, cx: &Context) -> Option<Hint> {
         match self.hint {
             None => Some(Hint::Hint),

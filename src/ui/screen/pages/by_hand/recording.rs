@@ -14,9 +14,10 @@ use crate::{
     },
 };
 
-/// Limits what a flood of output adds to the log.
+/// The minimum time between two recorded screens, so that a flood of output does not fill the log.
 const MIN_INTERVAL: Duration = Duration::from_millis(100);
-/// A line of a PEM file has 64 characters.
+/// A base64 word of this length is treated as a secret. A full line of a PEM file has 64
+/// characters.
 const MIN_SECRET_LENGTH: usize = 40;
 
 #[derive(Debug, Default)]
@@ -63,12 +64,13 @@ impl ByHand {
         let purpose = self.step.map(|step| ShellPurpose::Step { step }).or(exercise);
         Some(Detail::ShellScreen {
             node: self.node.clone()?,
-            rows: self.shell.public_rows(),
+            rows: self.shell.redacted_rows(),
             purpose,
         })
     }
 
-    /// Shows recorded rows in a replay. If the window is smaller, the last ones stay.
+    /// Shows recorded rows in a replay. If the window is too small for all of them, the top rows
+    /// scroll out.
     pub(crate) fn show_recorded(&mut self, cx: &Context, rows: &[String]) {
         let (height, width) = self.shell_size(cx);
         self.shell = Emulator(vt100::Parser::new(height, width, 0));
@@ -78,7 +80,7 @@ impl ByHand {
 
 impl Emulator {
     /// The screen's text, without trailing blank rows and without the content of PEM files.
-    fn public_rows(&self) -> Vec<String> {
+    fn redacted_rows(&self) -> Vec<String> {
         let (_, width) = self.screen().size();
         let rows: Vec<_> = self.screen().rows(0, width).collect();
         let is_base64 = |word: &str| {
@@ -88,14 +90,16 @@ impl Emulator {
         let is_secret = |word: &str| {
             word.len() >= MIN_SECRET_LENGTH && is_base64(word) && word != word.to_lowercase()
         };
-        let (mut public, mut in_pem) = (Vec::new(), false);
+        let mut redacted = Vec::new();
+        let mut in_pem = false;
         for (index, row) in rows.iter().map(|row| row.trim_end()).enumerate() {
             let ends_pem = rows.get(index + 1).is_some_and(|next| next.starts_with("-----END"));
             let is_hidden = row.split(' ').any(is_secret) || (in_pem || ends_pem) && is_base64(row);
             in_pem = is_hidden || row.starts_with("-----BEGIN");
-            public.push(if is_hidden { "(not recorded)" } else { row }.to_owned());
+            redacted.push(if is_hidden { "(not recorded)" } else { row }.to_owned());
         }
-        public.truncate(public.iter().rposition(|row| !row.is_empty()).map_or(0, |last| last + 1));
-        public
+        redacted
+            .truncate(redacted.iter().rposition(|row| !row.is_empty()).map_or(0, |last| last + 1));
+        redacted
     }
 }

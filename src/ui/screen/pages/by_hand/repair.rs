@@ -23,7 +23,7 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
     let advice: Vec<_> = advice
         .chain(command.into_iter().flatten().map(|row| Line::styled(row, theme.busy)))
         .collect();
-    // In a small window, the checklist matters more.
+    // In a small window, leave out the headline to make room for the checklist.
     if writer.rows_left() > checklist.len() + advice.len().max(2) {
         for line in headline.into_iter().flatten() {
             writer.line(Span::styled(line, theme.strong));

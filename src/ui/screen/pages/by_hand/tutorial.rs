@@ -51,7 +51,8 @@ pub(super) fn draw(
     let focus = open.map_or(if page.done(cx) { checklist.len() } else { 0 }, |index| index + 1);
     let rows = writer.rows_left().saturating_sub(advice.len());
     let focus = if rows > 1 { focus } else { focus.saturating_sub(1) };
-    // The title has the step's number, so a long text can do without the list.
+    // If the advice needs all rows, leave out the checklist: the title still shows the step's
+    // number.
     let visible =
         if rows == 0 { 0..0 } else { writer.visible(checklist.len(), focus, advice.len()) };
     for check in checklist.get(visible).into_iter().flatten() {
@@ -74,7 +75,7 @@ fn warning(text: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     rows.map(|row| Line::styled(row, theme.warn)).collect()
 }
 
-/// Why an exam has not passed, its nodes, and its task.
+/// The text of an exam: why the last attempt failed, if it did, then the nodes and the task.
 fn task(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let Some(exam) = &exercise.exam else { return Vec::new() };
     let mut lines =
@@ -88,8 +89,8 @@ fn task(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<L
     lines
 }
 
-/// The text of the open step, what its check has found and the help that was opened, or the
-/// conclusion.
+/// The instructions of the open step, the problem that its check has found, and any help that the
+/// user asked for. Once all steps are done, the exercise's conclusion.
 fn advice(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let paragraph = |text: &str| {
         prose::lines(&Block::Text(&repair_shell::fill(cx, text).unwrap_or_default()), theme, width)
@@ -136,7 +137,8 @@ pub(super) fn draw_sidebar(
     let help = "Stuck? After F2, h gives a hint, and then the command. F3 types the command. The \
                 report notes the help that you use.";
     prose::write(writer, theme, &[&exercise.summary, help].map(Block::Text));
-    // Beside the shell, the checklist has this already.
+    // The checklist panel shows the same advice, so repeat it only when this text opens as an
+    // overlay.
     if cx.overlay.is_some() {
         for line in [Line::default()].into_iter().chain(advice(exercise, cx, theme, writer.width()))
         {

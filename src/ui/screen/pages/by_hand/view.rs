@@ -45,20 +45,21 @@ pub(super) const GOAL_WIDTH: usize = 24;
 /// Maximum height of a step's note, in lines.
 const NOTE_LINES: usize = 2;
 const COMMAND_LABEL: &str = "Type:  ";
-/// The least that stays visible of the shell while a long command or correction is shown, in rows.
+/// The minimum height of the shell while a long command or correction is shown above it, in rows.
 const MIN_SHELL_ROWS: u16 = 4;
 /// Shown in place of the shell in a replay.
 const NOT_RECORDED: &str = "This shell was not recorded.";
 
 pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-    let (usual, shell_rows) = (page.lesson_rows(cx) + 1, page.shell.screen().size().0);
-    // An editor needs all its rows.
+    let usual_rows = page.lesson_rows(cx) + 1;
+    let shell_rows = page.shell.screen().size().0;
+    // Never crop an enlarged shell, or a full-screen program such as an editor.
     let is_fixed = page.is_enlarged || page.shell.screen().alternate_screen();
-    let tallest = usual + if is_fixed { 0 } else { shell_rows.saturating_sub(MIN_SHELL_ROWS) };
+    let tallest = usual_rows + if is_fixed { 0 } else { shell_rows.saturating_sub(MIN_SHELL_ROWS) };
     let room = Panel::inner(split_top(parts.body, tallest).0);
     let lines = page.step.map(|step| step_lines(page, cx, theme, step, room));
     let wanted = lines.as_ref().map_or(0, |lines| cells(lines.len()) + FRAME_ROWS);
-    let rows = if page.lacks_checklist { 0 } else { wanted.clamp(usual, tallest) };
+    let rows = if page.lacks_checklist { 0 } else { wanted.clamp(usual_rows, tallest) };
     let (above, below) = split_top(parts.body, rows);
     if let Some(exercise) = repair_shell::tutorial(cx) {
         super::tutorial::draw(page, exercise, cx, theme, above, buf);
@@ -101,7 +102,8 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     }
 }
 
-/// A join and a restore go through the steps of a setup, whose titles would mislead there.
+/// The checklist's title. A change such as a join or a restore reuses the steps of a setup, whose
+/// titles would mislead there.
 fn title(cx: &Context, step: Step) -> &'static str {
     match paused_kind(cx) {
         Some(ChangeKind::Restore) => "Restore",
@@ -129,7 +131,8 @@ fn step_lines(
     let tasks = page.listed_tasks(cx);
     let row = |task: &&TaskState| checklist_row(page, cx, task, theme);
     let open: Vec<_> = tasks.iter().filter(|task| !task.holds).map(row).collect();
-    // A rejoin configures and starts a member as a setup does.
+    // A restore or recovery uses its own lesson only for Configure. In the other steps, the members
+    // do the same as in a setup.
     let is_restoring = lesson::is_rebuild(cx) && step == Step::Configure;
     let lesson = if is_restoring { lesson::current(cx, step) } else { lesson::of(cx, step) };
     let note = match paused_kind(cx).filter(|kind| kind.joins()).and_then(|_| join_note(step)) {
@@ -147,8 +150,9 @@ fn step_lines(
         lines.extend(tasks.iter().map(row));
     } else {
         let count = Line::from(vec![theme.ok(), format!(" {done} of {} done", tasks.len()).into()]);
-        let count = (done > 0 && page.is_current(cx) && (available > 1 || open.is_empty()))
-            .then_some(count);
+        let count =
+            (done > 0 && page.has_current_results(cx) && (available > 1 || open.is_empty()))
+                .then_some(count);
         lines.extend(count.into_iter().chain(open).take(available));
     }
     if lines.len() + footer.len() + 1 < usize::from(page.lesson_rows(cx)) {
@@ -171,7 +175,7 @@ fn command_lines(page: &ByHand, cx: &Context, theme: &Theme, width: usize) -> Ve
             let label = theme.muted("Type these lines, or press F3:");
             return std::iter::once(label).chain(lines).map(Line::from).collect();
         }
-        _ if !page.is_current(cx) => "Checking the node.".to_owned(),
+        _ if !page.has_current_results(cx) => "Checking the node.".to_owned(),
         (None, Some(task)) if page.is_automatic(cx, task) => {
             format!("quorate: {}", task.plan.title)
         }
@@ -195,7 +199,7 @@ fn checklist_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -
     let risk = Feedback(&task.says).risk().next();
     let wait_time = page.start_wait_time(cx).filter(|_| task.plan.id.step == Step::Start);
     let (symbol, text) = match (wait_time, task.plan.id.name.as_str()) {
-        _ if !page.is_current(cx) => ("·".into(), "not checked yet".to_owned()),
+        _ if !page.has_current_results(cx) => ("·".into(), "not checked yet".to_owned()),
         (Some(since), task_name::STARTED) if task.holds => {
             (theme.running(), format!("activating {since}. Not stuck: waiting for the others"))
         }
@@ -217,7 +221,7 @@ fn checklist_row(page: &ByHand, cx: &Context, task: &TaskState, theme: &Theme) -
         _ if page.is_automatic(cx, task) => ("·".into(), "quorate does this".to_owned()),
         _ => (theme.error(), message),
     };
-    let style = if task.holds || !page.is_current(cx) { theme.dim } else { theme.plain };
+    let style = if task.holds || !page.has_current_results(cx) { theme.dim } else { theme.plain };
     let goal = format!(" {} ", text::pad_to_width(goal, GOAL_WIDTH));
     Line::from(vec![symbol, goal.into(), Span::styled(text, style)])
 }
@@ -236,13 +240,13 @@ fn footer_lines(
     };
     let tasks = page.tasks(cx);
     if page.done(cx) {
-        // The task's row has the first sentence.
+        // Skip the first sentence of each risk: the task's row in the checklist shows it.
         let risks = tasks.iter().flat_map(|task| Feedback(&task.says).risk().skip(1));
         let done =
             lines(&format!("All done. {}", theme.key_hint(page.continue_hint())), theme.strong);
         return risks.flat_map(|risk| lines(risk, theme.warn)).chain(done).collect();
     }
-    let open = page.open_task(cx).filter(|_| page.is_current(cx));
+    let open = page.open_task(cx).filter(|_| page.has_current_results(cx));
     let settings = wrong_settings(page, cx);
     let mut footer: Vec<_> = settings
         .iter()
@@ -279,7 +283,8 @@ fn footer_lines(
     if !footer.is_empty() {
         return footer;
     }
-    // A probe that has more to say than its row shows, such as a wrong line and the right one.
+    // Show the probe's output here if it does not fit in the task's row, such as a wrong line
+    // followed by the right one.
     let row_width = cells.saturating_sub(GOAL_WIDTH + 1);
     let says: Vec<_> = open.iter().flat_map(|task| Feedback(&task.says).lines()).collect();
     if says.len() == 2 || says.first().is_some_and(|line| text::width(line) > row_width) {
@@ -297,7 +302,7 @@ fn footer_lines(
 /// The differing part of each wrong line, in the file that the task's row names.
 fn wrong_settings(page: &ByHand, cx: &Context) -> Vec<String> {
     let is_wrong = |task: &&TaskState| task.plan.id.name == task_name::SETTINGS && !task.holds;
-    let task = page.tasks(cx).into_iter().find(is_wrong).filter(|_| page.is_current(cx));
+    let task = page.tasks(cx).into_iter().find(is_wrong).filter(|_| page.has_current_results(cx));
     // A file that has no settings yet lacks every line, which is no mistake.
     task.map(|task| Feedback(&task.says).mistakes()).unwrap_or_default()
 }
@@ -351,7 +356,8 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
             }
             let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
             writer.line(Line::raw(format!("  {exit_status}")));
-            // A probe can contain the command that corrects a mistake.
+            // While commands are hidden, hide the probe's script too: it can contain the command
+            // that corrects a mistake.
             let script = task.plan.holds.lines().filter(|_| !cx.hides_commands());
             for line in script.flat_map(|line| text::wrap_code(line, available)) {
                 writer.line(theme.muted(format!("  | {line}")));

@@ -22,7 +22,8 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
 pub(super) fn enter(cx: &mut Context, focused: Focus) -> Vec<Effect> {
     match focused {
         Focus::Folder => cx.certificates.form.begin(),
-        // Only the CA team can fix a failed check, so select the request.
+        // Only the CA team can fix a failed check, so move the focus to the choice that writes a
+        // request for them.
         Focus::Row(_) => {
             let request = Focus::Choice(Choice::Request);
             let item = focus_order(cx).iter().position(|item| *item == request);

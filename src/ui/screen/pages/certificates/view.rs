@@ -21,7 +21,7 @@ use crate::{
 
 /// Where the members' columns begin, in cells.
 const TABLE_COLUMN: usize = 29;
-/// Least width of the folder field, in cells.
+/// Minimum width of the folder field, in cells.
 const FIELD_WIDTH: usize = 18;
 
 /// The choices that share a row.
@@ -81,9 +81,9 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     button(cx, theme, &mut writer);
 }
 
-/// The index that the page selects `focus` with.
+/// The position of `focus` in the focus order, which a click passes to `Page::select`.
 fn entry(cx: &Context, focus: Focus) -> usize {
-    focus_order(cx).iter().position(|own| *own == focus).unwrap_or_default()
+    focus_order(cx).iter().position(|item| *item == focus).unwrap_or_default()
 }
 
 fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -105,10 +105,10 @@ fn draw_folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn draw_new_files(theme: &Theme, writer: &mut RowWriter<'_>) {
-    let [created, own] = NO_FOLDER_HELP;
-    writer.paragraph(created);
+    let [new_ca_help, company_ca_help] = NO_FOLDER_HELP;
+    writer.paragraph(new_ca_help);
     writer.blank();
-    let needed = NEW_FILES.len() + 1 + text::wrap(own, writer.width(), "", "").len();
+    let needed = NEW_FILES.len() + 1 + text::wrap(company_ca_help, writer.width(), "", "").len();
     if needed <= writer.rows_left() && writer.width() >= NEW_FILES_WIDTH {
         for (name, purpose) in NEW_FILES {
             let name = Span::styled(format!("  {name:21}"), theme.strong);
@@ -116,7 +116,7 @@ fn draw_new_files(theme: &Theme, writer: &mut RowWriter<'_>) {
         }
         writer.blank();
     }
-    writer.paragraph(own);
+    writer.paragraph(company_ca_help);
 }
 
 fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -193,7 +193,8 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
     for (row, check) in CHECKS.into_iter().enumerate() {
         let selected = current_focus(cx) == Focus::Row(row);
         let (pointer, _) = theme.pointer(selected);
-        let (entry, current) = (entry(cx, Focus::Row(row)), cx.certificates.column);
+        let entry = entry(cx, Focus::Row(row));
+        let current = cx.certificates.column;
         cx.add_target(writer.next_row(), Target::Entry(entry));
         writer.put(0, pointer);
         writer.put(2, check.title());

@@ -45,20 +45,25 @@ fn draw_question(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.line(line);
     cx.add_target(writer.next_row(), Target::Entry(THIS_COMPUTER_FIELD));
 
-    let (mut line, own) = (labeled(THIS_COMPUTER_FIELD), clients::own_addresses(cx));
-    if own.is_empty() {
+    let mut line = labeled(THIS_COMPUTER_FIELD);
+    let own_addresses = clients::own_addresses(cx);
+    if own_addresses.is_empty() {
         line.push_span(theme.muted("its address is not known; type it above"));
     } else {
-        let (admits, is_selected) =
-            (cx.clients.admits_this_computer, form.focus == THIS_COMPUTER_FIELD);
+        let admits = cx.clients.admits_this_computer;
+        let is_selected = form.focus == THIS_COMPUTER_FIELD;
         let values = [("No", !admits), ("Yes", admits)].map(|(title, is_current)| {
             inline_choice(title.to_owned(), is_current, is_selected, theme)
         });
         append_values(cx, writer, &mut line, THIS_COMPUTER_FIELD, (values.into(), admits.into()));
-        line.push_span(theme.muted(format!("the nodes see it as {}", addresses::join(&own))));
+        line.push_span(
+            theme.muted(format!("the nodes see it as {}", addresses::join(&own_addresses))),
+        );
     }
     writer.line(line);
-    if let Some(error) = clients::policy(cx).err().filter(|_| !form.editing()) {
+    if !form.editing()
+        && let Err(error) = clients::policy(cx)
+    {
         writer.message(theme.error(), &error);
     }
 }

@@ -16,9 +16,10 @@ use crate::{
 
 const VALUE_WIDTH: usize = 9;
 const BARS: [&str; 9] = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
-/// A poll stands for the time since the one before it, unless polls had paused.
+/// A poll also fills the empty columns before it, for at most this long. A longer gap means that
+/// polling had paused.
 const MAX_POLL_GAP_MS: u64 = 10_000;
-/// Half the time between two polls.
+/// The minimum time that a column covers: half the interval between two polls.
 const MIN_COLUMN_MS: u64 = 1_500;
 /// etcd warns about a read that takes longer (`--warning-apply-duration`).
 const SLOW_READ_US: u64 = 100_000;
@@ -71,8 +72,8 @@ impl Chart {
         }
     }
 
-    /// The value at the top of an uneventful chart, so that noise stays flat.
-    fn least_scale(self, sample: &Sample) -> u64 {
+    /// The minimum value at the top of the chart, so that noise on an idle cluster stays flat.
+    fn min_scale(self, sample: &Sample) -> u64 {
         match self {
             Self::Reads => 5_000,
             Self::Writes => 600,
@@ -94,8 +95,7 @@ impl Chart {
         let width = writer.width().saturating_sub(LABEL_WIDTH + VALUE_WIDTH);
         let columns = self.columns(cx, width);
         let peak = columns.iter().flatten().filter_map(|sample| self.value(sample)).max();
-        let scale =
-            columns.iter().flatten().map(|sample| self.least_scale(sample)).chain(peak).max();
+        let scale = columns.iter().flatten().map(|sample| self.min_scale(sample)).chain(peak).max();
         let newest = cx.live.vitals.samples().back();
         let newest = newest.filter(|sample| cx.clock_ms() <= sample.ms + 2 * MAX_POLL_GAP_MS);
         let current = match newest.map(|sample| (self.value(sample), sample.can_write)) {
@@ -130,24 +130,23 @@ impl Chart {
         }
     }
 
-    /// For each column, the most striking poll of its time.
+    /// The poll that each column shows, the oldest first. Of several polls in a column, the extreme
+    /// one wins: the fewest members up, or else failed writes, or else the highest value.
     fn columns(self, cx: &Context, width: usize) -> Vec<Option<&Sample>> {
         let samples = cx.live.vitals.samples();
-        let (span_ms, now_ms) = (
-            minutes(cx, width + LABEL_WIDTH + VALUE_WIDTH) * 60_000,
-            samples.back().map_or(0, |last| last.ms),
-        );
+        let span_ms = minutes(cx, width + LABEL_WIDTH + VALUE_WIDTH) * 60_000;
+        let now_ms = samples.back().map_or(0, |last| last.ms);
         let time = |age: usize| now_ms.checked_sub(span_ms * age as u64 / width as u64);
         let column = |age: usize| {
             let (from, to) = (time(age + 1).unwrap_or(0), time(age)?);
             let mut later = samples.iter().skip_while(|sample| sample.ms <= from);
             let within = later.clone().take_while(|sample| sample.ms <= to);
-            let striking = match self {
+            let extreme = match self {
                 Self::Members => within.min_by_key(|sample| self.value(sample)),
                 _ => within.max_by_key(|sample| (!sample.can_write, self.value(sample))),
             };
             let has_begun = samples.front().is_some_and(|first| first.ms <= to + 3_000);
-            striking.or_else(|| {
+            extreme.or_else(|| {
                 later.next().filter(|next| has_begun && next.ms <= to + MAX_POLL_GAP_MS)
             })
         };

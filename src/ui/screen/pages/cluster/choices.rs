@@ -188,10 +188,11 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         return unhealthy_choices(cx);
     }
     if cx.live.fault().is_some() {
-        // The symptoms have not shown yet.
+        // An exercise has injected a fault, but no poll has seen its symptoms yet.
         return vec![Action::Exercises, Action::Leave];
     }
-    let (can, is_practice) = (cx.capabilities, cx.practice());
+    let can = cx.capabilities;
+    let is_practice = cx.practice();
     let can_connect = can.save && cx.succeeded();
     let needs_repair = cx.run.repair() != Repair::Nothing && !can_enable_tls(cx);
     let can_break =
@@ -201,7 +202,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (can.rerun && needs_repair && cx.succeeded(), Action::Repair),
         (can.edit && !unlisted_members(cx).is_empty(), Action::Remove),
         (should_offer_renewal(cx), Action::Renew),
-        (can_connect && connects_first(cx), Action::Connect),
+        (can_connect && lists_connect_early(cx), Action::Connect),
         (is_practice && (can_drill(cx) || can_drill_after_check(cx)), Action::Drill),
         (can_break, Action::Exercises),
         (can.archive && is_practice, Action::Report),
@@ -212,7 +213,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (can.archive && !is_practice, Action::Report),
         (!is_practice && can_drill(cx), Action::Drill),
         (can.archive, Action::Replay),
-        (can_connect && !connects_first(cx), Action::Connect),
+        (can_connect && !lists_connect_early(cx), Action::Connect),
         (is_practice && can.rerun, Action::StartOver),
         (true, Action::Leave),
     ];
@@ -272,12 +273,14 @@ pub(super) fn should_offer_renewal(cx: &Context) -> bool {
     soon && cx.capabilities.renew && cx.capabilities.rerun
 }
 
-/// Whether an application is probably the next step. Practice clusters are for learning.
-fn connects_first(cx: &Context) -> bool {
+/// Whether Connect goes near the start of the menu: the cluster is meant for an application, or it
+/// is a live cluster whose version kubeadm accepts.
+fn lists_connect_early(cx: &Context) -> bool {
     cx.used_for.is_some() || !cx.practice() && cx.version().is_some_and(kubeadm::accepts)
 }
 
-/// Whether the members have come back since this run found them down.
+/// Whether a drill is possible after a new check: this run found members down, but they have
+/// recovered since.
 fn can_drill_after_check(cx: &Context) -> bool {
     let can = cx.capabilities;
     can.drill && can.rerun && !cx.succeeded() && live::recovered(cx) && cx.run.nodes.len() > 2

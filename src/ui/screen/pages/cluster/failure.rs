@@ -30,7 +30,8 @@ use crate::{
 pub struct FailurePanel {
     /// Index into the list of problems.
     pub problem: usize,
-    /// One of [`FailurePanel::actions`], as [`Cluster::choice`](super::Cluster::choice) is of its menu.
+    /// The selected action; `None` stands for the first. If [`FailurePanel::actions`] no longer
+    /// offers it, nothing is selected.
     pub choice: Option<FailureAction>,
 }
 
@@ -88,14 +89,16 @@ impl FailurePanel {
         let mut actions = Vec::new();
         let is_up_run = cx.run.has_intent(Intent::Up);
         let refused = cx.run.ended == Some(Ended::Refused);
-        let (fixes, rerun) = (cx.run.fixes(), cx.capabilities.rerun);
+        let fixes = cx.run.fixes();
+        let rerun = cx.capabilities.rerun;
         let can_renew = rerun
             && cx.capabilities.renew
             && (cx.certificates_expired() || fixes.contains(&Fix::Renew));
         let can_repair =
             matches!(cx.run.repair(), Repair::Partial | Repair::Complete) || live::can_repair(cx);
         let can_move_aside = rerun && fixes.iter().any(|fix| matches!(fix, Fix::MoveAside { .. }));
-        // After a failed move, trying again is the same.
+        // If the failed run was itself the move to TLS, Retry repeats it, so do not offer the move
+        // twice.
         let enables_tls = can_enable_tls(cx) && cx.request.operation != Operation::EnableTls;
         let offers = [
             (enables_tls, FailureAction::EnableTls),
@@ -115,10 +118,13 @@ impl FailurePanel {
         if !cx.engine_exited && cx.run.ended.is_none() || cx.capabilities.rerun {
             actions.push(FailureAction::Retry);
         }
-        // Never the first choice, so that Enter alone gives up no data.
+        // These actions give up data or a member. They come after Retry, so that Enter alone does
+        // not choose them.
         actions.extend(can_move_aside.then_some(FailureAction::MoveAside));
         actions.extend(replaceable_node(cx).map(|_| FailureAction::Replace));
-        actions.extend(without_gone(cx).filter(|_| rerun).map(|_| FailureAction::LeaveOut));
+        if rerun && request_without_gone_members(cx).is_some() {
+            actions.push(FailureAction::LeaveOut);
+        }
         if !cx.engine_exited && !cx.run.over {
             actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
         }
@@ -165,10 +171,10 @@ impl FailurePanel {
             Some(FailureAction::EnableTls) => cx.start(Operation::EnableTls),
             Some(FailureAction::Recover) => cx.start(Operation::Recover),
             Some(FailureAction::Compact) => cx.start(COMPACT),
-            Some(FailureAction::TakeOver) => consent(cx, takeover_nodes),
-            Some(FailureAction::MoveAside) => consent(cx, move_aside_nodes),
+            Some(FailureAction::TakeOver) => start_with_move_aside(cx, takeover_nodes),
+            Some(FailureAction::MoveAside) => start_with_move_aside(cx, move_aside_nodes),
             Some(FailureAction::LeaveOut) => {
-                without_gone(cx).map_or_else(Vec::new, |request| cx.start(request))
+                request_without_gone_members(cx).map_or_else(Vec::new, |request| cx.start(request))
             }
             Some(FailureAction::Replace) => replaceable_node(cx)
                 .map_or_else(Vec::new, |node| cx.start(Operation::Replace(node))),
@@ -191,7 +197,8 @@ impl FailurePanel {
         }
     }
 
-    /// Copies packages at once, because nothing else changes. A file is shown before it is written.
+    /// Starts the remedy at `index`. Packages are copied at once, because that changes nothing
+    /// else. A file is shown for approval before it is written.
     fn remedy(&mut self, cx: &mut Context, index: usize) -> Vec<Effect> {
         let node = self.problem(cx).and_then(|f| f.node);
         let Some((node, remedy)) = node.zip(self.remedies(cx).get(index).cloned()) else {
@@ -218,7 +225,9 @@ impl FailurePanel {
     /// Reassures the user, unless an existing cluster has lost members.
     pub(super) fn status_line(cx: &Context) -> String {
         let cluster = cx.cluster();
-        let (up, total, needed) = (cluster.up(), cluster.voters().count(), cluster.needed());
+        let up = cluster.up();
+        let total = cluster.voters().count();
+        let needed = cluster.needed();
         let unknown = cluster.count(MemberState::Unknown);
         match cluster.health {
             ClusterHealth::Healthy | ClusterHealth::NotStarted | ClusterHealth::Forming => {}
@@ -369,14 +378,14 @@ pub(super) fn move_aside_nodes(fix: Fix) -> Vec<MemberName> {
 }
 
 /// Repeats the request with `--move-aside` for the nodes that the run's fixes name.
-fn consent(cx: &mut Context, nodes: fn(Fix) -> Vec<MemberName>) -> Vec<Effect> {
+fn start_with_move_aside(cx: &mut Context, nodes: fn(Fix) -> Vec<MemberName>) -> Vec<Effect> {
     let mut request = Request::clone(&cx.request);
     request.consents.move_aside.extend(cx.run.fixes().into_iter().flat_map(nodes));
     cx.start(request)
 }
 
 /// The request that continues without the members that could not be reached.
-fn without_gone(cx: &Context) -> Option<Request> {
+fn request_without_gone_members(cx: &Context) -> Option<Request> {
     let mut request = Request::clone(&cx.request);
     let (operation, gone) = cx.run.fixes().into_iter().find_map(|fix| match fix {
         Fix::RestoreWithout { gone, .. } => Some((request.operation.clone(), gone)),

@@ -30,7 +30,8 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
     wrap(theme, symbol, [&event, &meaning], width)
 }
 
-/// A headline on one row if it fits. Otherwise, each sentence has a row, unless the first needs more.
+/// Lays out the two sentences of a headline, on one row if they fit. Otherwise each starts a new
+/// row, unless the first needs several rows: then both wrap as one paragraph.
 pub(super) fn wrap(
     theme: &Theme,
     symbol: Span<'static>,

@@ -41,7 +41,8 @@ impl Cluster {
         ))
     }
 
-    /// Returns `None` if the command is for the choices.
+    /// Handles a command in the member table, or one that enters it. Returns `None` if the command
+    /// is for the menu.
     pub(super) fn handle_member_command(
         &mut self,
         cx: &mut Context,

@@ -1,5 +1,5 @@
-//! Lays out the dashboard. 80×24 has the headline, the members, one more row of panels and the menu.
-//! A larger window adds taller charts, the details and etcd's journal.
+//! Lays out the dashboard. 80×24 has the headline, the members, one more row of panels and the
+//! menu. A larger window adds taller charts, the details and etcd's journal.
 
 use ratatui::{buffer::Buffer, layout::Rect, text::Line};
 
@@ -34,9 +34,10 @@ const WINDOW_ROWS: u16 = 6;
 /// The smallest panel below the members, in rows.
 const MIN_PANEL_ROWS: u16 = 6;
 /// The width from which the picture and the details have a column of their own.
-const WIDE: u16 = 170;
+const MIN_WIDTH_FOR_SIDE_COLUMN: u16 = 170;
 const MAX_WARNING_ROWS: usize = 12;
-/// Practice machines share one computer, so these findings say only that it is busy.
+/// Findings that are hidden on practice machines. These share one computer, so slowness only means
+/// that it is busy.
 const SPEED_FINDINGS: [&str; 6] = [
     "slow-disk",
     "disk-stalls",
@@ -108,7 +109,7 @@ impl Dashboard<'_> {
 
     fn tall(&mut self, area: Rect) {
         let side_width = (area.width * 2 / 5).min(60);
-        let (mut left, right) = if area.width >= WIDE {
+        let (mut left, right) = if area.width >= MIN_WIDTH_FOR_SIDE_COLUMN {
             let (left, right) = split_right(area, side_width);
             (self.members(left, left.height), right)
         } else {
@@ -214,7 +215,7 @@ impl Dashboard<'_> {
         let rows = writer.rows_left().saturating_sub(1 + 2 * gap);
         // A cluster without clients has only a flat line to show.
         let is_idle =
-            self.cx.live.vitals.samples().iter().all(|own| own.writes_per_minute <= Some(0));
+            self.cx.live.vitals.samples().iter().all(|sample| sample.writes_per_minute <= Some(0));
         let write_rows = if is_idle { (rows / 2).min(2) } else { rows / 2 };
         for (chart, rows) in
             [(Chart::Reads, rows - write_rows), (Chart::Writes, write_rows), (Chart::Members, 1)]
@@ -245,7 +246,7 @@ fn current_warnings(cx: &Context) -> Vec<String> {
         .filter(|finding| !cx.practice() || !SPEED_FINDINGS.contains(&finding.id.as_str()))
         .map(|finding| finding.says);
     let mut warnings: Vec<_> = problems.chain(others).collect();
-    // A check reports failed backups, too.
+    // A check reports failed backups too, so skip the backup's warning if it is already listed.
     let backup = backups::listing(cx).filter(|(status, _)| {
         !status.warnings.iter().any(|warning| warnings.contains(&warning.finding().says))
     });
@@ -255,7 +256,8 @@ fn current_warnings(cx: &Context) -> Vec<String> {
 
 /// Commands to try next, each after its purpose.
 fn commands(cx: &Context) -> [(&'static str, String); 3] {
-    let (cluster, application) = (cx.cluster_arg(), cx.used_for.unwrap_or(Application::Etcdctl));
+    let cluster = cx.cluster_arg();
+    let application = cx.used_for.unwrap_or(Application::Etcdctl);
     [
         ("On any node, as root:", "etcdctl member list -w table".to_owned()),
         (

@@ -10,7 +10,7 @@ use crate::{
 
 pub(super) struct Offer {
     pub(super) edit: EditKind,
-    /// For the key hint.
+    /// The label of the key that opens the edit.
     pub(super) label: &'static str,
     /// The current state and the key that changes it, in sentences.
     pub(super) text: String,
@@ -24,7 +24,10 @@ pub(super) fn has_metrics_port(cx: &Context) -> bool {
 
 impl Offer {
     pub(super) fn find(cx: &Context, application: Application) -> Option<Self> {
-        let spec = cx.spec.as_ref().filter(|_| cx.capabilities.edit)?;
+        if !cx.capabilities.edit {
+            return None;
+        }
+        let spec = cx.spec.as_ref()?;
         let reads_metrics = application == Application::Prometheus;
         if reads_metrics && !has_metrics_port(cx) {
             let text = format!(
@@ -38,8 +41,8 @@ impl Offer {
                 is_advised: true,
             });
         }
-        let (tools, policy) =
-            (cx.firewalls.tools()?, cx.firewalls.policy(spec.firewall.as_ref()).ok()?);
+        let tools = cx.firewalls.tools()?;
+        let policy = cx.firewalls.policy(spec.firewall.as_ref()).ok()?;
         let (edit, sources) = if reads_metrics {
             (EditKind::Monitoring, policy.metrics)
         } else {

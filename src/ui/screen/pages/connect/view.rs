@@ -25,9 +25,10 @@ use crate::{
     },
 };
 
-/// The rows that a long list leaves for the name's panel.
+/// The rows kept free below a long list, for the panel that asks for a name.
 const NAME_PANEL_ROWS: usize = 3;
-/// The least that is worth a panel below a result, with the frames of both, in rows.
+/// The cluster overview is drawn below a result only if this many rows remain, counting the frames
+/// of both panels.
 const MIN_SPARE_ROWS: usize = 10;
 
 pub(super) fn draw(page: &Connect, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -119,8 +120,10 @@ fn outcome_lines(
     theme: &Theme,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let (mut lines, mut outcome) = (Vec::new(), outcome.clone());
-    // These remarks ask for an edit of the file, which the offer makes instead.
+    let mut lines = Vec::new();
+    let mut outcome = outcome.clone();
+    // These notes tell the user to edit the cluster file. Drop them if the page offers to make that
+    // edit.
     let is_edit = |remark: &Remark| {
         matches!(remark, Remark::NotAdmitted { .. } | Remark::NoMetricsPort { .. })
     };

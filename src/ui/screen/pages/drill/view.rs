@@ -18,7 +18,7 @@ use crate::{
     ui::screen::{
         Context,
         live::{self, leader},
-        pages::drill::{Drill, DrillAction, choices, no_quorum},
+        pages::drill::{Drill, DrillAction, choices, has_lost_quorum},
         predictions,
         widgets::{
             cluster_panel,
@@ -40,9 +40,9 @@ const CELLS_BEFORE_STOP: usize = 8;
 /// The labels before the bars, and the marks and counts after them, in cells.
 const LABEL_WIDTH: usize = 8;
 const COUNTS_WIDTH: usize = 20;
-/// The panel with three bars, their marks and their axis, in rows.
+/// The height of the clients' panel with three bars, their marks and their axis, in rows.
 const CLIENT_ROWS: u16 = 7;
-/// The same with only the bars.
+/// The height of the clients' panel without the marks and the axis, in rows.
 const MIN_CLIENT_ROWS: u16 = 5;
 
 pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
@@ -102,8 +102,8 @@ pub(super) fn headline(
         }
         None => "Stop the leader while one client writes and one reads, ten times a second.",
     };
-    let result = drill.and_then(|drill| verdict(drill, no_quorum(cx)));
-    let style = if no_quorum(cx) { theme.bad } else { theme.strong };
+    let result = drill.and_then(|drill| describe_result(drill, has_lost_quorum(cx)));
+    let style = if has_lost_quorum(cx) { theme.bad } else { theme.strong };
     let rows = text::wrap(result.as_deref().unwrap_or(task), width, "", "");
     rows.into_iter().map(|row| Line::styled(row, style)).collect()
 }
@@ -157,13 +157,14 @@ fn member_state(
     let is_leader = leader(cx).as_ref() == Some(&node.plan.name);
     let leading = [Span::styled("★ ", theme.leader), Span::styled("leader", theme.leader)];
     match drill.and_then(|d| d.leads.as_ref()) {
-        _ if no_quorum(cx) => (
+        _ if has_lost_quorum(cx) => (
             [Span::styled("◐ ", theme.warn), "running; no majority, so no leader".into()],
             Vec::new(),
         ),
         Some((name, ms, term, _)) if *name == node.plan.name && is_leader => {
             let cluster = cx.cluster();
-            let followers = cluster.members.iter().filter(|own| own.role == Some(Role::Follower));
+            let followers =
+                cluster.members.iter().filter(|member| member.role == Some(Role::Follower));
             let followers = format!(", {}", count(followers.count(), "follower"));
             (leading, vec![format!("  term {term}"), followers, clock(*ms)])
         }
@@ -314,7 +315,7 @@ fn draw_bars(
 }
 
 /// A one-line summary of the drill's result.
-fn verdict(drill: &DrillState, no_quorum: bool) -> Option<String> {
+fn describe_result(drill: &DrillState, no_quorum: bool) -> Option<String> {
     if let Some(trouble) = &drill.trouble {
         return Some(trouble.clone());
     }

@@ -4,7 +4,7 @@ use std::{num::NonZeroU32, path::Path};
 
 use jiff::SignedDuration;
 
-use super::admission::{self, Port};
+use super::firewall::{self, Port};
 use crate::{
     app::edits::{ClusterFile, EditJob},
     base::units::TimeStyle,
@@ -24,11 +24,12 @@ use crate::{
     },
 };
 
-/// As long as a CA from quorate is valid.
+/// The longest validity of renewed certificates: ten years, like a CA that quorate creates.
 const MAX_DAYS: u32 = 3650;
 
 pub(super) struct Proposal {
-    /// To run in this order. Each new member has its own, which also issues its certificate.
+    /// The jobs, in the order in which they run. Each new member has a job, which also issues its
+    /// certificate.
     pub(super) jobs: Vec<EditJob>,
     pub(super) request: Request,
     /// The warnings that only the edited file has.
@@ -75,7 +76,8 @@ pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Que
             let days = cx.certificate_expiry().map_or(0, |(_, days_left)| days_left + 1).max(365);
             Questions::new([("Days valid", days.to_string().as_str())])
         }
-        // In one list of all addresses, the first key would replace those that are admitted now.
+        // Two fields, instead of one that is filled with the current addresses: the first character
+        // typed replaces a field's text, which would drop them all.
         EditKind::Clients(_) | EditKind::Monitoring => {
             Questions::new([("Add", ""), ("Remove", "")]).alternatives()
         }
@@ -120,8 +122,8 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
                 .map(|(day, _)| format!("The current ones expire {day}. "))
                 .unwrap_or_default()
         ),
-        EditKind::Clients(application) => admission::clients_help(application, cx, file),
-        EditKind::Monitoring => admission::monitoring_help(cx, file),
+        EditKind::Clients(application) => firewall::clients_help(application, cx, file),
+        EditKind::Monitoring => firewall::monitoring_help(cx, file),
         EditKind::Schedule => format!(
             "Such as hourly, daily or 03:30; an empty schedule ends the backups. Each node keeps its \
              newest ones in {}.",
@@ -130,7 +132,7 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
     }
 }
 
-/// The error is a sentence.
+/// Turns the answers into an edit of the cluster file. The error is a sentence.
 pub(super) fn propose(
     kind: EditKind,
     questions: &Questions,
@@ -154,7 +156,7 @@ pub(super) fn propose(
         EditKind::Setting => Edit::Setting { flag: first, value: second },
         EditKind::Clients(_) | EditKind::Monitoring => {
             let port = if kind == EditKind::Monitoring { Port::Metrics } else { Port::Client };
-            return rewrite(file, admission::edit(port, [first, second], cx, file)?, request);
+            return rewrite(file, firewall::edit(port, [first, second], cx, file)?, request);
         }
         EditKind::Schedule if first.is_empty() && file.spec.etcd.backup.is_none() => {
             return Err("Type a schedule, such as daily.".to_owned());
@@ -190,7 +192,9 @@ fn rewrite(file: &ClusterFile, after: String, request: Request) -> Result<Propos
 fn add_members(answers: [&str; 3], file: &ClusterFile) -> Result<Proposal, String> {
     let [names, addresses, ssh_hosts] = answers
         .map(|answer| answer.split([',', ' ']).filter(|word| !word.is_empty()).collect::<Vec<_>>());
-    let (mut text, mut name, mut jobs) = (file.text.clone(), String::new(), Vec::new());
+    let mut text = file.text.clone();
+    let mut name = String::new();
+    let mut jobs = Vec::new();
     for index in 0..names.len().max(addresses.len()).max(ssh_hosts.len()).max(1) {
         let given = names.get(index).map(|name| (*name).to_owned());
         name = given.or_else(|| next_name(&name, file)).unwrap_or_default();
@@ -204,7 +208,8 @@ fn add_members(answers: [&str; 3], file: &ClusterFile) -> Result<Proposal, Strin
     Ok(Proposal { jobs, request: Request::default(), warnings: new_warnings(&file.text, &text)? })
 }
 
-/// What the proposal leads to, if its edit does not show that.
+/// Describes the result of a certificate renewal, which has no diff to show. `None` for all other
+/// edits.
 pub(super) fn outcome(proposal: &Proposal, cx: &Context) -> Option<String> {
     let [EditJob::Renew { days }] = proposal.jobs.as_slice() else { return None };
     let end = cx.timestamp().checked_add(SignedDuration::from_hours(i64::from(*days) * 24)).ok()?;
@@ -217,7 +222,8 @@ fn new_warnings(before: &str, after: &str) -> Result<Vec<String>, String> {
     Ok(new.iter().filter(|warning| !old.contains(warning)).map(|w| sentence(w)).collect())
 }
 
-/// Validates the text. No path is opened, so any base directory will do.
+/// Parses a cluster file, and returns its warnings. No path is opened, so any base directory will
+/// do.
 fn warnings(text: &str) -> Result<Vec<String>, String> {
     let dir = Path::new("/");
     let spec = Spec::parse(text, dir, Some(dir));
@@ -256,7 +262,8 @@ fn unlisted_names(cx: &Context, file: &ClusterFile) -> impl Iterator<Item = Stri
 fn next_name(last: &str, file: &ClusterFile) -> Option<String> {
     let prefix = last.trim_end_matches(|c: char| c.is_ascii_digit());
     let digits = last.get(prefix.len()..)?;
-    let (number, width) = (digits.parse::<u32>().ok()?, digits.len());
+    let number = digits.parse::<u32>().ok()?;
+    let width = digits.len();
     let mut names =
         (number.checked_add(1)?..=u32::MAX).map(|number| format!("{prefix}{number:0width$}"));
     names.find(|name| {
@@ -264,7 +271,8 @@ fn next_name(last: &str, file: &ClusterFile) -> Option<String> {
     })
 }
 
-/// The newest patch release comes before the next minor version, which may require it.
+/// The release to suggest for an upgrade. The newest patch release comes before the next minor
+/// version, which may require it.
 fn next_release(running: EtcdVersion) -> Option<EtcdVersion> {
     let is_next = |release: &EtcdVersion| *release > running && release.minor <= running.minor + 1;
     kubeadm::RELEASES.into_iter().find(is_next)

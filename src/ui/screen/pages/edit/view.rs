@@ -61,7 +61,8 @@ pub(super) fn draw(page: &Edit, cx: &Context, theme: &Theme, mut writer: RowWrit
     cluster_overview::draw(cx, theme, &mut writer);
 }
 
-/// Without a `margin` of unchanged lines, blank lines are left out too.
+/// The diff, with `margin` unchanged lines around each change. A margin of 0 leaves out blank lines
+/// too.
 fn diff_lines(
     before: &str,
     after: &str,
@@ -72,7 +73,8 @@ fn diff_lines(
     if before == after {
         return vec!["None: the file already says so.".into()];
     }
-    let (diff, mut lines) = (TextDiff::from_lines(before, after), Vec::new());
+    let diff = TextDiff::from_lines(before, after);
+    let mut lines = Vec::new();
     for change in diff.grouped_ops(margin).iter().flatten().flat_map(|op| diff.iter_changes(op)) {
         let (sign, style) = match change.tag() {
             ChangeTag::Insert => ('+', theme.good),

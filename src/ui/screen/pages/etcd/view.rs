@@ -93,20 +93,25 @@ fn draw_fields(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn purposes(cx: &Context, theme: &Theme) -> Values {
-    let (chosen, is_selected) = (purpose::current(&cx.etcd), cx.etcd.form.focus == PURPOSE_FIELD);
+    let chosen = purpose::current(&cx.etcd);
+    let is_selected = cx.etcd.form.focus == PURPOSE_FIELD;
     let spans = purpose::choices().into_iter().map(|choice| {
         let title =
             choice.map_or_else(|| "Other".to_owned(), |application| application.to_string());
         inline_choice(title, choice == chosen, is_selected, theme)
     });
-    (spans.collect(), purpose::choices().iter().position(|own| *own == chosen).unwrap_or_default())
+    (
+        spans.collect(),
+        purpose::choices().iter().position(|choice| *choice == chosen).unwrap_or_default(),
+    )
 }
 
 fn versions(cx: &Context, theme: &Theme) -> Values {
     let form = &cx.etcd.form;
     let selected = form.focus == VERSION_FIELD;
     let chosen = version::current(&cx.etcd);
-    let (mut values, mut current) = (Vec::new(), 0);
+    let mut values = Vec::new();
+    let mut current = 0;
     for choice in VersionChoice::ALL {
         let is_version = matches!(choice, VersionChoice::Release(_));
         let is_current = match chosen {
@@ -163,7 +168,8 @@ fn draw_machines(cx: &Context, theme: &Theme, below: usize, writer: &mut RowWrit
 struct Columns([usize; 6]);
 
 impl Columns {
-    /// Only a firewall gets a column for it. The others then shrink to their content.
+    /// The firewall column appears only if a machine has a firewall. The other columns then shrink
+    /// to their content, to make room.
     fn new(machines: &[Machine<'_>], name: usize) -> Self {
         let widest = |cell: fn(&SurveySummary) -> &str| {
             let widths = machines.iter().map(|machine| match &machine.survey {
@@ -258,11 +264,11 @@ pub(super) fn release_help(cx: &Context) -> Vec<String> {
          them over SSH."
             .to_owned(),
     ];
-    for_kubeadm
-        .into_iter()
-        .filter(|_| purpose == Some(Application::Kubernetes))
-        .chain(for_all)
-        .collect()
+    if purpose == Some(Application::Kubernetes) {
+        for_kubeadm.into_iter().chain(for_all).collect()
+    } else {
+        for_all.into()
+    }
 }
 
 /// Sidebar text on the token, with the IDs derived from it.

@@ -84,14 +84,14 @@ impl Entry {
         cx.live.history.iter().rfind(|record| record.id.name == name && record.is_done())
     }
 
-    /// Whether the course requires it; a step of the setup, by hand.
+    /// Whether the course requires this entry. For a setup step, that means doing it by hand.
     pub(super) fn is_required(self, cx: &Context) -> bool {
         let required = &cx.course.syllabus.required;
         match self {
             Self::Setup(step) => required.by_hand.contains(&step),
             Self::Predictions => required.predictions > 0,
             Self::Exercise(exercise) => {
-                required.exercises.iter().any(|own| own.name == exercise.name)
+                required.exercises.iter().any(|listed| listed.name == exercise.name)
             }
             Self::Report => required.questions,
             Self::Drill | Self::Surprise => false,

@@ -90,9 +90,12 @@ type Row = (Option<usize>, Line<'static>);
 
 /// The rows with their headings, and the index of the selected one.
 fn rows(selected: Entry, cx: &Context, theme: &Theme) -> (Vec<Row>, usize) {
-    let (entries, next) = (entries(cx), next(cx));
+    let entries = entries(cx);
+    let next = next(cx);
     let column = entries.iter().map(|entry| text::width(title(*entry))).max().unwrap_or_default();
-    let (mut rows, mut pointer, mut section) = (Vec::new(), 0, None);
+    let mut rows = Vec::new();
+    let mut pointer = 0;
+    let mut section = None;
     for (index, entry) in entries.into_iter().enumerate() {
         if section.replace(entry.section()) != Some(entry.section()) {
             let heading = match entry.section() {
@@ -171,9 +174,12 @@ fn progress(cx: &Context, theme: &Theme) -> Span<'static> {
     Span::styled(format!("{done} of {total} done"), theme.plain)
 }
 
-/// What to expect, or once the exercise is done, what it has shown.
+/// The text about an entry: its summary, or its conclusion once it is done. For an exam that has
+/// not passed, the reason.
 fn describe(entry: Entry, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    if let Some(objection) = exam::objection(cx).filter(|_| entry.attempt(cx).is_some()) {
+    if entry.attempt(cx).is_some()
+        && let Some(objection) = exam::objection(cx)
+    {
         let rows = text::wrap(&objection, width, "", "").into_iter();
         return rows.map(|row| Line::styled(row, theme.warn)).collect();
     }
@@ -213,12 +219,15 @@ fn describe_report(cx: &Context, width: usize) -> Vec<Line<'static>> {
 
 /// The questions that the report of a setup has.
 pub(super) fn questions(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
-    let questions = cx.course.syllabus.questions.iter().filter(|own| own.step != Step::Reset);
-    let numbered = (1..).zip(questions).map(|(number, own)| format!("{number}. {}", own.text));
+    let questions =
+        cx.course.syllabus.questions.iter().filter(|question| question.step != Step::Reset);
+    let numbered =
+        (1..).zip(questions).map(|(number, question)| format!("{number}. {}", question.text));
     numbered.flat_map(|text| prose::lines(&Block::Text(&text), theme, width)).collect()
 }
 
-/// The steps of a tutorial, or the checks of an exam. Those of a fault would give it away.
+/// The steps of a tutorial, or the checks of an exam. A fault lists none, because they would reveal
+/// its cause.
 fn steps(entry: Entry, theme: &Theme) -> Vec<Line<'static>> {
     let tutorial = entry.exercise().filter(|exercise| !exercise.is_fault());
     let steps = tutorial.into_iter().flat_map(|tutorial| &tutorial.steps).zip(1..);

@@ -32,13 +32,16 @@ use crate::{
 const CHOICE_ROWS: u16 = 4;
 /// The height of the explanation in its panel, in rows.
 const WHY_ROWS: u16 = 8;
-/// The plan, the explanation and the menu come before the member table.
+/// The rows that the plan, the explanation and the menu need. The member table is drawn only if it
+/// fits below them.
 const MIN_ROWS_ABOVE_TABLE: u16 = 22;
 const LABEL_WIDTH: usize = 6;
-/// A longer title of a change leaves no room in the menu, in cells.
+/// The longest title of a change that fits in the menu, in cells. A longer one is replaced by the
+/// change's number.
 const MAX_TITLE_WIDTH: usize = 48;
 
-/// The step of the part that waits. A change as a whole has none, and counts as Members.
+/// The step at which the run last paused. A pause before a whole change belongs to no step, and
+/// counts as Members.
 pub(super) fn step(cx: &Context) -> Step {
     match &cx.run.guidance.last_pause {
         Some(Pause::Change(change)) => change.part.as_ref().map_or(Step::Members, |part| part.step),
@@ -59,7 +62,8 @@ pub(super) fn choices(cx: &Context) -> Vec<GuidedChoice> {
     let mut choices = Vec::new();
     if let Some(part) = &change.part {
         choices.extend(part.nodes.first().cloned().map(GuidedChoice::ByHand));
-        // Doing it on one node is enough to learn it.
+        // Once another node has finished this part, offer to run it first: doing it by hand once is
+        // enough to learn it.
         let position = if part.is_begun { 0 } else { choices.len() };
         choices.insert(position, GuidedChoice::Run(part.nodes.clone()));
     }
@@ -99,7 +103,8 @@ fn describe_nodes(nodes: &[MemberName], is_rest: bool) -> String {
 
 pub(super) fn describe_choice(cx: &Context, choice: &GuidedChoice) -> (String, String) {
     let total = cx.run.changes.len() + 1;
-    let (position, title) = current(cx).map_or((total, ""), |(own, change)| (own, &change.title));
+    let (position, title) =
+        current(cx).map_or((total, ""), |(position, change)| (position, &change.title));
     let (label, description) = match (choice, cx.run.guidance.part()) {
         (GuidedChoice::Run(nodes), Some(part)) => {
             (format!("Run it on {}", describe_nodes(nodes, part.is_begun)), "only this part")
@@ -177,8 +182,8 @@ fn draw_explanation(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let what = what.into_iter().filter(|line| !line.is_empty());
     let what: Vec<_> = what.map(|line| Span::styled(line, theme.busy).into()).collect();
     let paused = cx.run.guidance.paused_change();
-    let why =
-        paused.map_or_else(|| lesson::of(cx, Step::Verify).purpose, |own| for_change(own.kind));
+    let why = paused
+        .map_or_else(|| lesson::of(cx, Step::Verify).purpose, |paused| for_change(paused.kind));
     let why =
         lesson::first_sentences(&why, theme, width, writer.rows_left().saturating_sub(what.len()));
     for (label, lines) in [("What", what), ("Why", why)] {

@@ -15,7 +15,7 @@ use crate::{
     logic::training::lesson::Lesson,
     ui::screen::{
         Context,
-        pages::guided::{Guided, GuidedChoice, change, first_done},
+        pages::guided::{Guided, GuidedChoice, change, first_node_done},
         predictions,
         widgets::{
             activity, buttons, cluster_panel, diffs,
@@ -34,13 +34,14 @@ use crate::{
 const LABEL_WIDTH: usize = 9;
 /// Rows reserved for the menu, so that the layout stays fixed when it gets shorter.
 const CHOICE_ROWS: u16 = 5;
-/// The most that the lesson gets in a tall window, in rows.
+/// The maximum height of the lesson in a tall window, in rows.
 const MAX_LESSON_ROWS: u16 = 13;
 
 type Section = (&'static str, Vec<Line<'static>>);
 
 pub(crate) fn draw(page: &Guided, cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
-    let (step, choices) = (page.step(cx), page.choices(cx));
+    let step = page.step(cx);
+    let choices = page.choices(cx);
     if choices.is_empty() && page.is_running(cx) || !theme.has_keys {
         return progress::draw_setup(cx, theme, step, Some(step), area, buf);
     }
@@ -94,7 +95,8 @@ fn draw_lesson(cx: &Context, step: Step, theme: &Theme, area: Rect, buf: &mut Bu
     }
 }
 
-/// The lab's command for a step, and what quorate does instead.
+/// The command that the lab handout gives for a step, and what quorate does instead. Leading spaces
+/// mark the first text as a command.
 fn step_summary(step: Step, installs_release: bool) -> (&'static str, &'static str) {
     match step {
         Step::Preflight => (
@@ -198,7 +200,7 @@ pub(super) fn describe_by_hand(cx: &Context) -> &'static str {
 /// Whether the course requires this step by hand, and the student has not done it yet.
 fn is_still_required(cx: &Context, step: Step) -> bool {
     let is_required =
-        cx.run.course.as_ref().is_some_and(|own| own.required.by_hand.contains(&step));
+        cx.run.course.as_ref().is_some_and(|course| course.required.by_hand.contains(&step));
     is_required && !cx.lab_work().has_step(step)
 }
 
@@ -213,7 +215,7 @@ fn describe_choice(page: &Guided, cx: &Context, option: &GuidedChoice) -> (Strin
             (format!("Run it on {node} first"), "then decide".to_owned())
         }
         GuidedChoice::Run(nodes) => {
-            let text = match first_done(cx, page.step(cx)) {
+            let text = match first_node_done(cx, page.step(cx)) {
                 Some((name, true)) => format!("as you did on {name}"),
                 Some((name, false)) => format!("as on {name}"),
                 None => "so that the first one is not alone".to_owned(),

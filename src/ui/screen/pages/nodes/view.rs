@@ -26,9 +26,9 @@ const REACHED_WIDTH: usize = 9;
 const KEY_WIDTH: usize = 10;
 const LOGIN_WIDTH: usize = 9;
 const ROOT_WIDTH: usize = 7;
-/// The panel about the network, and the button.
+/// The rows that the table leaves for the panel about the network, and the button.
 const ROWS_BELOW: usize = 6;
-/// Leaves room for five members at 80×24.
+/// The maximum lines of notes about pasted text, which leaves room for five members at 80×24.
 const MAX_NOTE_LINES: usize = 3;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -309,7 +309,7 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
         Err(RowError::Empty) => lines.push("This row is still empty.".to_owned()),
         Err(RowError::Invalid(message)) => lines.push(format!("{}.", text::capitalize(&message))),
         Err(RowError::Typo(corrected, message)) => lines.extend([
-            // It ends with a question mark, so it needs no period.
+            // The message ends with a question mark, so it needs no period.
             text::capitalize(&message),
             String::new(),
             "The colon between address and port is missing. etcd would fail with"

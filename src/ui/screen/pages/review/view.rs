@@ -28,7 +28,7 @@ use crate::{
 
 const ROLLBACK_NOTE: &str = "A member that does not serve after a restart is rolled back.";
 
-/// For a plan that copies new certificates, and restarts no member.
+/// The note for a plan that only copies renewed certificates, and so restarts no member.
 fn renewal_note(cx: &Context) -> Option<String> {
     let changed = || cx.run.files.iter().filter(|file| !file.diff.is_empty());
     let mut differences = cx.run.changes.rows().iter().flat_map(|row| &row.change.differences);
@@ -82,7 +82,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             "Not every machine could be checked".to_owned()
         }
         _ if cx.run.has_nothing_to_do() => "Nothing to do".to_owned(),
-        _ if settles_tls_move(cx) => "The interrupted move to TLS ends".to_owned(),
+        _ if ends_interrupted_tls_move(cx) => "The interrupted move to TLS ends".to_owned(),
         _ if !cx.run.changes.is_empty() => cx.run.operation_kind().plan_heading().to_owned(),
         1 => "On the one machine".to_owned(),
         _ => format!("On each of the {} machines", number(total)),
@@ -95,8 +95,11 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let lines = plan_lines(cx, theme, width, max_rows);
     let members = member_lines(cx, theme, width);
     // If space is short, keep the plan and its warnings, and drop the member table.
-    let spare =
-        max_rows.checked_sub(lines.len() + members.len() + 1).filter(|_| !settles_tls_move(cx));
+    let spare = if ends_interrupted_tls_move(cx) {
+        None
+    } else {
+        max_rows.checked_sub(lines.len() + members.len() + 1)
+    };
     let mut inner = match spare {
         Some(_) => panel.around(theme, writer, lines.len()),
         None => panel.fill(theme, writer, 0),
@@ -140,7 +143,7 @@ fn plan_lines(cx: &Context, theme: &Theme, width: usize, max_rows: usize) -> Vec
         let is_rolling = !replaces_ids(cx) && cx.run.operation_kind() != OperationKind::Defragment;
         let is_rolling = is_rolling && !cx.run.changes.is_empty();
         let text = renewal_note(cx).unwrap_or_else(|| ROLLBACK_NOTE.to_owned());
-        let mut note: Vec<_> = wrap(&text).filter(|_| is_rolling).collect();
+        let mut note: Vec<_> = if is_rolling { wrap(&text).collect() } else { Vec::new() };
         for line in cx.run.restore_cost().iter().flat_map(|cost| &cost.evidence) {
             note.extend(hanging("    ".into(), line, width));
         }
@@ -189,7 +192,8 @@ fn numbered_changes(
     width: usize,
     max_rows: usize,
 ) -> Vec<Line<'static>> {
-    let (mut lines, total) = (Vec::new(), cx.run.changes.len());
+    let mut lines = Vec::new();
+    let total = cx.run.changes.len();
     for (row, number) in cx.run.changes.rows().iter().zip(1..) {
         let label = Span::styled(format!("{number:>2}. "), theme.accent);
         let change = hanging(label, &row.change.to_string(), width);
@@ -308,12 +312,13 @@ fn describe_settings(cx: &Context) -> String {
     }
 }
 
-/// Whether the plan ends an interrupted move. The old members may come back instead of the file's.
-fn settles_tls_move(cx: &Context) -> bool {
+/// Whether the plan ends an interrupted move to TLS. That may bring back the old members instead of
+/// those in the cluster file, so the member table is not shown.
+fn ends_interrupted_tls_move(cx: &Context) -> bool {
     cx.run.operation_kind() == OperationKind::EnableTls && cx.run.tls_cost().is_none()
 }
 
-/// Whether the plan builds a new cluster from old data, whose IDs cannot be told beforehand.
+/// Whether the plan builds a new cluster from old data, so that its IDs cannot be predicted.
 fn replaces_ids(cx: &Context) -> bool {
     let is_rebuild = matches!(
         cx.run.operation_kind(),
@@ -322,8 +327,8 @@ fn replaces_ids(cx: &Context) -> bool {
     is_rebuild && !cx.run.changes.is_empty()
 }
 
-/// What to show for an ID that cannot be told beforehand. A recovery keeps the survivor's only if
-/// its etcd cannot raise the revision.
+/// The placeholder for IDs that cannot be predicted. A restore or a move to TLS always gives new
+/// IDs. A recovery keeps those of the surviving member only if its etcd cannot raise the revision.
 fn unknown_id(cx: &Context) -> Option<&'static str> {
     let is_new = cx.run.is_restore() || cx.run.tls_cost().is_some();
     replaces_ids(cx).then_some(if is_new { "new" } else { "not known yet" })
@@ -345,7 +350,8 @@ fn member_lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>>
     let mut lines = vec![theme.muted(head).into()];
     // A machine that was not reached cannot join.
     for node in cx.run.nodes.iter().filter(|node| !(node.is_outside() && node.failed())) {
-        let (plan, address) = (&node.plan, node.plan.address);
+        let plan = &node.plan;
+        let address = node.plan.address;
         let unknown_id = if node.is_outside() { Some("new") } else { unknown_id(cx) };
         let id = unknown_id.map_or_else(|| plan.id.to_string(), str::to_owned);
         lines.push(row(&id, plan.name.as_str(), &address.peer_url(), &address.client_url()));
@@ -380,7 +386,7 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
     let describe = |p: &Problem| [format!("{} {}", p.message, p.remedy), String::new()];
     let mut lines: Vec<_> = unchecked.iter().flat_map(describe).collect();
     lines.extend(warnings::paragraphs(&cx.run.findings));
-    // Beside the page, there is no need to repeat the changes.
+    // List the changes only in the overlay. A sidebar is beside the page, which already shows them.
     if cx.overlay == Some(Overlay::Why) && !cx.run.changes.is_empty() {
         let numbered = cx.run.changes.rows().iter().zip(1..);
         lines.extend(numbered.map(|(row, number)| format!("{number}. {}", row.change)));

@@ -52,7 +52,8 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     }
     // The height does not depend on the choice, so that the frame stays in place.
     let check_rows = Panel::measure(&mut writer, |writer| draw_checks(page, cx, theme, writer));
-    // Measuring skips the checks that passed, and the row about undoing.
+    // The measurement leaves out the checks that passed and the row about undoing, so add their
+    // rows.
     let detail_rows = check_rows + ALWAYS_SHOWN.len() + 1 + usize::from(FRAME_ROWS);
 
     let (area, buf) = writer.take(detail_rows.max(DETAIL_ROWS + 1));
@@ -82,7 +83,7 @@ fn draw_details(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWrit
     }
 }
 
-/// The logo needs box-drawing characters, and 80 columns beside the tagline.
+/// Draws the logo and the tagline. The logo is left out in ASCII mode, and below 80 columns.
 fn draw_banner(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, has_room: bool) {
     let has_logo = !cx.appearance.ascii && writer.width() >= 80;
     writer.take(has_room.into());
@@ -183,7 +184,8 @@ fn menu_line(
 
 fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>> {
     let Some(draft) = &page.unfinished else { return Vec::new() };
-    // Only nodes with a firewall lead to the last page.
+    // The wizard's last page appears only if a node has a firewall, so it does not count until the
+    // user has reached it.
     let pages = wizard::PAGES.len() - usize::from(draft.done < wizard::PAGES.len() - 1);
     let message = format!("{} of {pages} pages answered", draft.done.min(pages));
     let title = format!("Continue {} ", draft.name());

@@ -214,7 +214,8 @@ fn draw_prompt(cx: &Context, pending: &PendingPrompt, theme: &Theme, writer: &mu
     let selected = cx.access.focus == Focus::Secret;
     let (pointer, _) = theme.pointer(selected);
     let cursor_style = if selected && is_typing_secret(cx) { theme.selected } else { theme.strong };
-    let (shown, cursor) = (field::masked_input(pending), pending.input.0.cursor());
+    let shown = field::masked_input(pending);
+    let cursor = pending.input.0.cursor();
     let mut line =
         Line::from(vec![pointer, text::pad_to_width(label(&pending.prompt), LABEL_WIDTH).into()]);
     line.extend(field::editing_spans(&shown, cursor, FIELD_WIDTH, [theme.strong, cursor_style]));

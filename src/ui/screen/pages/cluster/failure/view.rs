@@ -53,9 +53,11 @@ pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer:
     let available = writer.rows_left().saturating_sub(actions.len() + usize::from(FRAME_ROWS));
     let width = writer.width().saturating_sub(FRAME_COLUMNS.into());
     let mut rows = Vec::new();
-    // The headline then has the impact on the cluster.
+    // While the cluster is unhealthy, the page's headline shows the impact on it. So the problem's
+    // message goes into the panel.
     if live::if_unhealthy(cx).is_some() {
-        let message = problem.as_ref().map_or_else(|| headline(cx), |own| own.message.clone());
+        let message =
+            problem.as_ref().map_or_else(|| headline(cx), |problem| problem.message.clone());
         rows.extend(
             text::wrap(&message, width, "", "").into_iter().map(|row| (String::new(), row)),
         );

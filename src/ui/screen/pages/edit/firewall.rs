@@ -24,7 +24,8 @@ pub(super) enum Port {
     Metrics,
 }
 
-/// The file's text after the edit, with lists as typed. The error is a sentence.
+/// Returns the cluster file's text after adding and removing the typed addresses for `port`. The
+/// error is a sentence.
 pub(super) fn edit(
     port: Port,
     [add, remove]: [&str; 2],
@@ -58,7 +59,8 @@ pub(super) fn edit(
     Ok(text)
 }
 
-/// Keeps the file's URLs, except those on loopback that the new one covers.
+/// The new value of the metrics flag: the file's URLs, plus a URL for the metrics port. That one
+/// replaces any plain HTTP URL on the same port.
 fn urls_with_metrics_port(spec: &Spec) -> Result<String, String> {
     let mut urls = Vec::new();
     for text in spec.etcd.settings.get(METRICS_FLAG).into_iter().flat_map(|all| list_items(all)) {
@@ -112,6 +114,10 @@ fn describe(port: u16, sources: Result<BTreeSet<Network>, String>, cx: &Context)
         Ok(sources) => format!("quorate opens port {port} to {}.", addresses::join(&sources)),
     };
     let callers = Some(cx.firewalls.callers()).filter(|callers| !callers.is_empty());
-    let own = callers.map(|all| format!(" Your SSH login comes from {}.", addresses::join(&all)));
-    format!("Separate addresses and subnets with commas. {admitted}{}", own.unwrap_or_default())
+    let login_note =
+        callers.map(|all| format!(" Your SSH login comes from {}.", addresses::join(&all)));
+    format!(
+        "Separate addresses and subnets with commas. {admitted}{}",
+        login_note.unwrap_or_default()
+    )
 }
