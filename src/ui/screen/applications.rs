@@ -5,7 +5,8 @@ use std::time::Duration;
 use super::{Context, Effect, Job, PageId};
 use crate::{event::Finding, logic::connect::standing::Standing};
 
-/// `connect` may run in another terminal.
+/// How often the applications are checked again: `quorate connect` in another terminal can change
+/// their files at any time.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Debug, Default)]
@@ -36,7 +37,8 @@ pub(crate) fn standings(cx: &Context) -> &[Standing] {
     cx.applications.standings.as_deref().unwrap_or_default()
 }
 
-/// Whether the members use the CAs of the cluster file. Only then can a poll get an answer.
+/// Whether the members use the CAs that the cluster file names. A poll connects with those CAs, so
+/// an answer from any member proves it. Before the first poll, a successful run does.
 pub(crate) fn has_file_cas(cx: &Context) -> bool {
     match &cx.run.status {
         Some((_, status)) => status.members.iter().any(|member| member.response.is_ok()),

@@ -8,7 +8,7 @@ use crate::logic::steps::backup::{
     status::{BackupEntry, BackupStatus},
 };
 
-/// With a schedule, each poll logs in to all nodes.
+/// Long, because each poll logs in to all nodes if backups are scheduled.
 const POLL_INTERVAL: Duration = Duration::from_mins(5);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +47,8 @@ struct Listing {
     epoch_unix: i64,
 }
 
-/// Starts a poll if the Cluster page is open and one is due. A replay shows only the past.
+/// Starts a poll if the Cluster page is open and one is due. A replay never polls, because it must
+/// not show the current backups.
 pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
     let is_visible = cx.capabilities.backups && cx.page == PageId::Cluster && cx.succeeded();
     let is_due = cx.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);

@@ -91,7 +91,7 @@ pub struct Capabilities {
     pub import: bool,
     /// Set up exercises on practice machines.
     pub exercises: bool,
-    /// Return to this part of the wizard.
+    /// The page that started the run, which the user can return to; `None` if there is none.
     pub back: Option<OpenedFrom>,
 }
 
@@ -174,7 +174,8 @@ pub struct Context {
     pub run: RunView,
     /// When the first event arrived. The elapsed time keeps running between events.
     pub run_started_at: Option<Duration>,
-    /// How long the run took to reach its verdict. The time on the screen after that does not count.
+    /// How long the run took to reach its verdict. The time on the screen after that does not
+    /// count.
     pub finished_ms: Option<u64>,
     /// The run's threads have ended.
     pub engine_exited: bool,
@@ -201,7 +202,7 @@ pub struct Context {
     pub certificates: certificates::State,
     /// Name, token and data directory.
     pub etcd: etcd::State,
-    /// Whom the new cluster's firewalls admit.
+    /// The client addresses that the new cluster's firewalls admit.
     pub clients: clients::State,
     /// `None` unless this is a replay.
     pub replay: Option<replay::State>,
@@ -227,7 +228,8 @@ pub struct Context {
     pub used_for: Option<Application>,
     /// The issuer of the members' certificates.
     pub signer: Option<String>,
-    /// What this run was asked to do, or else the next one, after [`Exit::Requested`](super::Exit).
+    /// The request that started this run. After [`Exit::Requested`](super::Exit), the request for
+    /// the next run.
     pub request: Arc<Request>,
 }
 
@@ -237,7 +239,8 @@ impl Context {
         (self.overlay, self.scroll) = (Some(overlay), Scroll::default());
     }
 
-    /// Pauses after the current change, or every node after the step that the furthest one has reached.
+    /// Pauses the run. A run that changes an existing cluster pauses after the current change.
+    /// Otherwise, every node pauses after the step that the furthest node has reached.
     pub(crate) fn pause_after_step(&mut self) -> Vec<Effect> {
         let furthest = self.run.nodes.iter().filter_map(|n| n.step).max();
         let Some(step) = furthest else { return Vec::new() };
@@ -255,7 +258,8 @@ impl Context {
         vec![Effect::Exit(Exit::Requested)]
     }
 
-    /// The time of day, counted from the run's start.
+    /// The current time, computed as the run's start time plus the time elapsed since. The screen
+    /// cannot read a clock.
     pub(crate) fn timestamp(&self) -> jiff::Timestamp {
         let started_at =
             self.run.started.as_ref().and_then(|run| run.at.parse::<jiff::Timestamp>().ok());
@@ -263,7 +267,8 @@ impl Context {
         started_at.and_then(|time| time.checked_add(elapsed).ok()).unwrap_or_default()
     }
 
-    /// Whether the plan can be saved, for `up --plan`. It covers only the cluster file.
+    /// Whether the plan can be saved for `quorate up --plan`. That command only applies the cluster
+    /// file, so the plan of any other request cannot be saved.
     pub(crate) fn can_save_plan(&self) -> bool {
         self.capabilities.save
             && *self.request == Request::default()
@@ -301,7 +306,8 @@ impl Context {
         self.run.nodes.get(self.node)
     }
 
-    /// Selects the node that a change is about, or else one that is down, unless the user has picked one.
+    /// Selects the node that a change is about, or else one that is down, unless the user has
+    /// picked one.
     pub(crate) fn select_busy_node(&mut self) {
         if self.is_node_picked || self.run.changes.is_empty() && self.earlier_cluster().is_none() {
             return;
@@ -318,7 +324,7 @@ impl Context {
         self.node = index.unwrap_or(self.node);
     }
 
-    /// Selects a node on the user's behalf.
+    /// Selects the node that the user has picked. The selection then no longer follows the run.
     pub(crate) fn pick_node(&mut self, index: usize) {
         self.node = index.min(self.run.nodes.len().saturating_sub(1));
         self.is_node_picked = true;
@@ -334,12 +340,15 @@ impl Context {
 
     /// Milliseconds since the run began: by the clock while it runs, then by its last event.
     pub fn run_ms(&self) -> u64 {
-        if let Some(replay) = self.replay.as_ref().filter(|_| self.running()) {
+        if !self.running() {
+            return self.run.ms;
+        }
+        if let Some(replay) = &self.replay {
             return self.run.ms.max(replay.run_ms());
         }
-        let started_at = self.run_started_at.filter(|_| self.running());
-        let elapsed =
-            started_at.map_or(Duration::ZERO, |started_at| self.now.saturating_sub(started_at));
+        let elapsed = self
+            .run_started_at
+            .map_or(Duration::ZERO, |started_at| self.now.saturating_sub(started_at));
         self.run.ms.max(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
     }
 
@@ -361,10 +370,11 @@ impl Context {
     /// The cluster as the previous run left it, while this run is still finding out its state.
     pub(crate) fn earlier_cluster(&self) -> Option<&ClusterState> {
         let is_checking = self.run.has_intent(Intent::Check) || !self.run.ready && !self.run.went;
-        self.run
-            .earlier
-            .as_ref()
-            .filter(|_| self.page == PageId::Run && self.running() && is_checking)
+        if self.page == PageId::Run && self.running() && is_checking {
+            self.run.earlier.as_ref()
+        } else {
+            None
+        }
     }
 
     pub fn running(&self) -> bool {
@@ -411,7 +421,8 @@ impl Context {
         steps.iter().copied().find(|step| !self.run.nodes.iter().all(|n| n.is_past(*step)))
     }
 
-    /// The step at which earlier visits have left an unfinished setup.
+    /// The step at which an unfinished setup resumes: the first one that earlier sessions did not
+    /// finish on all nodes. `None` if they did not get past Certificates.
     pub(crate) fn resumed_step(&self) -> Option<Step> {
         let is_finished = |step: &Step| {
             let mut names = self.run.nodes.iter().map(|node| node.plan.name.clone());

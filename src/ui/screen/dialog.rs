@@ -312,7 +312,7 @@ impl Dialog {
         }
     }
 
-    /// Whether the selected choice confirms nothing.
+    /// Whether the selected choice changes nothing by itself, so that a mouse click may submit it.
     pub(crate) fn is_selection_harmless(&self) -> bool {
         matches!(
             self.choices().get(self.selected()),
@@ -405,7 +405,8 @@ fn decline(model: &mut Model) -> Vec<Effect> {
     }
 }
 
-/// Declining a host key ends a change that is still being planned, and so discards its edit.
+/// Replies to an SSH prompt. If the user declines a host key while a change from the Cluster page
+/// is being planned, this also stops the run and goes back, which discards the edit.
 fn answer(model: &Model, pending: &PendingPrompt, reply: Reply) -> Vec<Effect> {
     let is_declined = matches!((&pending.prompt, &reply), (Prompt::HostKey { .. }, Reply::No));
     let mut effects = vec![Effect::Reply { id: pending.id, reply }];

@@ -1,4 +1,4 @@
-//! The changes that edit local files before their plan.
+//! The kinds of change that first edit the cluster file or the certificates, and then show a plan.
 
 use crate::{
     event::observation::KnownMember,
@@ -71,7 +71,7 @@ pub(crate) fn unlisted_members(cx: &Context) -> Vec<KnownMember> {
     members
 }
 
-/// The members in the file, and the voters beyond it.
+/// The number of members in the cluster file, plus the voting members that only etcd lists.
 pub(crate) fn member_count(cx: &Context) -> usize {
     cx.run.nodes.len() + unlisted_members(cx).iter().filter(|member| !member.learner).count()
 }

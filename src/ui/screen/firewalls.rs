@@ -54,8 +54,9 @@ impl State {
         self.nodes().iter().filter_map(|node| node.caller).collect()
     }
 
-    /// Who is admitted besides the members. A file without `[firewall]` keeps the nodes' rules, so
-    /// its first table has to name them. The error is a sentence.
+    /// The addresses that are admitted besides those of the members. If the cluster file has no
+    /// `[firewall]` table, they are read from the nodes' current rules, so that adding the table
+    /// does not remove those rules. The error is a sentence.
     pub(crate) fn policy(
         &self,
         in_file: Option<&FirewallPolicy>,
@@ -82,6 +83,6 @@ impl State {
 
 /// Names the programs of these firewalls, each once. `None` if there are none.
 pub(crate) fn tools<'a>(firewalls: impl Iterator<Item = &'a Firewall>) -> Option<String> {
-    let tools: BTreeSet<_> = firewalls.flat_map(|own| own.tool.split(" and ")).collect();
+    let tools: BTreeSet<_> = firewalls.flat_map(|firewall| firewall.tool.split(" and ")).collect();
     (!tools.is_empty()).then(|| list(&Vec::from_iter(tools)))
 }

@@ -3,8 +3,9 @@
 use super::{Context, live};
 use crate::event::Intent;
 
-/// Whether to show the run's failure instead of the cluster's health. Health takes over once all
-/// members have recovered, or if a check failed because members are down, or of an exercise's fault.
+/// Whether to show the run's failure instead of the cluster's health. After a failed run, the
+/// health is shown if all members have recovered. After a failed check, it is also shown if members
+/// are down, or if the user is still searching for the cause of an exercise's fault.
 pub(crate) fn shows_failure(cx: &Context) -> bool {
     let is_check = cx.run.has_intent(Intent::Check);
     let is_out_of_reach =

@@ -46,7 +46,8 @@ pub struct State {
     pub earlier: LabWork,
     /// The report that was saved last.
     pub report: Option<PathBuf>,
-    /// The cluster is back from an exam, which only a new run can confirm.
+    /// The lab's cluster was restarted after an exam. Its state is unknown until a new run checks
+    /// it.
     pub awaits_check: bool,
     /// A sentence about how the last exercise ended.
     pub last_result: Option<String>,
@@ -76,7 +77,8 @@ impl State {
         self.exercise.as_ref().filter(|attempt| attempt.exercise.is_exam())
     }
 
-    /// Whether an exam keeps this run from knowing the cluster's state.
+    /// Whether the lab's cluster is stopped for an exam, or has not been checked since. This run's
+    /// view of the cluster is then out of date.
     pub fn is_set_aside(&self) -> bool {
         self.exam().is_some() || self.awaits_check
     }
@@ -145,7 +147,8 @@ fn poll(cx: &mut Context) -> Vec<Effect> {
     [Effect::Job(Job::Refresh)].into_iter().chain(repair_shell::probe(cx)).collect()
 }
 
-/// The time until the next read, or until the last sighting expires.
+/// The time until the next poll or journal read, or until the members' last known state is too old
+/// to show.
 pub(crate) fn redraw_after(cx: &Context) -> Option<Duration> {
     let expiry = cx.cluster().seen_ms.filter(|_| is_visible(cx));
     let expiry = expiry.and_then(|seen_ms| (seen_ms + FRESH_MS).checked_sub(cx.clock_ms()));
@@ -187,7 +190,8 @@ pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
         None => health != Health::Healthy || !cx.succeeded(),
     };
     let record = is_news.then(|| Effect::Send(RunCommand::Record(vec![status.clone().into()])));
-    let (ms, is_first_poll) = (cx.clock_ms(), cx.run.status.is_none());
+    let ms = cx.clock_ms();
+    let is_first_poll = cx.run.status.is_none();
     if health != Health::Unknown {
         cx.live.vitals.add(ms, &status);
     }
@@ -221,7 +225,10 @@ pub(crate) fn leader(cx: &Context) -> Option<MemberName> {
 
 /// The latest status; `None` if no member could be queried, or not lately.
 pub fn status(cx: &Context) -> Option<&Status> {
-    let (_, status) = cx.run.status.as_ref().filter(|_| is_visible(cx))?;
+    if !is_visible(cx) {
+        return None;
+    }
+    let (_, status) = cx.run.status.as_ref()?;
     (status.health() != Health::Unknown && cx.cluster().health != ClusterHealth::Unknown)
         .then_some(status)
 }
@@ -270,7 +277,7 @@ pub fn headline(cx: &Context, status: &Status) -> String {
 
 /// Why the member is down; hidden while the user searches for an injected fault.
 pub fn down_cause<'a>(cx: &Context, member: &'a MemberStatus) -> Option<&'a DownCause> {
-    member.cause.as_ref().filter(|_| !cx.live.hides_cause())
+    if cx.live.hides_cause() { None } else { member.cause.as_ref() }
 }
 
 /// Why the member is not up, as a lower-case clause: its cause if known, or else the symptom.

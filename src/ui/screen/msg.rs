@@ -145,7 +145,7 @@ pub enum Exit {
     Rerun,
     /// Reopen the screen with a read-only check of all members.
     Check,
-    /// The same, and then the drill, which needs a healthy verdict.
+    /// Like [`Self::Check`], but then opens the drill if the cluster is healthy.
     CheckForDrill,
     /// Repair what a check has found; the plan is shown first.
     Repair,

@@ -27,7 +27,7 @@ pub enum Destination {
     },
     /// A shell on the selected node.
     Shell,
-    /// The questions of a change.
+    /// The Edit page, with the form for this kind of change.
     Edit(EditKind),
     Drill {
         /// Stop members until there is no quorum.

@@ -42,9 +42,10 @@ pub fn label(operation: &Operation) -> (String, &'static str) {
 
 /// The command line that repeats this run's operation.
 pub fn command(cx: &Context) -> String {
-    let (operation, kind) = (&cx.request.operation, cx.run.operation_kind());
+    let operation = &cx.request.operation;
+    let kind = cx.run.operation_kind();
     let file = operation.snapshot().map(|snapshot| snapshot.file.path.to_string_lossy());
-    // A replay has no request.
+    // A replay does not have the run's request, so it shows placeholders.
     let subject = match kind {
         OperationKind::Restore => {
             Some(file.map_or("FILE".into(), |file| quote(&file).into_owned()))

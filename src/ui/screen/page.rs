@@ -64,8 +64,8 @@ pub(crate) trait Page {
         Vec::new()
     }
 
-    /// Selects the entry that the page has drawn as a target with this index. Returns whether it was
-    /// selected already: the click then stands for Enter.
+    /// Selects the clicked entry, by the index that the page gave its mouse target. Returns whether
+    /// it was selected already, in which case the click acts as Enter.
     fn select(&mut self, cx: &mut Context, index: usize) -> bool {
         self.form(cx)
             .is_some_and(|form| mouse::select(&mut form.focus, index.min(form.fields.len())))
@@ -76,8 +76,8 @@ pub(crate) trait Page {
         cx.pick_node(index);
     }
 
-    /// Whether Enter would change a machine or a certificate, with no plan or dialog first. On the
-    /// user's own machines, a click cannot stand for it then.
+    /// Whether Enter would change a machine or a certificate without showing a plan or dialog
+    /// first. If so, a mouse click cannot act as Enter, except on practice machines.
     fn enter_commits(&self, _: &Context) -> bool {
         false
     }

@@ -1,7 +1,9 @@
-//! Predict first: on practice machines, one question before each step of a guided setup, and before
-//! each stop in the drill. The student's answer is compared with what the cluster then does.
+//! Predictions: on practice machines, quorate asks one question before each step of a guided setup,
+//! and before each stop in the drill. The student's answer is compared with what the cluster then
+//! does.
 //!
-//! A question blocks no key, so going on skips it. Its state is in the run's records.
+//! A question is not modal: continuing without an answer skips it. Its state is kept in the run's
+//! records.
 
 mod observe;
 
@@ -28,7 +30,7 @@ pub enum State {
     Idle,
     /// A script is observing the cluster's answer.
     Observing,
-    /// A record is on its way through the log.
+    /// A record was sent to the run log, and has not come back as an event yet.
     Recording,
 }
 
@@ -76,9 +78,12 @@ fn is_recording(cx: &Context) -> bool {
     cx.is_export || cx.replay.is_some()
 }
 
-/// A recording's viewer cannot answer, so open questions after a step's first answer only distract.
+/// Whether a replay or export hides unanswered questions about `step`. It does once one question
+/// about the step has been answered: the viewer cannot answer, so more of them would only distract.
 fn hides_open_question(cx: &Context, step: Step) -> bool {
-    let is_answered = |own: &Prediction| own.predicted.is_some() && own.question.step == step;
+    let is_answered = |prediction: &Prediction| {
+        prediction.predicted.is_some() && prediction.question.step == step
+    };
     is_recording(cx) && cx.run.predictions.all().iter().any(is_answered)
 }
 
@@ -89,7 +94,8 @@ fn record(cx: &mut Context, event: PredictionEvent) -> Effect {
 
 /// Called when a prediction's record has come back from the log.
 pub(crate) fn on_recorded(cx: &mut Context, event: &PredictionEvent) {
-    // The student's own answer is not waited for.
+    // Recording the student's answer does not set `State::Recording`, so it must not reset the
+    // state.
     if !matches!(event, PredictionEvent::Predicted { .. }) {
         cx.predicting = State::Idle;
     }
@@ -97,13 +103,15 @@ pub(crate) fn on_recorded(cx: &mut Context, event: &PredictionEvent) {
 
 /// The question about what the current page offers to do next.
 fn due_question(model: &Model) -> Option<AskedQuestion> {
-    let (topic, run) = (model.current_page().prediction_topic(model)?, &model.run);
+    let topic = model.current_page().prediction_topic(model)?;
+    let run = &model.run;
     let step = topic.step();
     let down = match topic {
         Topic::Drill { down_after_stop } => down_after_stop?,
         Topic::Setup { is_running, .. } => {
             let is_setup = model.running() && !run.was_running && run.changes.is_empty();
-            let was_asked = |own: &Prediction| own.has_begun && own.question.step == step;
+            let was_asked =
+                |prediction: &Prediction| prediction.has_begun && prediction.question.step == step;
             let has_begun = run.nodes.iter().any(|node| node.outcome(step).is_some())
                 || is_running
                 || run.predictions.all().iter().any(was_asked);
@@ -111,11 +119,13 @@ fn due_question(model: &Model) -> Option<AskedQuestion> {
         }
     };
     let question = model.course.prediction(step, down)?;
-    let (text, answers) = (question.text(down, run.nodes.len()), question.answers.clone());
+    let text = question.text(down, run.nodes.len());
+    let answers = question.answers.clone();
     Some(AskedQuestion { step, down, text, answers })
 }
 
-/// The result of the last prediction that the cluster has answered, and the one after it.
+/// The predictions to show on the current page: the last one with an observed result, and the next
+/// one, which has no result yet.
 pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>) {
     let step = model.current_page().prediction_topic(model).map(Topic::step);
     let drill = model.run.drill.as_ref().filter(|_| step == Some(Step::Drill));
@@ -123,15 +133,16 @@ pub(crate) fn shown(model: &Model) -> (Option<&Prediction>, Option<&Prediction>)
         return (None, None);
     }
     let newest_first = model.run.predictions.all().iter().rev();
-    let mut own = newest_first.take_while(|own| Some(own.question.step) == step).peekable();
-    let next = own.next_if(|own| !own.has_begun || own.is_pending());
-    let result = own
-        .next()
-        .filter(|own| own.observed.is_some() && !next.is_some_and(Prediction::is_pending));
+    let mut of_step =
+        newest_first.take_while(|prediction| Some(prediction.question.step) == step).peekable();
+    let next = of_step.next_if(|prediction| !prediction.has_begun || prediction.is_pending());
+    let result = of_step.next().filter(|prediction| {
+        prediction.observed.is_some() && !next.is_some_and(Prediction::is_pending)
+    });
     // A result in a drill is about the members that were down then.
     let down = drill.map_or(0, |drill| drill.stopped().count());
-    let result = result.filter(|own| own.question.down == down);
-    // In a drill, a stop can cease to be on offer.
+    let result = result.filter(|prediction| prediction.question.down == down);
+    // Hide an unanswered question that is no longer due, as when a drill no longer offers its stop.
     let is_current = |next: &&Prediction| {
         next.predicted.is_some() || due_question(model).as_ref() == Some(&next.question)
     };
@@ -148,7 +159,8 @@ fn open_question(model: &Model) -> Option<&AskedQuestion> {
 pub(crate) fn awaits_answer(cx: &Context, step: Step) -> bool {
     let last = cx.run.predictions.all().last();
     let is_open = last.is_some_and(|last| last.question.step == step && last.is_open());
-    // A question on its way through the log would let the answer show for a moment.
+    // A question that is still being recorded counts too, or the page would briefly reveal the
+    // answer.
     let is_coming = cx.predicting == State::Recording && !last.is_some_and(Prediction::is_pending);
     let has_room = cx.window.0 >= MIN_WINDOW.0 && cx.window.1 >= MIN_WINDOW.1;
     let is_shown = (can_ask(cx) || is_recording(cx)) && !hides_open_question(cx, step);
@@ -158,10 +170,11 @@ pub(crate) fn awaits_answer(cx: &Context, step: Step) -> bool {
 /// Why the cluster has answered as it did, if the student has predicted something else.
 pub(crate) fn reason(cx: &Context, prediction: &Prediction) -> Option<&'static str> {
     let asked = &prediction.question;
-    // A replay can be of another course.
-    let is_same = |own: &&Question| own.text(asked.down, cx.run.nodes.len()) == asked.text;
+    // A replay may have been recorded with another course, so check that the question is the same.
+    let is_same =
+        |question: &&Question| question.text(asked.down, cx.run.nodes.len()) == asked.text;
     let question = cx.course.prediction(asked.step, asked.down).filter(is_same)?;
-    question.reason.as_deref().filter(|_| prediction.is_right() == Some(false))
+    if prediction.is_right() == Some(false) { question.reason.as_deref() } else { None }
 }
 
 /// The keys that answer the open question. The question itself names them.
@@ -172,8 +185,8 @@ pub(crate) fn key_hint(model: &Model) -> Option<KeyHint> {
     Some(KeyHint::new(keys, "").with_help(help))
 }
 
-/// Records the answer with this number, counted from one. It is final, because the page then explains
-/// the step.
+/// Records the answer with this number, counted from one. It is final, because the page then
+/// explains the step.
 pub(crate) fn answer(model: &Model, number: u8) -> Option<Effect> {
     let answer = open_question(model)?.answers.get(usize::from(number).checked_sub(1)?)?.clone();
     Some(Effect::Send(RunCommand::Record(vec![PredictionEvent::Predicted { answer }.into()])))

@@ -50,7 +50,8 @@ pub fn problems(cx: &Context) -> Vec<Problem> {
     let blockers =
         run.findings.iter().filter(|f| f.severity == Severity::Stop && f.id != "unfinished");
     let mut blockers: Vec<_> = blockers.collect();
-    // That a machine is off matters less than the way to go on without it.
+    // Findings with a fix that continues without the lost members come first: that fix is more
+    // useful than the news that a machine is unreachable.
     blockers.sort_by_key(|f| run.diagnosis(f).fixes().iter().all(|fix| fix.gone().is_empty()));
     let mut problems: Vec<Problem> = blockers.into_iter().map(Problem::from).collect();
     for node in &run.nodes {
@@ -82,7 +83,8 @@ pub fn problems(cx: &Context) -> Vec<Problem> {
             });
         }
     }
-    // A certificate on this computer has nothing to do with its node.
+    // Add the node's diagnosis, unless the problem is on this computer, such as a bad certificate
+    // file.
     for problem in problems.iter_mut().filter(|problem| !has_tag(&problem.id, Tag::Local)) {
         if let Some(node) = problem.node.as_ref().and_then(|node| run.node(node)) {
             problem.differences.clone_from(&node.unlike);
@@ -102,7 +104,7 @@ pub fn unchecked_nodes(cx: &Context) -> Vec<Problem> {
 pub fn replaceable_node(cx: &Context) -> Option<MemberName> {
     let is_running = cx.run.nodes.iter().any(|node| node.seen.as_ref().is_some_and(NodeSeen::runs));
     let changed = cx.run.diagnoses().into_iter().find(|found| found.key == "host-key-changed");
-    changed.filter(|_| is_running && cx.capabilities.rerun)?.node
+    if is_running && cx.capabilities.rerun { changed?.node } else { None }
 }
 
 /// Summarizes the run's changes so far, for the "Changed" row.
@@ -116,7 +118,8 @@ pub fn describe_changes(cx: &Context) -> String {
     {
         return format!("{done} of {} planned changes; {members}.", run.changes.len());
     }
-    let (total, changed) = (run.nodes.len(), run.changed_steps());
+    let total = run.nodes.len();
+    let changed = run.changed_steps();
     let describe = |(step, done): &(Step, usize)| {
         let label = match step {
             Step::Certificates => "certificates",

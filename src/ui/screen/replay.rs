@@ -128,14 +128,16 @@ pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
     {
         let elapsed = u64::try_from(now.saturating_sub(since).as_millis()).unwrap_or(u64::MAX);
         let to = from.saturating_add(elapsed.saturating_mul(replay.speed.into()) / 100);
-        let (before, run_before) = (replay.position_ms, replay.run_ms());
+        let before = replay.position_ms;
+        let run_before = replay.run_ms();
         replay.position_ms = to.min(replay.length());
         let stop = replay.chapters.iter().map(|chapter| chapter.ms);
         let stop = stop
             .filter(|ms| replay.pause_at_chapters && *ms > before && *ms <= replay.position_ms)
             .min();
         replay.position_ms = stop.unwrap_or(replay.position_ms);
-        // After a poster, the run goes back to its beginning.
+        // Run time can go backward: a narrated replay may open with a poster, which previews a
+        // later moment. The run's state then has to be read again.
         if replay.run_ms() < run_before {
             replay.next_ms = Some(0);
         }
@@ -200,7 +202,9 @@ pub(crate) fn on_log_extended(
     if replay.following {
         replay.position_ms = replay.length();
         replay.following = running;
-        replay.playing_since = replay.playing_since.filter(|_| running);
+        if !running {
+            replay.playing_since = None;
+        }
     } else if at_end {
         return seek(model, u64::MAX);
     }
@@ -246,9 +250,11 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
 }
 
 pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
-    let (now, is_node_picked) = (model.now, model.is_node_picked);
+    let now = model.now;
+    let is_node_picked = model.is_node_picked;
     let Some(replay) = &mut model.replay else { return Vec::new() };
-    let (position_ms, speed) = (replay.position_ms, replay.speed);
+    let position_ms = replay.position_ms;
+    let speed = replay.speed;
     match command {
         Command::Play if replay.playing_since.is_some() => replay.playing_since = None,
         Command::Play => {

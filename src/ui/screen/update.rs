@@ -69,7 +69,10 @@ fn recorded_view(model: &Model) -> Option<Looked> {
         PageId::Guided => true,
         _ => return None,
     };
-    let node = model.selected().filter(|_| model.running() && model.replay.is_none())?;
+    if !model.running() || model.replay.is_some() {
+        return None;
+    }
+    let node = model.selected()?;
     let step = match (by_hand, guided) {
         (true, _) => model.pages.by_hand.step,
         (_, true) => model.pages.guided.step,
@@ -252,9 +255,10 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
 
 /// Starts editing the focused field with `key`. Returns whether a field accepted it.
 fn begin_typing(model: &mut Model, key: &KeyEvent) -> bool {
-    let covered = !model.dialogs.is_empty() || model.overlay.is_some();
-    let Some(request @ InputRequest::InsertChar(_)) = input_request(key).filter(|_| !covered)
-    else {
+    if !model.dialogs.is_empty() || model.overlay.is_some() {
+        return false;
+    }
+    let Some(request @ InputRequest::InsertChar(_)) = input_request(key) else {
         return false;
     };
     let (page, cx) = model.current_page_mut();
@@ -306,7 +310,8 @@ fn on_key_while_editing(
         form.undo();
         return Vec::new();
     }
-    let (index, before) = (form.focus, form.original.clone().unwrap_or_default());
+    let index = form.focus;
+    let before = form.original.clone().unwrap_or_default();
     let changed = form.end();
     if !single_field {
         form.move_focus(command);
@@ -416,9 +421,9 @@ fn scroll(model: &mut Model, command: Command) {
     let is_upward = matches!(command, Command::Up | Command::PageUp);
     // The log opens at its end, and all other overlays at their start.
     if is_upward == (model.overlay == Some(Overlay::Log)) {
-        model.scroll.advance(rows);
+        model.scroll.scroll_away(rows);
     } else {
-        model.scroll.retreat(rows);
+        model.scroll.scroll_back(rows);
     }
 }
 

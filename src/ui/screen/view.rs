@@ -1,7 +1,7 @@
 //! Draws the screen: [`view`] puts a [`Model`] into a frame of any size.
 //!
-//! Drawing changes no state, except that a scroll position learns its limit, and the mouse its
-//! targets. Symbols and colors only repeat what the text conveys.
+//! Drawing changes no state, except that it records the scroll limit and the mouse targets. Symbols
+//! and colors only repeat what the text conveys.
 
 use ratatui::{Frame, layout::Rect};
 
@@ -34,7 +34,7 @@ pub fn view(model: &Model, frame: &mut Frame<'_>) {
 
 fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
     let page = model.current_page();
-    // The panes beside a page of the wizard need answers that a log does not have.
+    // A replay of the wizard has no extra panes: they need answers that the log does not have.
     let has_extras = !page.fills_window(model) && model.run.wizard.is_none();
     let (_, below_header) = layout::split_top(area, 1);
     let status = hints::status_rows(model, area.width);
@@ -42,8 +42,8 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     let (behind_dialogs, _) = layout::split_bottom(below_header, 2 + status_rows);
     let is_help = model.overlay == Some(Overlay::Help);
     let help_area = is_help.then(|| help::dialog_area(model, theme, behind_dialogs)).flatten();
-    let overlay = model.overlay.filter(|_| help_area.is_none());
-    let bottom_pane = page.bottom_pane(model).filter(|_| has_extras && overlay.is_none());
+    let overlay = if help_area.is_some() { None } else { model.overlay };
+    let bottom_pane = if has_extras && overlay.is_none() { page.bottom_pane(model) } else { None };
     let timeline = model.replay.as_ref().filter(|replay| !replay.following);
     let is_why = model.overlay == Some(Overlay::Why);
     let extras = Extras {
@@ -55,16 +55,18 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     let parts = Parts::new(area, extras);
     let buf = frame.buffer_mut();
     header::draw(model, theme, &parts, buf);
-    if let Some(overlay) = overlay.filter(|_| !is_why || parts.sidebar.is_none()) {
+    if let Some(overlay) = overlay
+        && (!is_why || parts.sidebar.is_none())
+    {
         draw_overlay(model, overlay, theme, RowWriter::new(parts.body, buf));
     } else {
         let body = headline::draw(model, theme, parts.body, buf);
         page.draw(model, theme, &Parts { body, ..parts }, buf);
     }
     if let Some(area) = parts.sidebar {
-        match model.replay.as_ref().filter(|_| !is_why) {
-            Some(replay) => replay::draw_sidebar(model, replay, theme, area, buf),
-            None => sidebar::draw_column(model, theme, area, buf),
+        match &model.replay {
+            Some(replay) if !is_why => replay::draw_sidebar(model, replay, theme, area, buf),
+            _ => sidebar::draw_column(model, theme, area, buf),
         }
     }
     if let Some((draw, area)) = bottom_pane.zip(parts.bottom_pane) {

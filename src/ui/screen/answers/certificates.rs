@@ -1,5 +1,6 @@
-//! Page 4: reads a folder of certificates, sorts the files by content, and checks each certificate
-//! against every requirement. Without a folder, quorate creates the certificates.
+//! State of the wizard's Certificates page, which reads a folder of certificates, sorts the files
+//! by content, and checks each certificate against every requirement. Without a folder, quorate
+//! creates the certificates.
 
 use std::{collections::BTreeMap, path::PathBuf};
 

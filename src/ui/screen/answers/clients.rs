@@ -1,4 +1,5 @@
-//! State of the wizard's Clients page: whom the nodes' firewalls admit besides the members.
+//! State of the wizard's Clients page: the addresses that the nodes' firewalls admit besides those
+//! of the members.
 
 use std::{collections::BTreeSet, net::IpAddr};
 
@@ -43,7 +44,8 @@ impl Default for State {
 pub(crate) struct FilteredNode<'a> {
     pub(crate) name: MemberName,
     pub(crate) firewall: &'a Firewall,
-    /// This computer's address as the node sees it. A jump host hides it.
+    /// This computer's address as the node sees it. `None` behind a jump host, where the node sees
+    /// only the jump host's address.
     own_address: Option<IpAddr>,
 }
 
@@ -55,7 +57,8 @@ pub(crate) fn filtered_nodes(cx: &Context) -> Vec<FilteredNode<'_>> {
         };
         let is_direct = cx.nodes.routes.get(&name).is_none_or(|route| route.via.is_empty());
         let firewall = facts.as_ref()?.firewall.as_ref()?;
-        Some(FilteredNode { name, firewall, own_address: caller.filter(|_| is_direct) })
+        let own_address = if is_direct { *caller } else { None };
+        Some(FilteredNode { name, firewall, own_address })
     });
     filtered.collect()
 }
@@ -65,7 +68,8 @@ pub(crate) fn own_addresses(cx: &Context) -> BTreeSet<IpAddr> {
     filtered_nodes(cx).iter().filter_map(|node| node.own_address).collect()
 }
 
-/// Whether the wizard has the page. An answer from a draft stays visible before any login.
+/// Whether the wizard shows the Clients page: if a node has a firewall, or if the page has an
+/// answer. A restored draft can have an answer before any node has been surveyed.
 pub(crate) fn is_asked(cx: &Context) -> bool {
     let State { form, admits_this_computer } = &cx.clients;
     *admits_this_computer
@@ -73,12 +77,13 @@ pub(crate) fn is_asked(cx: &Context) -> bool {
         || !filtered_nodes(cx).is_empty()
 }
 
-/// What the cluster is for, as the subject or object of a sentence.
+/// The name of the application that the cluster is for, or "your application" if it is unknown.
 pub(crate) fn application(cx: &Context) -> String {
     purpose::current(&cx.etcd).map_or_else(|| "your application".to_owned(), |app| app.to_string())
 }
 
-/// The new file's `[firewall]`. Without clients, it has none, so a node that needs no rule gets none.
+/// The `[firewall]` table of the new cluster file. `None` if there are no clients, so that quorate
+/// adds no rules to a node that needs none.
 ///
 /// # Errors
 /// A sentence about the first entry that is not an address.

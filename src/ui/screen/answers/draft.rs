@@ -20,14 +20,15 @@ use crate::{
     },
 };
 
-/// The etcd page's fields, in order: the key in a saved draft, and the key that 0.1 used.
+/// The keys of the etcd page's fields in a saved draft, in field order: the current key, and the
+/// key that quorate 0.1 used.
 const ETCD_KEYS: [(&str, &str); 8] = [
     ("name", "Name"),
     ("folder", "Saved in"),
     ("token", "Token"),
     ("data_dir", "Data directory"),
     ("used_for", "used_for"),
-    // The version, which once stood for the purpose too.
+    // The version field. Its key is `purpose`, because older wizards had one choice for both.
     ("purpose", "purpose"),
     ("source", "source"),
     ("backups", "backups"),
@@ -47,7 +48,8 @@ pub struct Draft {
     pub user: String,
     /// The certificate folder; empty if none was given.
     pub certificates: String,
-    /// The etcd page's fields: name, folder, token, `data_dir`, `used_for`, purpose, source, backups.
+    /// The etcd page's fields: name, folder, token, `data_dir`, `used_for`, purpose, source,
+    /// backups.
     pub etcd: BTreeMap<String, String>,
     /// The addresses that the firewalls admit, as typed.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -61,7 +63,8 @@ impl Draft {
     pub fn from_context(cx: &Context) -> Option<Self> {
         let done = wizard::page_index(cx.page).unwrap_or_default();
         let initial = Context { etcd: cx.etcd.defaults(), ..Context::default() };
-        let (draft, empty) = (Self::capture(cx, done), Self::capture(&initial, done));
+        let draft = Self::capture(cx, done);
+        let empty = Self::capture(&initial, done);
         (draft != empty).then_some(draft)
     }
 
@@ -70,7 +73,7 @@ impl Draft {
             let text = |index: usize| row.get(index).map_or("", Field::text).to_owned();
             (text(0), text(1))
         });
-        // Fields that 0.1 did not have are saved only if they were changed.
+        // Fields that quorate 0.1 did not have are saved only if they differ from their defaults.
         let mut defaults = cx.etcd.defaults().form;
         defaults.set(PURPOSE_FIELD, implied_purpose(&cx.etcd.form));
         let is_saved = |index: usize, field: &Field| {
@@ -130,7 +133,8 @@ impl Draft {
     /// Restores the answers and opens the page where the user left off.
     pub(crate) fn restore(self, cx: &mut Context) -> Vec<Effect> {
         self.fill_in(cx);
-        // No login has been tried yet, so Access and Clients may have nothing to ask: start one page earlier.
+        // No login has been tried yet, so Access and Clients may have nothing to ask: start one
+        // page earlier.
         let page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
         let mut effects = page
             .map(|page| match page {
@@ -185,7 +189,8 @@ mod tests {
     fn every_purpose_is_restored_with_every_version() {
         for purpose in ["kubernetes", "patroni", purpose::OTHER] {
             for version in [version::RECOMMENDED, version::PACKAGE, "3.5.36"] {
-                let (mut model, mut restored) = (Model::default(), Model::default());
+                let mut model = Model::default();
+                let mut restored = Model::default();
                 model.etcd.form.set(PURPOSE_FIELD, purpose);
                 model.etcd.form.set(VERSION_FIELD, version);
                 Draft::capture(&model, 0).restore(&mut restored);

@@ -158,7 +158,9 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
     })
 }
 
-/// The `[etcd]` section of the new file. The peer port is closed only if every member is known to get in.
+/// The `[etcd]` section of the new cluster file. It restricts the peer port to certificates for
+/// `localhost` only if that cannot lock out a member: every etcd must support the flag, and every
+/// member's certificate must have that name.
 ///
 /// # Errors
 /// See [`State::etcd`].
@@ -242,7 +244,8 @@ pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> V
     match index {
         // Folder and token follow the name until the user changes them.
         NAME_FIELD => {
-            let (before, name) = (before.trim(), form.text(NAME_FIELD).to_owned());
+            let before = before.trim();
+            let name = form.text(NAME_FIELD).to_owned();
             if form.text(FOLDER_FIELD) == format!("./{before}") {
                 form.set(FOLDER_FIELD, &format!("./{name}"));
             }

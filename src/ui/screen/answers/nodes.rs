@@ -1,5 +1,5 @@
-//! Page 2: the members. Logins are tried while you type. If an address has an obvious typo, Enter
-//! corrects it.
+//! State of the wizard's Nodes page, which lists the members. Logins are tried while the user
+//! types. If an address has an obvious typo, Enter corrects it.
 
 mod address_list;
 mod login;

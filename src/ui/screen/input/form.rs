@@ -129,7 +129,9 @@ impl Form {
 
     /// Applies a key to the field being edited.
     pub fn edit(&mut self, request: InputRequest) {
-        if let Some(field) = self.fields.get_mut(self.focus).filter(|_| self.original.is_some()) {
+        if self.editing()
+            && let Some(field) = self.fields.get_mut(self.focus)
+        {
             field.input.handle(request);
         }
     }

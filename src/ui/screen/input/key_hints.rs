@@ -33,8 +33,8 @@ impl KeyHint {
 
     /// The label of one command in the help. Empty if the page has none.
     pub fn help_for(&self, command: Command) -> &str {
-        let own = self.commands.iter().zip(self.help).find(|(known, _)| **known == command);
-        own.map_or(&self.label, |(_, help)| help)
+        let entry = self.commands.iter().zip(self.help).find(|(known, _)| **known == command);
+        entry.map_or(&self.label, |(_, help)| help)
     }
 
     pub fn arrows_up_down(label: &'static str) -> Self {
@@ -94,7 +94,7 @@ fn page_hints(model: &Model) -> Vec<KeyHint> {
     }
     let mut key_hints = model.current_page().key_hints(model);
     key_hints.extend(predictions::key_hint(model));
-    // A page lists the bookmark itself only to give it an earlier place.
+    // Add the bookmark key, unless the page has listed it already to move it up in the hint line.
     let is_listed = key_hints.iter().any(|hint| hint.commands == [Command::Bookmark]);
     if !is_listed && !model.typing() && !model.shell_has_focus() {
         key_hints.extend(bookmark(model));

@@ -57,10 +57,10 @@ pub enum Command {
     TypeCommand,
     /// Give the shell the whole page, or shrink it again.
     Enlarge,
-    /// Give the mouse to the terminal, or take it again.
+    /// Toggle mouse capture. While it is off, the terminal can select text.
     Mouse,
     Help,
-    /// Toggle member 1 to 5 of the quorum demo.
+    /// A digit from 1 to 5: toggles that member of the quorum demo, or answers a prediction.
     Member(u8),
     /// Quit, or stop the run, depending on the page.
     Quit,

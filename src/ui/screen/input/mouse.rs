@@ -1,4 +1,5 @@
-//! What the mouse can point at. Drawing notes each target's area, and `update` looks it up.
+//! The clickable targets on the screen. Drawing records each target's area, and `update` looks up
+//! the target under the pointer.
 
 use std::{cell::RefCell, time::Duration};
 
@@ -7,7 +8,7 @@ use ratatui::layout::{Position, Rect};
 use super::keymap::Command;
 use crate::ui::screen::{Context, Overlay, PageId};
 
-/// The index that stands for the button of a wizard page.
+/// The [`Target::Entry`] index of the button on a wizard page.
 pub(crate) const BUTTON: usize = usize::MAX;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,12 +29,12 @@ pub(crate) enum Target {
 
 #[derive(Debug, Default)]
 pub struct Mouse {
-    /// The terminal keeps the mouse, to select text with.
+    /// Mouse capture is off, so that the terminal can select text.
     pub is_off: bool,
     /// Where the left button went down, until it is released.
     pub(crate) held_at: Option<Position>,
-    /// Where and when a click last stood for a key.
-    pub(crate) last_key: Option<(Position, Duration)>,
+    /// The position and time of the last click that acted as a key press, to detect a double click.
+    pub(crate) last_key_click: Option<(Position, Duration)>,
     drawn: RefCell<DrawnTargets>,
 }
 
@@ -62,8 +63,10 @@ impl Context {
     /// Finds nothing if another page or a dialog has opened since the last frame.
     pub(crate) fn target_at(&self, position: Position) -> Option<(Rect, Target)> {
         let drawn = self.mouse.drawn.borrow();
-        let found = drawn.areas.iter().rfind(|(area, _)| area.contains(position));
-        found.copied().filter(|_| drawn.layer == self.layer())
+        if drawn.layer != self.layer() {
+            return None;
+        }
+        drawn.areas.iter().rfind(|(area, _)| area.contains(position)).copied()
     }
 
     fn layer(&self) -> Layer {

@@ -23,7 +23,8 @@ use crate::{
 
 use super::repair_shell;
 
-/// Half a minute.
+/// How many polls may find the cluster healthy before a fault counts as having no effect. At one
+/// poll every three seconds, that is half a minute.
 const MAX_POLLS_WITHOUT_SYMPTOM: u8 = 10;
 
 /// An exercise that has begun, and has not ended.
@@ -47,7 +48,7 @@ enum Phase {
     Running,
     /// An exam was handed in, and its checks are running.
     Grading,
-    /// An exam is over once the lab's cluster is back.
+    /// The lab's cluster is being restored after an exam. The exam ends only when that is done.
     BringingBack,
 }
 
@@ -97,8 +98,10 @@ impl Attempt {
 
 /// The exercises that work on these machines.
 pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> {
-    let (has_root, version) = (!cx.is_rootless, cx.version());
-    // Bare nodes have no version, and the list must not change because of that.
+    let has_root = !cx.is_rootless;
+    let version = cx.version();
+    // An exam removes etcd from its nodes, so the version can be unknown. That must not hide any
+    // exercise.
     let is_unknown = cx.live.is_set_aside() && version.is_none();
     let nodes = cx.run.nodes.len();
     cx.course.exercises.iter().filter(move |exercise| {
@@ -131,14 +134,14 @@ pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Ve
     let mut seed = usize::try_from(cx.now.as_millis()).unwrap_or_default();
     let is_surprise = exercise.is_none();
     let mut faults = offered(cx).filter(|exercise| exercise.is_fault()).collect();
-    let Some(exercise) = exercise.or_else(|| draw(&mut faults, &mut seed)) else {
+    let Some(exercise) = exercise.or_else(|| take_random(&mut faults, &mut seed)) else {
         return Vec::new();
     };
     let mut names: Vec<_> = cx.run.nodes.iter().map(|node| node.plan.name.clone()).collect();
     if exercise.is_exam() {
         names.truncate(exercise.node_count());
     }
-    let drawn = std::iter::from_fn(|| draw(&mut names, &mut seed));
+    let drawn = std::iter::from_fn(|| take_random(&mut names, &mut seed));
     let mut nodes: Vec<_> = drawn.take(exercise.node_count()).collect();
     nodes.sort();
     let is_tutorial = !exercise.is_fault();
@@ -151,7 +154,7 @@ pub(crate) fn begin(cx: &mut Context, exercise: Option<&'static Exercise>) -> Ve
     vec![Effect::Send(bookmark), Effect::Job(Job::Exercise(ExerciseJob::SetUp(attempt)))]
 }
 
-/// Removes the item that `seed` selects, and leaves the rest of the seed for the next draw.
+/// Removes the item that `seed` selects, and leaves the rest of the seed for the next call.
 fn draw<T>(items: &mut Vec<T>, seed: &mut usize) -> Option<T> {
     let index = seed.checked_rem(items.len())?;
     *seed /= items.len();
@@ -164,7 +167,10 @@ pub(crate) fn on_report(cx: &mut Context, report: ExerciseReport) -> Vec<Effect>
         ExerciseReport::SetUp(Err(error)) => fail(cx, &error),
         ExerciseReport::Checked { exercise, node, progress } => {
             let is_news = repair_shell::on_probed(cx, exercise, &node, progress.as_ref());
-            if let Some(progress) = progress.filter(|_| is_news && cx.live.tutorial().is_some()) {
+            if let Some(progress) = progress
+                && is_news
+                && cx.live.tutorial().is_some()
+            {
                 let mistake = record_mistake(cx, &progress);
                 return mistake.into_iter().chain(on_steps_passed(cx, progress.passed)).collect();
             }
@@ -197,14 +203,18 @@ fn on_set_up(cx: &mut Context) -> Vec<Effect> {
     if cx.page == PageId::Exercises { resume(cx) } else { Vec::new() }
 }
 
-/// Opens the place of the exercise: the symptoms of a fault, or the shell of a tutorial.
+/// Opens the page for the exercise: the Cluster page for a fault, or else a shell on its first
+/// node.
 pub(crate) fn resume(cx: &mut Context) -> Vec<Effect> {
     let Some(attempt) = &cx.live.exercise else { return Vec::new() };
     if attempt.exercise.is_fault() {
         return vec![Effect::Open(Destination::Page(PageId::Cluster))];
     }
+    if attempt.is_setting_up() {
+        return Vec::new();
+    }
     let index = cx.run.nodes.iter().position(|node| attempt.record.nodes.contains(&node.plan.name));
-    let Some(index) = index.filter(|_| !attempt.is_setting_up()) else { return Vec::new() };
+    let Some(index) = index else { return Vec::new() };
     cx.node = index;
     vec![Effect::Open(Destination::Shell)]
 }
@@ -222,17 +232,23 @@ fn record(cx: &mut Context, action: &ExerciseAction) -> Option<Effect> {
     let record = &mut cx.live.exercise.as_mut()?.record;
     record.apply(action, time);
     let entry = |node: &MemberName| {
-        let (own, task) = (node.clone(), record.id.task());
+        let task = record.id.task();
         let event = match *action {
-            ExerciseAction::Helped { hint, .. } => RunEvent::Hinted { node: own, task, hint },
-            ExerciseAction::DoneByHand | ExerciseAction::GivenUp => {
-                RunEvent::TaskUndone { node: own, task, outcome: TaskOutcome::Changed, took_ms: 0 }
+            ExerciseAction::Helped { hint, .. } => {
+                RunEvent::Hinted { node: node.clone(), task, hint }
             }
+            ExerciseAction::DoneByHand | ExerciseAction::GivenUp => RunEvent::TaskUndone {
+                node: node.clone(),
+                task,
+                outcome: TaskOutcome::Changed,
+                took_ms: 0,
+            },
             _ => RunEvent::Unknown,
         };
         record.id.entry(node, action.clone(), event)
     };
-    // Like the setup, its failure and its end concern each node.
+    // The end of an exercise and a failed setup are logged for each of its nodes, as the setup is.
+    // Other actions are logged only for the first node.
     let is_over = record.end.is_some() || *action == ExerciseAction::SetupFailed;
     let nodes = record.nodes.iter().take(if is_over { usize::MAX } else { 1 });
     Some(Effect::Send(RunCommand::Record(nodes.map(entry).collect())))
@@ -250,8 +266,8 @@ fn record_mistake(cx: &Context, progress: &Progress) -> Option<Effect> {
 
 fn on_steps_passed(cx: &mut Context, passed: usize) -> Vec<Effect> {
     let Some(attempt) = cx.live.tutorial() else { return Vec::new() };
-    let (steps, is_done) =
-        (attempt.record.steps_passed..passed, passed == attempt.exercise.steps.len());
+    let steps = attempt.record.steps_passed..passed;
+    let is_done = passed == attempt.exercise.steps.len();
     let mut effects: Vec<_> =
         steps.filter_map(|step| record(cx, &ExerciseAction::StepPassed { step })).collect();
     if is_done {
@@ -314,7 +330,8 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
         return Vec::new();
     };
     let ms = u64::try_from(time.duration_since(attempt.record.started_at).as_millis());
-    let (took, title) = (units::elapsed(ms.unwrap_or_default()), &attempt.exercise.title);
+    let took = units::elapsed(ms.unwrap_or_default());
+    let title = &attempt.exercise.title;
     let (result, subject) = match ending {
         Ending::GivenUp => ("Given up".to_owned(), "exercise"),
         Ending::Done(_) if attempt.exercise.is_exam() => ("Passed".to_owned(), "exam"),
@@ -334,7 +351,7 @@ fn finish(cx: &mut Context) -> Vec<Effect> {
 /// Fills in the names and addresses for a shell on `node`.
 pub fn fill(cx: &Context, node: &MemberName, text: &str) -> String {
     let members: Vec<_> =
-        cx.run.nodes.iter().map(|own| (&own.plan.name, own.plan.address)).collect();
+        cx.run.nodes.iter().map(|other| (&other.plan.name, other.plan.address)).collect();
     Placeholders::new(node, &members, cx.version()).fill(text)
 }
 

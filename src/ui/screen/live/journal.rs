@@ -8,8 +8,10 @@ use crate::{
     ui::screen::{Context, Effect, Job, Overlay, PageId, health::shows_failure},
 };
 
-/// The pause between two reads: while the journal fills the page, and while it is one panel.
-const INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(3));
+/// The pause between two reads while the journal fills the page.
+const OVERLAY_INTERVAL: Duration = Duration::from_secs(1);
+/// The pause between two reads while the journal is one panel of the page.
+const PANEL_INTERVAL: Duration = Duration::from_secs(3);
 /// The pause after a failed login, which a server may count toward a ban.
 const RETRY_INTERVAL: Duration = Duration::from_mins(1);
 /// The smallest window with a journal panel, in rows.
@@ -31,17 +33,19 @@ pub fn is_available(cx: &Context) -> bool {
     is_about_etcd && cx.capabilities.refresh && cx.replay.is_none()
 }
 
-/// Whether a large window may show the journal unasked. It would give a fault away.
+/// Whether a large window shows the journal in a panel. It does not while the user is searching for
+/// the cause of a fault, which the journal would reveal.
 pub fn has_panel(cx: &Context) -> bool {
     is_available(cx) && !cx.live.hides_cause()
 }
 
 /// The time until the next read, if one is scheduled.
 pub(super) fn time_until_read(cx: &Context) -> Option<Duration> {
-    let (state, node) = (&cx.live.journal, &cx.selected()?.plan.name);
+    let state = &cx.live.journal;
+    let node = &cx.selected()?.plan.name;
     let interval = match cx.overlay {
-        Some(Overlay::Log) if is_available(cx) => INTERVALS.0,
-        None if has_panel(cx) && cx.window.1 >= MIN_ROWS_FOR_PANEL => INTERVALS.1,
+        Some(Overlay::Log) if is_available(cx) => OVERLAY_INTERVAL,
+        None if has_panel(cx) && cx.window.1 >= MIN_ROWS_FOR_PANEL => PANEL_INTERVAL,
         _ => return None,
     };
     if state.node.as_ref() != Some(node) {
@@ -80,6 +84,7 @@ pub(crate) fn on_read(
 
 /// The selected node's journal; `None` until it has been read.
 pub fn tail(cx: &Context) -> Option<&Result<JournalTail, String>> {
-    let (state, node) = (&cx.live.journal, &cx.selected()?.plan.name);
-    state.tail.as_ref().filter(|_| state.node.as_ref() == Some(node))
+    let state = &cx.live.journal;
+    let node = &cx.selected()?.plan.name;
+    if state.node.as_ref() == Some(node) { state.tail.as_ref() } else { None }
 }

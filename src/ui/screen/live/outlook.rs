@@ -1,5 +1,5 @@
-//! Whether quorate can repair the fault that the polls show. A poll cannot tell, so a read-only check
-//! runs in the background, and asks the planner.
+//! Whether quorate can repair the fault that the polls show. A poll cannot tell, so a read-only
+//! check runs in the background, and asks the planner.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::{
 /// The pause before the same fault is checked again, in case the user has fixed a part of it.
 const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
 
-/// What a check has found out about the way back to a healthy cluster.
+/// The ways to make the cluster healthy again, as found by a read-only check.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Outlook {
     /// The planner has a change that helps.
@@ -42,11 +42,13 @@ impl Outlook {
     }
 }
 
-fn fault(cx: &Context) -> Vec<MemberState> {
+fn member_states(cx: &Context) -> Vec<MemberState> {
     cx.cluster().members.iter().map(|member| member.state).collect()
 }
 
-/// An exercise knows its fault. After an `up` that has failed, another would end the same.
+/// Whether the current fault needs a background check. An exercise's fault does not, because the
+/// exercise defines its repair. Neither does the fault after a failed `up`: a repair is another
+/// `up`, which would fail in the same way.
 fn needs_check(cx: &Context) -> bool {
     let has_failed = matches!(cx.run.ended, Some(Ended::Refused | Ended::Incomplete));
     cx.capabilities.rerun
@@ -57,7 +59,9 @@ fn needs_check(cx: &Context) -> bool {
 
 /// Starts a check if a poll shows a fault that has not been checked lately.
 pub(super) fn on_poll(cx: &mut Context, is_first_poll: bool) -> Option<Effect> {
-    let (fault, now, needs_check) = (fault(cx), cx.now, needs_check(cx));
+    let fault = member_states(cx);
+    let now = cx.now;
+    let needs_check = needs_check(cx);
     let failed_check = is_first_poll && cx.run.has_intent(Intent::Check) && !cx.succeeded();
     let known = failed_check.then(|| Outlook::of(&cx.run));
     let state = &mut cx.live.outlook;
@@ -84,7 +88,8 @@ pub(crate) fn on_checked(cx: &mut Context, outlook: Outlook) {
 pub fn current(cx: &Context) -> Option<Outlook> {
     super::if_unhealthy(cx)?;
     if let Some(attempt) = cx.live.fault() {
-        // The repair of a surprise would give it away, and so would the need for a backup.
+        // While the cause is hidden, a surprise fault offers no repair, and no fault offers a
+        // restore: either would reveal the cause.
         let is_known = !attempt.hides_cause();
         let repair =
             attempt.exercise.repair().filter(|_| is_known || !attempt.record.id.is_surprise);
@@ -93,7 +98,8 @@ pub fn current(cx: &Context) -> Option<Outlook> {
             needs_restore: repair == Some(exercise::Repair::Restore) && is_known,
         });
     }
-    cx.live.outlook.outlook.filter(|_| cx.live.outlook.fault == fault(cx))
+    let state = &cx.live.outlook;
+    if state.fault == member_states(cx) { state.outlook } else { None }
 }
 
 /// Whether the outlook is still being worked out.

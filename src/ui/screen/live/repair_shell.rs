@@ -14,11 +14,12 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RepairShell {
     node: MemberName,
-    /// The exercise on this node, unless it hides its cause. It stays after its end.
+    /// The exercise on this node; `None` while the cause of its fault is hidden. It stays set after
+    /// the exercise has ended, so that the checklist remains visible.
     exercise: Option<&'static Exercise>,
     /// How many of its steps pass before the first that fails; `None` if that is not known.
     passed: Option<usize>,
-    /// What the check that fails has found.
+    /// The problem that the first failing check has reported.
     finding: Option<String>,
     probe_pending: bool,
 }
@@ -82,12 +83,12 @@ pub(super) fn on_probed(
     else {
         return false;
     };
-    (shell.passed, shell.probe_pending) = (progress.map(|own| own.passed), false);
-    shell.finding = progress.and_then(|own| Some(own.finding.as_ref()?.1.clone()));
+    (shell.passed, shell.probe_pending) = (progress.map(|progress| progress.passed), false);
+    shell.finding = progress.and_then(|progress| Some(progress.finding.as_ref()?.1.clone()));
     true
 }
 
-/// What the check of the open step has found.
+/// The problem that the check of the current step has reported.
 pub fn finding(cx: &Context) -> Option<&str> {
     cx.live.shell.as_ref()?.finding.as_deref()
 }
@@ -102,27 +103,30 @@ pub fn guided_repair(cx: &Context) -> Option<Repair> {
     cx.live.shell.as_ref()?.exercise?.guided_repair()
 }
 
-/// The command that points etcdctl to a member that is up, if the shell's own does not answer.
+/// The command that points etcdctl to a member that is up, if the member on the shell's node does
+/// not answer.
 pub fn redirect_etcdctl(cx: &Context) -> Option<String> {
-    let own = super::member(cx, cx.live.shell.as_ref()?.node.as_str())?;
+    let member = super::member(cx, cx.live.shell.as_ref()?.node.as_str())?;
     let is_up = |node: &&NodeState| {
         super::member(cx, node.plan.name.as_str()).is_some_and(super::MemberStatus::is_up)
     };
     let url = cx.run.nodes.iter().find(is_up)?.plan.address.client_url();
-    let is_needed = cx.practice() && tutorial(cx).is_none() && own.response.is_err();
+    let is_needed = cx.practice() && tutorial(cx).is_none() && member.response.is_err();
     is_needed.then(|| format!("export ETCDCTL_ENDPOINTS={url}  # a member that is up"))
 }
 
-/// The steps of a tutorial; or else those of a fault, and then the checks that every member has to pass.
+/// The steps of a tutorial; or else those of a fault, and then the checks that every member has to
+/// pass.
 pub fn checklist(cx: &Context) -> Vec<Check> {
     let Some(shell) = &cx.live.shell else { return Vec::new() };
     let member = super::member(cx, shell.node.as_str());
     let is_up = member.map(super::MemberStatus::is_up);
     let is_repair = tutorial(cx).is_none();
-    // There are other ways to a member that serves, and each of them counts.
+    // Once the member is up, all repair steps count as passed, even if the user fixed it another
+    // way.
     let passed = if is_repair && is_up == Some(true) { Some(usize::MAX) } else { shell.passed };
     let steps = shell.exercise.iter().flat_map(|exercise| &exercise.steps);
-    let own = steps.enumerate().map(|(index, step)| Check {
+    let step_checks = steps.enumerate().map(|(index, step)| Check {
         goal: &step.goal,
         passed: passed.filter(|passed| index <= *passed).map(|passed| index < passed),
         problem: shell.finding.clone().filter(|_| passed == Some(index)).unwrap_or_default(),
@@ -135,12 +139,15 @@ pub fn checklist(cx: &Context) -> Vec<Check> {
         Check { goal: "accepts connections", passed: answers, problem: unanswered },
         Check { goal: "is part of the quorum", passed: is_up, problem: isolated },
     ];
-    own.chain(common.into_iter().filter(|_| is_repair)).collect()
+    if is_repair { step_checks.chain(common).collect() } else { step_checks.collect() }
 }
 
 /// The first step of the exercise that fails its check, with its index.
 pub fn open_step(cx: &Context) -> Option<(usize, &'static ExerciseStep)> {
-    let shell = cx.live.shell.as_ref().filter(|_| !is_done(cx))?;
+    if is_done(cx) {
+        return None;
+    }
+    let shell = cx.live.shell.as_ref()?;
     let index = shell.passed?;
     Some((index, shell.exercise?.steps.get(index)?))
 }

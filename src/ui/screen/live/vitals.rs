@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use crate::logic::status::{MemberStatus, Status};
 
-/// Five minutes of polls.
+/// Five minutes of history, at one poll every three seconds.
 pub const MAX_SAMPLES: usize = 100;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,10 +19,10 @@ pub struct Sample {
     pub ms: u64,
     /// The slowest linearizable read.
     pub read_us: Option<u64>,
-    /// Since the poll before.
+    /// The write rate since the previous poll.
     pub writes_per_minute: Option<u64>,
-    /// The members that are up, and all members. While none serves, those that answer count as up,
-    /// as they do in the picture.
+    /// The number of members that are up, and the total. If none is up, as without a quorum, the
+    /// members that answer are counted instead, as in the cluster's picture.
     pub members: (usize, usize),
     pub can_write: bool,
     revision: Option<u64>,

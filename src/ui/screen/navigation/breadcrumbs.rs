@@ -38,7 +38,8 @@ pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     }
 }
 
-/// A change repeats the setup's steps for each member, so they would show no progress.
+/// The breadcrumbs for a change to an existing cluster: Preflight, Changes and Verify. Such a
+/// change repeats the setup's steps for each member, so those steps would not show its progress.
 fn for_change(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let titles = [Step::Preflight.title(), "Changes", Step::Verify.title()];
     let is_changed = cx.run.changes.rows().iter().all(ChangeRow::is_finished);

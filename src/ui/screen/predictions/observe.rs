@@ -11,7 +11,8 @@ use crate::{
     ui::screen::{Context, Effect, Job},
 };
 
-/// Without a quorum, this long without a write answers the question: three election timeouts.
+/// How long writes must stall without a quorum before the observed answer is "no": three election
+/// timeouts.
 const STALL_MS: u64 = 3000;
 
 fn pending(cx: &Context) -> Option<&AskedQuestion> {
@@ -22,29 +23,34 @@ fn pending(cx: &Context) -> Option<&AskedQuestion> {
 pub(super) fn advance(cx: &mut Context) -> Option<Effect> {
     let asked = pending(cx)?;
     let observed = match &cx.course.prediction(asked.step, asked.down)?.source {
-        Source::Script(text) => match witness(cx, asked.step) {
+        Source::Script(text) => match node_to_observe(cx, asked.step) {
             Some(node) => {
-                let (node, script) = (node.plan.name.clone(), script(text, cx.run.nodes.len()));
+                let node = node.plan.name.clone();
+                let script = script(text, cx.run.nodes.len());
                 cx.predicting = State::Observing;
                 return Some(Effect::Job(Job::Observe { node, script }));
             }
-            None if cx.running() && !has_moved_on(cx, asked.step) => return None,
+            None if cx.running() && !has_later_step_begun(cx, asked.step) => return None,
             None => unobserved("No node waited after this step"),
         },
-        Source::Watch(Watch::TestValue) => test_value(cx)?,
-        Source::Watch(Watch::Writes) => writes(cx, cx.run.drill.as_ref(), asked.down)?,
+        Source::Watch(Watch::TestValue) => observe_test_value(cx)?,
+        Source::Watch(Watch::Writes) => observe_writes(cx, cx.run.drill.as_ref(), asked.down)?,
     };
     Some(record(cx, PredictionEvent::Observed(observed)))
 }
 
-/// A node that has done `step`, and nothing after it. The student's own work comes first.
-fn witness(cx: &Context, step: Step) -> Option<&NodeState> {
+/// The node to run the question's script on: one that has finished `step`, preferably by hand.
+/// `None` once a later step has begun on any node.
+fn node_to_observe(cx: &Context, step: Step) -> Option<&NodeState> {
+    if has_later_step_begun(cx, step) {
+        return None;
+    }
     let done = cx.run.nodes.iter().filter(|node| node.is_past(step));
-    done.min_by_key(|node| !node.by_hand.contains(&step)).filter(|_| !has_moved_on(cx, step))
+    done.min_by_key(|node| !node.by_hand.contains(&step))
 }
 
 /// Whether a later step may have changed what the question is about.
-fn has_moved_on(cx: &Context, step: Step) -> bool {
+fn has_later_step_begun(cx: &Context, step: Step) -> bool {
     let mut tasks = cx.run.nodes.iter().flat_map(|node| &node.tasks);
     tasks.any(|task| task.plan.id.step > step && (task.running || task.outcome.is_some()))
 }
@@ -54,8 +60,8 @@ pub(crate) fn on_script_ended(cx: &mut Context, output: &Result<String, String>)
     cx.predicting = State::Idle;
     let asked = pending(cx)?;
     let observed = match output.as_ref().map(|output| output.trim().split_once('\n')) {
-        _ if has_moved_on(cx, asked.step) => unobserved("No node waited after this step"),
-        Ok(Some((answer, evidence))) if asked.answers.iter().any(|own| own == answer) => {
+        _ if has_later_step_begun(cx, asked.step) => unobserved("No node waited after this step"),
+        Ok(Some((answer, evidence))) if asked.answers.iter().any(|offered| offered == answer) => {
             ObservedAnswer {
                 answer: Some(answer.to_owned()),
                 evidence: evidence.replace('\n', " "),
@@ -67,7 +73,7 @@ pub(crate) fn on_script_ended(cx: &mut Context, output: &Result<String, String>)
     Some(record(cx, PredictionEvent::Observed(observed)))
 }
 
-fn test_value(cx: &Context) -> Option<ObservedAnswer> {
+fn observe_test_value(cx: &Context) -> Option<ObservedAnswer> {
     match (&cx.run.written_by, &cx.run.read_by) {
         (Some(writer), Some((reader, is_same))) if writer != reader => {
             let value = if *is_same { "the value" } else { "another value" };
@@ -78,15 +84,17 @@ fn test_value(cx: &Context) -> Option<ObservedAnswer> {
     }
 }
 
-/// Counts only writes under a new leader, because some get through while the old one is stopping.
-fn writes(cx: &Context, drill: Option<&DrillState>, down: usize) -> Option<ObservedAnswer> {
+/// Observes whether writes still work with `down` members stopped; `None` until that is clear. Only
+/// writes under a new leader count, because some succeed while the old leader is stopping.
+fn observe_writes(cx: &Context, drill: Option<&DrillState>, down: usize) -> Option<ObservedAnswer> {
     let is_down = |drill: &&DrillState| {
         !drill.ended && drill.stopped().filter(|member| !member.starting).count() == down
     };
     let Some(drill) = drill.filter(is_down) else {
         return Some(unobserved("The members did not stay down"));
     };
-    let (stop_ms, (now_ms, latest)) = (drill.stop_ms?, drill.pulses.back()?);
+    let stop_ms = drill.stop_ms?;
+    let (now_ms, latest) = drill.pulses.back()?;
     let written_after = |from_ms: u64| -> u64 {
         let pulses = drill.pulses.iter().filter(|(ms, _)| *ms > from_ms);
         pulses.map(|(_, pulse)| pulse.written).sum()

@@ -40,7 +40,8 @@ pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
 pub(crate) fn leave(model: &mut Model) {
     let Some(mut parent) = model.parent.take() else { return };
     parent.mouse.is_off = model.mouse.is_off;
-    let (now, window) = (model.now, model.window);
+    let now = model.now;
+    let window = model.window;
     *model = *parent;
     (model.now, model.window) = (now, window);
 }

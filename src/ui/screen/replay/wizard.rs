@@ -35,7 +35,8 @@ pub fn entries(cx: &Context) -> Vec<Entry> {
         let via = cx.nodes.routes.get(&name).map(|route| route.via.clone()).unwrap_or_default();
         WizardNode { name, address, via, login, survey }
     });
-    let (nodes, mut etcd) = (nodes.collect::<Vec<_>>(), Draft::capture(cx, 0).etcd);
+    let nodes = nodes.collect::<Vec<_>>();
+    let mut etcd = Draft::capture(cx, 0).etcd;
     for answer in etcd.values_mut() {
         // A mirror's URL can have a password.
         if let Some(((scheme, _), (_, host))) =
@@ -60,7 +61,7 @@ pub(crate) fn follow_recording(cx: &mut Context) {
             user,
             root: if uses_sudo { RootAccess::Sudo } else { RootAccess::Login },
             took_ms,
-            // Only the pages that are not logged show these.
+            // The log does not have these values, and the replayed pages do not show them.
             auth_method: AuthMethod::NotRequired,
             caller: None,
             facts: None,

@@ -17,7 +17,8 @@ use crate::ui::screen::{
 
 /// How far one notch of the wheel scrolls, in lines.
 const WHEEL_LINES: usize = 3;
-/// The second half of a double click must not hit the page that the first half has opened.
+/// A second click at the same position within this time is ignored. Otherwise, a double click would
+/// also hit the page that its first click has opened.
 const DOUBLE_CLICK: Duration = Duration::from_millis(400);
 
 pub(super) fn toggle(model: &mut Model) {
@@ -38,7 +39,8 @@ pub(super) fn on_event(model: &mut Model, event: MouseEvent) -> Vec<Effect> {
         MouseEventKind::ScrollDown => return on_wheel(model, Command::Down),
         MouseEventKind::Down(MouseButton::Left) => model.mouse.held_at = Some(position),
         MouseEventKind::Drag(MouseButton::Left) => return on_drag(model, position),
-        // If the press could quit, the release would be typed into the user's shell.
+        // A click takes effect on release. If it quit on the press, the terminal would send the
+        // release's escape sequence to the user's shell.
         MouseEventKind::Up(MouseButton::Left) => {
             let effects = on_drag(model, position);
             let clicked = model.mouse.held_at.take().map(|start| on_click(model, start));
@@ -62,7 +64,8 @@ fn on_wheel(model: &mut Model, arrow: Command) -> Vec<Effect> {
 fn on_drag(model: &mut Model, to: Position) -> Vec<Effect> {
     let Some(start) = model.mouse.held_at else { return Vec::new() };
     if let (Some((bar, Target::Timeline)), Some(state)) = (model.target_at(start), &model.replay) {
-        let (cell, last) = (to.x.saturating_sub(bar.x), bar.width.saturating_sub(1).max(1));
+        let cell = to.x.saturating_sub(bar.x);
+        let last = bar.width.saturating_sub(1).max(1);
         let ms = state.length().saturating_mul(cell.into()).div_ceil(last.into());
         return replay::seek(model, ms);
     }
@@ -76,11 +79,12 @@ fn on_drag(model: &mut Model, to: Position) -> Vec<Effect> {
 fn on_click(model: &mut Model, position: Position) -> Vec<Effect> {
     let is_double = model
         .mouse
-        .last_key
+        .last_key_click
         .is_some_and(|(place, time)| place == position && model.now < time + DOUBLE_CLICK);
-    let Some((_, target)) = model.target_at(position).filter(|_| !is_double) else {
+    if is_double {
         return Vec::new();
-    };
+    }
+    let Some((_, target)) = model.target_at(position) else { return Vec::new() };
     model.notice = None;
     let mut effects = Vec::new();
     match target {
@@ -133,11 +137,11 @@ fn click_key(model: &mut Model, command: Command, position: Position) -> Vec<Eff
             .map(|key| format!("Press {} to do that. A click is not enough.", key.name));
         return Vec::new();
     }
-    model.mouse.last_key = Some((position, model.now));
+    model.mouse.last_key_click = Some((position, model.now));
     press(model, command)
 }
 
-/// Whether a stray click may stand for the key.
+/// Whether a click may act as the key for `command`: only if an accidental click does no harm.
 fn is_harmless(model: &Model, command: Command) -> bool {
     use Command as C;
     match (command, model.dialogs.front()) {

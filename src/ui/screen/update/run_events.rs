@@ -22,7 +22,9 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
     }
     match &record.event {
         // The progress of a check would give the fault of an exercise away.
-        RunEvent::RunStarted(started) if started.intent == Intent::Check && is_searching(model) => {
+        RunEvent::RunStarted(started)
+            if started.intent == Intent::Check && is_searching_for_cause(model) =>
+        {
             return vec![Effect::Open(Destination::Page(PageId::Cluster))];
         }
         RunEvent::Ready => {
@@ -60,7 +62,7 @@ pub(super) fn apply(model: &mut Model, record: &Record) -> Vec<Effect> {
 }
 
 /// Whether the user has not asked for the cause of an exercise's fault yet.
-fn is_searching(model: &Model) -> bool {
+fn is_searching_for_cause(model: &Model) -> bool {
     model.replay.is_none() && model.live.hides_cause()
 }
 
@@ -68,7 +70,10 @@ fn is_searching(model: &Model) -> bool {
 /// would reveal.
 fn plan_would_reveal_fault(model: &Model) -> bool {
     let is_from_welcome = model.capabilities.back == Some(OpenedFrom::Welcome);
-    is_from_welcome && is_searching(model) && model.run.has_intent(Intent::Up) && !model.run.went
+    is_from_welcome
+        && is_searching_for_cause(model)
+        && model.run.has_intent(Intent::Up)
+        && !model.run.went
 }
 
 /// Whether this run resets the cluster, so that the review comes next.

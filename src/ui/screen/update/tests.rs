@@ -305,7 +305,8 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
 fn a_shell_for_a_failed_step_has_a_checklist() {
     let mut model = running_model();
     model.capabilities.shell = true;
-    let (node, step): (MemberName, _) = ("n1".parse().unwrap(), Step::Install);
+    let node: MemberName = "n1".parse().unwrap();
+    let step = Step::Install;
     let task = TaskPlan {
         id: TaskId::new(step, "packages"),
         title: "Install etcd-server".to_owned(),
@@ -313,7 +314,8 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
         change: String::new(),
         undo: None,
     };
-    let (by, outcome) = (By::Quorate, StepOutcome::Failed);
+    let by = By::Quorate;
+    let outcome = StepOutcome::Failed;
     for run_event in [
         RunEvent::StepStarted { node: node.clone(), step },
         RunEvent::Planned { node: node.clone(), step, tasks: vec![task] },

@@ -22,13 +22,14 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let inner = Panel::inner(area);
     let (width, rows) = (usize::from(inner.width), usize::from(inner.height));
     let name = names::of_node(cx, node.plan.name.as_str(), width);
-    // In a change, the list of changes has the current step.
+    // While an existing cluster changes, the list of changes shows the current step instead.
     let step = node.step.filter(|_| cx.run.changes.is_empty()).map(Step::title).unwrap_or_default();
     let mut writer = Panel::new(name).subtitle(step).draw(theme, area, buf);
 
     let current = current_task(cx, node);
     let is_current = |task: &TaskState| current.is_some_and(|current| std::ptr::eq(task, current));
-    // A change repeats steps, so the list is not in the order of time.
+    // A change repeats steps, so `node.tasks` is not in chronological order. The current task is
+    // therefore drawn separately, after the finished ones.
     let finished = node.tasks.iter().filter(|task| !is_current(task) && task.outcome.is_some());
     let finished = finished.filter(|task| cx.run.changes.is_empty() || is_changed(task));
     let mut lines = survey_lines(cx, node, theme, width);
@@ -44,7 +45,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
         lines.extend(entry(" ".into(), theme.muted(format!("through {}", other.plan.name)), width));
     }
     lines.extend(member_lines(node, theme, width));
-    // The first row never has the rest of a title that has scrolled out of view.
+    // If the start of a wrapped title has scrolled out of view, hide its continuation lines too.
     let is_continued =
         |line: &&Line<'_>| line.spans.first().is_some_and(|span| span.content == " ");
     let hidden = lines.len().saturating_sub(rows);
@@ -111,7 +112,7 @@ fn survey_lines(cx: &Context, node: &NodeState, theme: &Theme, width: usize) -> 
             None if seen.runs() => "etcd is running".to_owned(),
             None => "no etcd".to_owned(),
         };
-        // The survey's word on etcd is outdated by the first change.
+        // Once a task has changed the node, the etcd version from the survey may be out of date.
         let etcd =
             if node.tasks.iter().any(is_changed) { String::new() } else { format!(", {etcd}") };
         let facts = format!("{}, {} free{etcd}", seen.system, units::bytes(seen.free_bytes));

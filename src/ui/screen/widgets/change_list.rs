@@ -40,7 +40,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let title = cx.run.operation_kind().progress_heading();
     let panel = Panel::new(title).active(true).summary(position.unwrap_or_default());
     let mut writer = panel.draw(theme, area, buf);
-    let (mut lines, mut focus) = (Vec::new(), 0);
+    let mut lines = Vec::new();
+    let mut focus = 0;
     for (index, step) in steps.iter().enumerate() {
         if Some(index) == current {
             focus = lines.len();
@@ -92,7 +93,8 @@ fn change_row<'a>(cx: &Context, change: &'a ChangeRow) -> Row<'a> {
     (status, &change.change.title, note)
 }
 
-/// One word for the current change. The status line names its task.
+/// One word for what the current change is doing, such as "restarting". The status line names the
+/// exact task.
 fn activity(cx: &Context) -> &'static str {
     let any = |status| cx.run.changes.voters().iter().any(|voter| voter.status == status);
     let mut tasks = cx.run.nodes.iter().flat_map(|node| &node.tasks);

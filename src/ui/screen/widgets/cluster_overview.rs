@@ -1,4 +1,4 @@
-//! Keeps the cluster in view, in the room that a page has left.
+//! Shows the members' states in the rows that a page leaves free.
 
 use super::{member_table, picture, row_writer::RowWriter, theme::Theme};
 use crate::ui::screen::Context;

@@ -247,7 +247,8 @@ fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>
 
 /// The title and text of a host key dialog. A changed key is shown with the previous one.
 fn host_key_text(model: &Model, presented: &PresentedHostKey) -> (&'static str, Vec<String>) {
-    let (host, fingerprint) = (&presented.host, &presented.fingerprint);
+    let host = &presented.host;
+    let fingerprint = &presented.fingerprint;
     match &presented.status {
         HostKeyStatus::Changed { location, known } => (
             "The host key has changed",

@@ -15,8 +15,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: RowWriter<'_>) {
     let Ok((settings, cluster)) = answers else {
         return;
     };
-    let (used_for, firewall) =
-        (etcd::purpose::current(&cx.etcd), clients::policy(cx).ok().flatten());
+    let used_for = etcd::purpose::current(&cx.etcd);
+    let firewall = clients::policy(cx).ok().flatten();
     let file = Spec { firewall, used_for, ..Spec::new(cluster, settings) }.to_toml();
     cluster_file::draw(&file, "from your answers", "not saved yet", theme, writer);
 }

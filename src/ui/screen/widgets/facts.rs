@@ -29,7 +29,7 @@ pub(crate) const LABEL_WIDTH: usize = 14;
 /// A panel with all facts. Its height is fixed, so that a new fact does not move other panels.
 pub(crate) const PANEL_ROWS: u16 = 8 + FRAME_ROWS;
 
-/// The finding that the hashes of the data are missing.
+/// The ID of the finding that the members' data could not be compared, because hashes are missing.
 pub(crate) const NOT_COMPARED: &str = "data-not-compared";
 const SECONDS_PER_DAY: i64 = 86_400;
 
@@ -38,7 +38,7 @@ pub(crate) struct Fact {
     value: Line<'static>,
     /// Follows the value if there is room.
     note: String,
-    /// The last to be left out of a small panel.
+    /// If the panel is too small, facts without this flag are dropped first.
     needs_attention: bool,
 }
 
@@ -47,7 +47,12 @@ impl Fact {
         Self { label, value: value.into(), note: String::new(), needs_attention: false }
     }
 
-    fn judged(label: &'static str, symbol: Span<'static>, value: String, theme: &Theme) -> Self {
+    fn with_symbol(
+        label: &'static str,
+        symbol: Span<'static>,
+        value: String,
+        theme: &Theme,
+    ) -> Self {
         let needs_attention = symbol != theme.ok();
         let style = if needs_attention { symbol.style } else { theme.plain };
         Self {
@@ -104,16 +109,19 @@ pub(crate) fn draw(mut facts: Vec<Fact>, theme: &Theme, writer: &mut RowWriter<'
 
 fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
     let reports = cx.run.nodes.iter().filter_map(|node| live::report(cx, node.plan.name.as_str()));
-    let (largest, quota) = (reports.map(|seen| seen.db_bytes).max()?, live::quota(cx));
+    let largest = reports.map(|seen| seen.db_bytes).max()?;
+    let quota = live::quota(cx);
     let size = text::bytes_of(largest, quota);
     let is_tight = nearly_full(largest, quota).is_some();
     let mut fact = if is_tight {
-        Fact::judged("database", theme.warning(), size, theme)
+        Fact::with_symbol("database", theme.warning(), size, theme)
     } else {
         Fact::new("database", size)
     };
     let cells = width.saturating_sub(fact.value.width() + 2);
-    if let Some(quota) = quota.filter(|_| cells >= 8) {
+    if let Some(quota) = quota
+        && cells >= 8
+    {
         // A database is never empty, so its bar has at least one cell.
         let used = largest.max(quota.div_ceil(cells as u64));
         fact.value.push_span("  ");
@@ -127,7 +135,8 @@ fn database(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
     Some(fact)
 }
 
-/// The connected applications, or those of them that have a problem. Names are counted, never cut.
+/// The connected applications, or those of them that have a problem. If the names do not fit, shows
+/// their number instead.
 fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
     let all = Some(applications::standings(cx)).filter(|all| !all.is_empty())?;
     let or_count = |names: String, width, counted: String| {
@@ -146,7 +155,9 @@ fn connected(cx: &Context, theme: &Theme, width: usize) -> Option<Fact> {
     let value = or_count(troubled.join(", "), width.saturating_sub(2), counted);
     let others = all.iter().filter(|known| known.problem.is_none());
     let others: Vec<_> = others.map(|known| format!(", {}", known.client)).collect();
-    Some(Fact::judged("applications", theme.warning(), value, theme).with_note(others.concat()))
+    Some(
+        Fact::with_symbol("applications", theme.warning(), value, theme).with_note(others.concat()),
+    )
 }
 
 fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
@@ -157,15 +168,14 @@ fn disk(cx: &Context, theme: &Theme) -> Option<Fact> {
         (true, true) => {
             Fact::new("disk writes", "slow, fine for practice").with_note(format!("; {value}"))
         }
-        (true, false) => {
-            Fact::judged("disk writes", theme.warning(), value, theme).with_note(", goal 10 ms")
-        }
+        (true, false) => Fact::with_symbol("disk writes", theme.warning(), value, theme)
+            .with_note(", goal 10 ms"),
     })
 }
 
 fn comparison(cx: &Context, theme: &Theme) -> Option<Fact> {
     let is_missing = cx.run.findings.iter().any(|finding| finding.id == NOT_COMPARED);
-    is_missing.then(|| Fact::judged("data", theme.warning(), "not compared".to_owned(), theme))
+    is_missing.then(|| Fact::with_symbol("data", theme.warning(), "not compared".to_owned(), theme))
 }
 
 fn version(cx: &Context) -> Option<Fact> {
@@ -178,11 +188,16 @@ fn version(cx: &Context) -> Option<Fact> {
 fn certificates(cx: &Context, theme: &Theme) -> Option<Fact> {
     let (day, days_left) = cx.certificate_expiry()?;
     if days_left < 0 {
-        return Some(Fact::judged("certificates", theme.error(), format!("expired {day}"), theme));
+        return Some(Fact::with_symbol(
+            "certificates",
+            theme.error(),
+            format!("expired {day}"),
+            theme,
+        ));
     }
     let symbol = if days_left < i64::from(SOON) { theme.warning() } else { theme.ok() };
     let value = format!("{days_left} {} left", if days_left == 1 { "day" } else { "days" });
-    Some(Fact::judged("certificates", symbol, value, theme).with_note(format!(" ({day})")))
+    Some(Fact::with_symbol("certificates", symbol, value, theme).with_note(format!(" ({day})")))
 }
 
 fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
@@ -203,19 +218,20 @@ fn last_backup(cx: &Context, theme: &Theme) -> Option<Fact> {
             Fact::new("last backup", age).with_note(format!(", on {}", last.place()))
         }
         None if unasked > 0 => {
-            Fact::judged("last backup", theme.warning(), "unknown".to_owned(), theme)
+            Fact::with_symbol("last backup", theme.warning(), "unknown".to_owned(), theme)
                 .with_note(format!(", {} not asked", count(unasked, "node")))
         }
         None if cx.practice() => Fact::new("last backup", theme.muted("none yet")),
-        None => Fact::judged("last backup", theme.warning(), "none found".to_owned(), theme),
+        None => Fact::with_symbol("last backup", theme.warning(), "none found".to_owned(), theme),
     })
 }
 
 fn connections(cx: &Context, theme: &Theme) -> Option<Fact> {
     let paths = || cx.run.nodes.iter().flat_map(|node| &node.paths);
-    let (total, broken) = (paths().count(), cx.cluster().broken_paths.len());
+    let total = paths().count();
+    let broken = cx.cluster().broken_paths.len();
     if broken > 0 {
-        return Some(Fact::judged(
+        return Some(Fact::with_symbol(
             "connections",
             theme.error(),
             format!("{broken} of {total} broken"),
@@ -225,12 +241,13 @@ fn connections(cx: &Context, theme: &Theme) -> Option<Fact> {
     // The run's measurement says nothing about a cluster that has had a fault since.
     let is_current = total > 0 && paths().all(|path| path.fault.is_none()) && !cx.run.was_unhealthy;
     is_current.then(|| {
-        Fact::judged("connections", theme.ok(), format!("all {total} work"), theme)
+        Fact::with_symbol("connections", theme.ok(), format!("all {total} work"), theme)
             .with_note(", member to member")
     })
 }
 
-/// The members that this computer cannot reach. The cluster may still be healthy.
+/// The members that this computer can reach only through an SSH tunnel. That is not a fault of the
+/// cluster.
 fn tunneled(cx: &Context, width: usize) -> Option<Fact> {
     let status = live::status(cx)?;
     let names = Some(status.tunneled()).filter(|names| !names.is_empty())?;
@@ -241,7 +258,10 @@ fn tunneled(cx: &Context, width: usize) -> Option<Fact> {
 }
 
 fn test_write(cx: &Context) -> Option<Fact> {
-    let time = cx.verdict_time().filter(|_| cx.succeeded())?;
+    if !cx.succeeded() {
+        return None;
+    }
+    let time = cx.verdict_time()?;
     match verification_level(&cx.run) {
         VerificationLevel::Healthy => Some(Fact::new("test write", format!("read back at {time}"))),
         VerificationLevel::Consistent => {

@@ -51,7 +51,7 @@ fn title(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
             Span::styled("READ-ONLY", theme.strong)
         }
         RunMode::Live => Span::styled("LIVE", theme.warn),
-        // The default name says so already.
+        // The cluster's default name already shows that these are practice machines.
         RunMode::Practice if name == "practice" => Span::default(),
         RunMode::Practice => theme.muted("practice"),
         RunMode::Replay(day) => theme.muted(format!("REPLAY of {day}")),
@@ -92,7 +92,7 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
         return theme.badge("EXAM", theme.busy).into();
     }
     let (label, role) = badge(model, theme);
-    let checked = health::checked_at(model).filter(|_| is_about_cluster(model));
+    let checked = if is_about_cluster(model) { health::checked_at(model) } else { None };
     let elapsed = units::elapsed(model.run_ms());
     let note = match (model.replay.as_ref().filter(|replay| !replay.following), checked) {
         (Some(replay), _) => replay::position_label(replay),
@@ -104,7 +104,8 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     Line::from(vec![theme.badge(label, role), theme.muted(format!(" {note}"))])
 }
 
-/// The cluster's state, as far as it is proved. Until then, there is only the state of the run.
+/// The badge's label and style: the cluster's health once that is verified, and until then the
+/// state of the run.
 fn badge(model: &Model, theme: &Theme) -> (&'static str, Style) {
     let run = &model.run;
     let is_checking = model.running() && (run.has_intent(Intent::Check) || !run.ready && !run.went);
@@ -147,7 +148,7 @@ fn has_changed(model: &Model) -> bool {
     run.went || model.page == PageId::ByHand || run.nodes.iter().any(|n| !n.by_hand.is_empty())
 }
 
-/// What the badge leaves out about the run.
+/// A note on the run for beside the badge, such as "paused"; `None` if it would add nothing.
 fn activity(model: &Model) -> Option<String> {
     if let Some(drill) = model.run.drill.as_ref().filter(|drill| !drill.ended) {
         return Some(match drill.stopped().count() {

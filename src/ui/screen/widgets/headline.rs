@@ -20,9 +20,11 @@ use crate::ui::screen::Model;
 
 const MAX_ROWS: usize = 2;
 
-/// Draws into the first rows of `body`, and returns the rest. A prediction replaces the page's note.
+/// Draws into the first rows of `body`, and returns the rest. A prediction replaces the page's
+/// note.
 pub(crate) fn draw(model: &Model, theme: &Theme, body: Rect, buf: &mut Buffer) -> Rect {
-    let (page, margin) = (model.current_page(), Margin::new(1, 0));
+    let page = model.current_page();
+    let margin = Margin::new(1, 0);
     let width = usize::from(body.inner(margin).width);
     let headline = page.headline(model, theme, width);
     let spare = MAX_ROWS.saturating_sub(headline.len());

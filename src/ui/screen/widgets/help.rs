@@ -26,16 +26,18 @@ use crate::{
 const DESCRIPTION_COLUMN: usize = 10;
 /// Wide enough for the legend, and for most definitions in one line.
 const DIALOG_WIDTH: u16 = 96;
-/// With less room than this, a text that has to scroll takes the whole page.
+/// The minimum height of a help dialog that has to scroll. With less room, the help takes the whole
+/// page.
 const MIN_SCROLLING_ROWS: u16 = 30;
-/// The least of the page that stays visible around the dialog.
+/// The minimum margin around the dialog, in which the page stays visible.
 const DIALOG_MARGIN: Margin = Margin::new(6, 2);
 
 /// The middle of `area`, if the whole help fits there. Otherwise, the help replaces the page.
 pub(crate) fn dialog_area(model: &Model, theme: &Theme, area: Rect) -> Option<Rect> {
     let rows = lines(model, theme, (DIALOG_WIDTH - FRAME_COLUMNS).into()).len();
     // A blank row and the legend follow the text.
-    let (height, room) = (cells(rows + 2) + FRAME_ROWS, area.inner(DIALOG_MARGIN));
+    let height = cells(rows + 2) + FRAME_ROWS;
+    let room = area.inner(DIALOG_MARGIN);
     // A student's glossary is longer than most windows.
     let height = height.min(room.height.max(MIN_SCROLLING_ROWS));
     let x = room.x + room.width.checked_sub(DIALOG_WIDTH)? / 2;

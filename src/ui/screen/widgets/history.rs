@@ -24,13 +24,14 @@ use crate::{
     ui::screen::Context,
 };
 
-/// The time of day and its gap.
+/// The width of the time column: `12:04:31` and two spaces.
 const TIME_WIDTH: usize = 10;
-/// The symbol before a name, and the longest words after it.
+/// The width of a row without its time and name: the symbol, and the longest description.
 const WORDS_WIDTH: usize = 2 + " is a learner".len();
 const MIN_NAME_WIDTH: usize = 10;
 
-/// What a lane shows. Where one cell covers several, the last in this order wins.
+/// The state that one cell of a member's lane shows. If the cell's time span covers several states,
+/// the one declared last wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Mark {
     Unseen,
@@ -97,8 +98,9 @@ pub(crate) fn lane_rows(cx: &Context) -> u16 {
     cells(cx.cluster().members.len() + 1) + FRAME_ROWS
 }
 
-/// Draws each member's state from `from_ms` to the latest record. Only for a time in which every
-/// change was noticed: a drill, or a recording.
+/// Draws each member's state from `from_ms` to the latest record. Use this only for a period in
+/// which every state change was observed, as in a drill or a recording: the lanes would hide any
+/// other.
 pub(crate) fn draw_lanes(cx: &Context, theme: &Theme, from_ms: u64, area: Rect, buf: &mut Buffer) {
     let legend = [
         (Mark::Leader, "leader"),
@@ -108,7 +110,8 @@ pub(crate) fn draw_lanes(cx: &Context, theme: &Theme, from_ms: u64, area: Rect, 
     ];
     let legend = legend.map(|(mark, word)| [mark.cell(theme), format!(" {word} ").into()]);
     let mut writer = Panel::new("Timeline").summary(legend.concat()).draw(theme, area, buf);
-    let (moments, members) = (cx.run.history.moments(), cx.cluster().members);
+    let moments = cx.run.history.moments();
+    let members = cx.cluster().members;
     let from_ms = moments.front().map_or(cx.run.ms, |first| first.ms.max(from_ms)).min(cx.run.ms);
     let longest = members.iter().map(|member| text::width(&member.name)).max().unwrap_or(0);
     let name_width = longest.min(writer.width() / 3);
@@ -146,7 +149,8 @@ fn draw_axis(
 
 impl Mark {
     fn of(moment: &Moment, name: &str) -> Self {
-        let state = moment.members.iter().find(|(own, _)| own == name).map(|(_, state)| *state);
+        let state =
+            moment.members.iter().find(|(member, _)| member == name).map(|(_, state)| *state);
         match state.unwrap_or_default() {
             _ if moment.leader.as_deref() == Some(name) => Self::Leader,
             MemberState::Unknown | MemberState::NotStarted | MemberState::Outside => Self::Unseen,

@@ -13,7 +13,8 @@ use crate::{
 /// The time of day and a space.
 const TIME_WIDTH: usize = 9;
 
-/// As an overlay, the journal scrolls. As a panel, it leaves out the long fields of routine entries.
+/// As an overlay, the journal scrolls. As a panel, it leaves out the long fields of routine
+/// entries.
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     let is_overlay = cx.overlay == Some(Overlay::Log);

@@ -11,7 +11,7 @@ const MIN_PAGE_WIDTH: u16 = 80;
 const MIN_WIDTH_FOR_SIDEBAR: u16 = 112;
 /// The maximum width of the sidebar, in columns.
 const MAX_SIDEBAR_WIDTH: u16 = 76;
-/// The same in a replay, whose sidebar has only the chapters.
+/// The maximum width of the sidebar in a replay, where it lists only the chapters.
 const MAX_CHAPTERS_WIDTH: u16 = 38;
 /// The minimum height of a window with a bottom pane, in rows.
 const MIN_HEIGHT_FOR_BOTTOM_PANE: u16 = 32;

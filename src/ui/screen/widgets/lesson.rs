@@ -16,8 +16,8 @@ use crate::{
     ui::screen::{Context, Overlay, live::repair_shell},
 };
 
-/// The lesson for `step`. Its sections about the course's lab are left out for an operator, who does
-/// not follow that lab.
+/// The lesson for `step`. Its sections about the course's lab are left out for an operator, who
+/// does not follow that lab.
 pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
     let mut lesson = for_reader(cx, lesson_for(step, cx.run.installs_release));
     // These notes are about the files that a course puts into /root.
@@ -28,11 +28,13 @@ pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
 }
 
 /// The lesson for the run's current work. A member that rejoins, and a restore, go through the same
-/// steps as a setup. The setup's lessons would give the wrong reasons there, so both have their own.
+/// steps as a setup. The setup's lessons would give the wrong reasons there, so both have their
+/// own.
 pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
     let pause = cx.run.guidance.last_pause.as_ref().filter(|_| cx.running());
     let kind = pause.and_then(|pause| Some(pause.change()?.kind));
-    // A change as a whole counts as the step Members, whose own lesson is about the member list.
+    // A pause before a whole change is reported as `Step::Members`. That step's lesson is about the
+    // member list, so use the lesson for the kind of change instead.
     let general = || kind.filter(|_| step == Step::Members).map(change_lesson);
     let change = kind.and_then(behind_change).or_else(general);
     let of_run = match cx.run.operation_kind() {
@@ -43,16 +45,18 @@ pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
     let lesson = match repair_shell::guided_repair(cx) {
         Some(Repair::Up) => Some(of(cx, Step::Members)),
         Some(Repair::Restore) => Some(backups()),
-        None => of_run.filter(|_| step != Step::Verify),
+        None if step == Step::Verify => None,
+        None => of_run,
     };
-    lesson.map_or_else(|| of(cx, step), |own| for_reader(cx, own))
+    lesson.map_or_else(|| of(cx, step), |lesson| for_reader(cx, lesson))
 }
 
 pub(crate) fn is_rebuild(cx: &Context) -> bool {
     matches!(cx.run.operation_kind(), OperationKind::Restore | OperationKind::Recover)
 }
 
-/// Leaves out what this user has no use for, or has chosen not to see.
+/// Removes the lesson's course sections unless these are practice machines, and its commands while
+/// they are hidden.
 pub(crate) fn for_reader(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
     if !cx.practice() {
         (lesson.lab, lesson.rationale, lesson.question) = Default::default();

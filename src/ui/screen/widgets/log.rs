@@ -22,7 +22,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         Panel::new(format!("etcd's log on {}", node.plan.name))
     };
     let mut writer = panel.active(is_overlay).fill(theme, &mut writer, 0);
-    let (available, cells) = (writer.rows_left(), writer.width());
+    let available = writer.rows_left();
+    let cells = writer.width();
     // The pane shows only the end of the log, so it need not wrap the rest.
     let skip = if is_overlay { 0 } else { log.len().saturating_sub(available) };
     let lines = log.iter().skip(skip).flat_map(|line| text::wrap_code(line, cells)).collect();

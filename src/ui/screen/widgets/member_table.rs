@@ -63,8 +63,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 const ID_WIDTH: usize = 18;
 const LEARNER: &str = "LEARNER";
 
-/// Formats the table to fit `width`. The client URLs are usually at the peer URLs' addresses, which a
-/// last line says. Otherwise, or if a row is too long, every member takes several rows.
+/// Formats the table to fit `width`. The client URLs are usually at the peer URLs' addresses, which
+/// a last line says. Otherwise, or if a row is too long, every member takes several rows.
 fn compact_lines(members: &[KnownMember], has_learners: bool, width: usize) -> Vec<String> {
     let status =
         |member: &KnownMember| if member.name.is_empty() { "unstarted" } else { "started" };
@@ -72,11 +72,11 @@ fn compact_lines(members: &[KnownMember], has_learners: bool, width: usize) -> V
         members.iter().map(measure).max().unwrap_or_default() + 2
     };
     let title = if has_learners { LEARNER } else { "" };
-    let (status_width, longest) =
-        (widest(&|m| status(m).len()), widest(&|m| text::width(&m.name).max(4)));
+    let status_width = widest(&|m| status(m).len());
+    let longest = widest(&|m| text::width(&m.name).max(4));
     let for_name = width.saturating_sub(ID_WIDTH + status_width + title.len());
     let peers_width = widest(&|member| text::width(&member.peer_urls.join(",")));
-    let note = client_note(members).filter(|_| longest + peers_width <= for_name);
+    let note = if longest + peers_width <= for_name { client_note(members) } else { None };
     let name_width = longest.min(for_name).saturating_sub(2);
     let peers_width = if note.is_some() { peers_width } else { 0 };
     let line = |[id, status, name, peers, learner]: [&str; 5]| {
@@ -88,7 +88,8 @@ fn compact_lines(members: &[KnownMember], has_learners: bool, width: usize) -> V
     };
     let mut lines = vec![line(["ID", "STATUS", "NAME", "PEER ADDRS", title])];
     for member in members {
-        let (id, peers) = (member.id.to_string(), member.peer_urls.join(","));
+        let id = member.id.to_string();
+        let peers = member.peer_urls.join(",");
         let learner = if has_learners { member.learner.to_string() } else { String::new() };
         lines.push(line([&id, status(member), &member.name, &peers, &learner]));
         if note.is_none() {
@@ -107,14 +108,16 @@ fn compact_lines(members: &[KnownMember], has_learners: bool, width: usize) -> V
     lines
 }
 
-/// Says where clients connect, if that is one port at each started member's peer address.
+/// A note that replaces the column of client URLs. `None` unless all started members serve clients
+/// at their peer address, on the same port.
 fn client_note(members: &[KnownMember]) -> Option<String> {
     let port = |member: &KnownMember| {
         let ([peer], [client]) = (member.peer_urls.as_slice(), member.client_urls.as_slice())
         else {
             return None;
         };
-        let ((host, _), (client_host, port)) = (peer.rsplit_once(':')?, client.rsplit_once(':')?);
+        let (host, _) = peer.rsplit_once(':')?;
+        let (client_host, port) = client.rsplit_once(':')?;
         (host == client_host).then(|| port.to_owned())
     };
     let mut ports = members.iter().filter(|member| !member.client_urls.is_empty()).map(port);

@@ -13,7 +13,7 @@ pub(crate) fn selected<T: Copy + PartialEq>(entries: &[T], choice: Option<T>) ->
     entries.iter().copied().find(|entry| choice.is_none_or(|choice| choice == *entry))
 }
 
-/// The entry after `selected`, which stays at the end. Without a selection, the first one.
+/// The entry after `selected`, without wrapping around. Without a selection, the first entry.
 pub(crate) fn next<T: Copy + PartialEq>(entries: &[T], selected: Option<T>) -> Option<T> {
     let index = entries.iter().position(|entry| Some(*entry) == selected);
     entries.get(index.map_or(0, |index| index + 1)).copied().or(selected)
@@ -38,7 +38,9 @@ pub(crate) fn draw(
     if !theme.has_keys {
         return area;
     }
-    let (mut places, mut column, mut row) = (Vec::new(), 1, 0);
+    let mut places = Vec::new();
+    let mut column = 1;
+    let mut row = 0;
     for label in labels {
         // Each entry has room for the pointer before it, and a space after it.
         let width = cells(text::width(label) + 3);

@@ -3,14 +3,15 @@
 use super::text;
 use crate::ui::screen::Context;
 
-/// Leaves out as few of the words that the names begin with as it takes: `icc-etcd-1` becomes
-/// `etcd-1`, and then `1`. Only a name that is still too long is cut.
+/// Shortens `name` to `cells` by dropping as few leading words as possible, of those that most
+/// names share: `icc-etcd-1` becomes `etcd-1`, and then `1`. Only a name that is still too long is
+/// truncated.
 pub(crate) fn fit<'a>(
     name: &str,
     all: impl IntoIterator<Item = &'a str, IntoIter: Clone>,
     cells: usize,
 ) -> String {
-    text::fit_end(forms(name, all, cells).first().unwrap_or(&name), cells)
+    text::fit_end(short_forms(name, all, cells).first().unwrap_or(&name), cells)
 }
 
 /// Like [`fit`], but leaves out all shared words.
@@ -19,11 +20,11 @@ pub(crate) fn shortest<'a>(
     all: impl IntoIterator<Item = &'a str, IntoIter: Clone>,
     cells: usize,
 ) -> String {
-    text::fit_end(forms(name, all, cells).last().unwrap_or(&name), cells)
+    text::fit_end(short_forms(name, all, cells).last().unwrap_or(&name), cells)
 }
 
-/// The ends of `name` that fit and tell it from the others, the longest first.
-fn forms<'a, 'n>(
+/// The suffixes of `name` that fit and still distinguish it from the other names, longest first.
+fn short_forms<'a, 'n>(
     name: &'n str,
     all: impl IntoIterator<Item = &'a str, IntoIter: Clone>,
     cells: usize,
@@ -31,7 +32,7 @@ fn forms<'a, 'n>(
     let all = all.into_iter();
     let prefixes = name.match_indices(['-', '.', '_']).filter_map(|(at, _)| name.get(..=at));
     let works = |prefix: &&str| {
-        let mut rests = all.clone().filter_map(|own| own.strip_prefix(prefix));
+        let mut rests = all.clone().filter_map(|other| other.strip_prefix(prefix));
         let is_common = 2 * rests.clone().count() > all.clone().count();
         let is_taken = |rest| !prefix.is_empty() && all.clone().any(|other| other == rest);
         is_common && rests.all(|rest| text::width(rest) <= cells && !is_taken(rest))
@@ -46,8 +47,8 @@ fn forms<'a, 'n>(
 /// [`fit`] for one of the run's nodes.
 pub(crate) fn of_node(cx: &Context, name: &str, cells: usize) -> String {
     let all = || cx.run.nodes.iter().map(|node| node.plan.name.as_str());
-    // The usual case, in every row of every frame.
-    if all().chain([name]).all(|own| own.len() <= cells) {
+    // Fast path: names usually fit, and this runs for every row of every frame.
+    if all().chain([name]).all(|other| other.len() <= cells) {
         return name.to_owned();
     }
     fit(name, all(), cells)

@@ -1,4 +1,4 @@
-//! Numbered steps on a rail, each in one line, and with its reason if there is room.
+//! Numbered steps joined by a vertical line. Each has a summary, and its reason if there is room.
 
 use ratatui::text::{Line, Span};
 

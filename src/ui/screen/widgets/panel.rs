@@ -16,7 +16,7 @@ pub(crate) const FRAME_COLUMNS: u16 = 4;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Emphasis {
-    /// Its turn has not come.
+    /// The panel's work has not started yet.
     Waiting,
     #[default]
     Normal,

@@ -32,7 +32,7 @@ pub(crate) fn draw(
     let area = area.intersection(buf.area);
     let full = cluster.members.iter().map(|member| member.name.clone()).collect();
     let choices = [full, short_names(cluster, 12), short_names(cluster, 4)];
-    let ring = choices.into_iter().find_map(|names| Some((place(&names, area)?, names)));
+    let ring = choices.into_iter().find_map(|names| Some((place_labels(&names, area)?, names)));
     let Some((labels, names)) = ring.filter(|_| !cx.appearance.ascii) else {
         return draw_list(cluster, theme, RowWriter::new(area, buf));
     };
@@ -87,7 +87,8 @@ pub(crate) fn dots(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
 
 /// The count for the lower edge of the picture's panel: `4 of 5 up, 3 needed`.
 pub(crate) fn summary(cluster: &ClusterState, theme: &Theme) -> Line<'static> {
-    let (total, unknown) = (cluster.voters().count(), cluster.count(MemberState::Unknown));
+    let total = cluster.voters().count();
+    let unknown = cluster.count(MemberState::Unknown);
     let style = match cluster.health {
         ClusterHealth::NoQuorum => theme.bad,
         ClusterHealth::Degraded => theme.warn,
@@ -137,7 +138,7 @@ fn short_names(cluster: &ClusterState, cells: usize) -> Vec<String> {
     clippy::cast_sign_loss,
     reason = "every value is between zero and the size of the area"
 )]
-fn place(names: &[String], area: Rect) -> Option<Vec<Rect>> {
+fn place_labels(names: &[String], area: Rect) -> Option<Vec<Rect>> {
     let count = u16::try_from(names.len()).ok()?;
     let width = u16::try_from(names.iter().map(|name| text::width(name)).max()? + 2).ok()?;
     let angles = (0..count).map(|index| TAU * f64::from(index) / f64::from(count));
@@ -160,7 +161,8 @@ fn place(names: &[String], area: Rect) -> Option<Vec<Rect>> {
     (labels.iter().all(is_clear) && (count == 1 || rows >= 2)).then_some(labels)
 }
 
-/// Draws a dotted line between two labels, around all `labels`. Returns its middle cell.
+/// Draws a dotted line between two labels, skipping the cells of all `labels`. Returns the line's
+/// middle cell.
 fn draw_line(
     (from, to): (Rect, Rect),
     labels: &[Rect],

@@ -50,7 +50,8 @@ fn question_rows(prediction: &Prediction, theme: &Theme, width: usize) -> Vec<Ro
         badge,
         Span::styled(format!(" {}", prediction.question.text), theme.strong),
     ]);
-    let (mut answers, mut widths) = (Line::default(), Vec::new());
+    let mut answers = Line::default();
+    let mut widths = Vec::new();
     for (number, answer) in (1..).zip(&prediction.question.answers) {
         if prediction.predicted.as_ref() == Some(answer) {
             answers.extend([" ".into(), Span::styled(format!("▸ {answer} "), theme.selected)]);
@@ -87,8 +88,8 @@ fn result_lines(
     };
     let mut line = theme.headline(symbol, &verdict, "");
     let reason = predictions::reason(cx, prediction).unwrap_or_default();
-    let (paragraph, indent) =
-        (format!("{}. {reason}", observed.evidence), " ".repeat(line.width() + 1));
+    let paragraph = format!("{}. {reason}", observed.evidence);
+    let indent = " ".repeat(line.width() + 1);
     let mut rows = text::wrap(&paragraph, width, &indent, "  ");
     text::truncate_lines(&mut rows, MAX_RESULT_ROWS, width);
     let mut rows = rows.into_iter();

@@ -29,18 +29,20 @@ use crate::{
 const MIN_TALL_HEIGHT: u16 = 28;
 /// The height of a lesson's first sentences in their panel, in rows.
 const SHORT_LESSON_ROWS: u16 = 5;
-/// The least that the selected node's panel gets, in rows.
+/// The minimum height of the selected node's panel, in rows.
 const MIN_ACTIVITY_ROWS: u16 = 5;
 /// The height of the commands' panel, which stays the same from task to task.
 const COMMAND_ROWS: u16 = 8;
-/// The steps of a change have no lessons of their own, except for the member list.
+/// The explanation shown during a rolling change, whose steps have no lessons of their own, except
+/// for Members and Verify.
 const ROLLING_CHANGE: [Block<'static>; 1] = [Block::Text(
     "Members change one at a time. Each stops only while the others can spare it. A restarted member \
      has to serve before the next one stops, and the leader is last. If the run is interrupted, \
      `quorate up` continues it.",
 )];
 
-/// The lessons of a setup would be wrong while an existing cluster is checked.
+/// The explanation shown while an existing cluster is checked, where a setup's lessons do not
+/// apply.
 const RECHECK: [Block<'static>; 1] =
     [Block::Text("The machines may have changed, so quorate reads them again.")];
 
@@ -89,7 +91,8 @@ pub(crate) fn draw_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, 
     let (main, side) = split_right(area, side_width(area.width));
     let wanted = change_list::rows(cx, theme, main.width);
     let rows = wanted.clamp(11, 13).min(area.height.saturating_sub(MIN_ACTIVITY_ROWS));
-    let ((list, node), (picture, why)) = (split_top(main, rows), split_top(side, rows));
+    let (list, node) = split_top(main, rows);
+    let (picture, why) = split_top(side, rows);
     change_list::draw(cx, theme, list, buf);
     cluster_panel::draw(cx, theme, picture, buf);
     activity::draw(cx, theme, node, buf);
@@ -98,7 +101,8 @@ pub(crate) fn draw_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, 
 
 /// The changes and their reason beside the picture, the member table, and the selected node.
 fn draw_tall_changes(cx: &Context, theme: &Theme, step: Step, area: Rect, buf: &mut Buffer) {
-    let (side, table_rows) = (side_width(area.width), member_table::live::height(cx));
+    let side = side_width(area.width);
+    let table_rows = member_table::live::height(cx);
     let list_rows = change_list::rows(cx, theme, area.width - side);
     let top_rows = (list_rows + SHORT_LESSON_ROWS).max(cluster_panel::rows(side));
     let max_rows = area.height.saturating_sub(table_rows + MIN_ACTIVITY_ROWS + 3);
@@ -159,7 +163,7 @@ fn draw_details(
 /// The selected node's tasks, above the commands of the current one.
 fn draw_node(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let rows = COMMAND_ROWS.min(area.height * 2 / 5);
-    let task = activity::selected_task(cx).filter(|_| rows > FRAME_ROWS);
+    let task = if rows > FRAME_ROWS { activity::selected_task(cx) } else { None };
     let (tasks, commands) = split_bottom(area, if task.is_some() { rows } else { 0 });
     activity::draw(cx, theme, tasks, buf);
     if let Some(task) = task {
@@ -169,7 +173,8 @@ fn draw_node(cx: &Context, theme: &Theme, area: Rect, buf: &mut Buffer) {
 
 /// The step to explain while an existing cluster changes.
 pub(crate) fn step_of_change(cx: &Context) -> Step {
-    // A join also configures and starts its member, but has one reason from beginning to end.
+    // A joining member also goes through Configure and Start, but the Members lesson explains the
+    // whole join.
     if cx.cluster().members.get(cx.node).is_some_and(|member| !member.is_voter) {
         return Step::Members;
     }

@@ -71,10 +71,12 @@ pub(crate) fn draw_sidebar(
     area: Rect,
     buf: &mut Buffer,
 ) {
-    let (current, inner) = (replay.chapter().unwrap_or_default(), Panel::inner(area));
+    let current = replay.chapter().unwrap_or_default();
+    let inner = Panel::inner(area);
     let (width, height) =
         (usize::from(inner.width).saturating_sub(LEAD_WIDTH), usize::from(inner.height));
-    let (mut rows, mut focus) = (Vec::new(), 0);
+    let mut rows = Vec::new();
+    let mut focus = 0;
     let nearby = replay
         .chapters
         .iter()

@@ -123,9 +123,9 @@ impl<'a> RowWriter<'a> {
         if self.hidden > 0 || self.row >= self.area.height || column >= self.area.width {
             return;
         }
-        let (x, y) = (self.area.x + column, self.area.y + self.row);
+        let (mut x, y) = (self.area.x + column, self.area.y + self.row);
         let line = line.into();
-        let (mut x, end) = (x, x + self.area.width - column);
+        let end = x + self.area.width - column;
         for span in &line {
             // Text replaces the style of the cells that it covers, such as those of a frame.
             let style = Style::reset().patch(line.style).patch(span.style);
@@ -176,7 +176,8 @@ impl<'a> RowWriter<'a> {
     /// Replaces the last row with `hint` if the content overflowed.
     pub(crate) fn overflow_hint(&mut self, hint: Span<'_>) {
         if self.overflowed {
-            let (row, text) = (self.row, text::pad_to_width(&hint.content, self.width()));
+            let row = self.row;
+            let text = text::pad_to_width(&hint.content, self.width());
             self.row = self.area.height.saturating_sub(1);
             self.put(0, hint.content(text));
             self.row = row;

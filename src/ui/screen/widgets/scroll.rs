@@ -14,14 +14,14 @@ pub struct Scroll {
 }
 
 impl Scroll {
-    /// Moves away from where the overlay opened.
-    pub(crate) fn advance(&mut self, rows: usize) {
+    /// Scrolls away from the initial position: down, or up in a log, which opens at its end.
+    pub(crate) fn scroll_away(&mut self, rows: usize) {
         self.offset = self.offset().saturating_add(rows);
         self.offset = self.offset();
     }
 
-    /// Moves back to where the overlay opened.
-    pub(crate) fn retreat(&mut self, rows: usize) {
+    /// Scrolls back toward the initial position.
+    pub(crate) fn scroll_back(&mut self, rows: usize) {
         self.offset = self.offset().saturating_sub(rows);
     }
 

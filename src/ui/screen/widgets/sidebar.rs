@@ -17,13 +17,13 @@ use crate::{
     ui::screen::{Model, Overlay, PageId},
 };
 
-/// The least that is worth a second panel below the sidebar, in rows.
+/// The minimum number of free rows below the sidebar for the cluster's picture to be drawn there.
 const MIN_SPARE_ROWS: u16 = 9;
 
 fn title(model: &Model) -> String {
-    match model.lesson().filter(|_| model.overlay == Some(Overlay::Why)) {
-        Some(step) => step.title().to_owned(),
-        None => model.current_page().sidebar_title(model),
+    match model.lesson() {
+        Some(step) if model.overlay == Some(Overlay::Why) => step.title().to_owned(),
+        _ => model.current_page().sidebar_title(model),
     }
 }
 

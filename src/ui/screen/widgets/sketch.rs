@@ -12,7 +12,7 @@ use crate::{
 /// Draws numbered members. If they have a quorum, the first one that is up leads.
 pub(crate) fn draw_example(cx: &Context, theme: &Theme, up: &[bool], area: Rect, buf: &mut Buffer) {
     let count = up.iter().filter(|is_up| **is_up).count();
-    let leader = up.iter().position(|is_up| *is_up).filter(|_| count >= quorum(up.len()));
+    let leader = if count >= quorum(up.len()) { up.iter().position(|is_up| *is_up) } else { None };
     let members = up.iter().enumerate().map(|(index, is_up)| {
         let (state, role) = match leader {
             _ if !is_up => (MemberState::Down, None),

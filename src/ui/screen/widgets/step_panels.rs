@@ -31,7 +31,8 @@ use crate::{
 /// A narrow window has four panels. From this width on, in columns, it has all of them.
 const MIN_WIDTH_FOR_ALL_STEPS: u16 = 100;
 const NARROW_PANELS: usize = 4;
-/// The narrowest bar that is worth more than the bytes beside it, in cells.
+/// The minimum width of a progress bar, in cells. The byte count beside it is dropped to keep this
+/// width.
 const MIN_BAR_WIDTH: usize = 8;
 
 pub(crate) fn rows(cx: &Context) -> u16 {
@@ -168,8 +169,8 @@ fn step_cell(
     match node.outcome(step) {
         None => unfinished_cell(cx, node, step, theme, width),
         Some(StepOutcome::Done | StepOutcome::Unchanged) => {
-            let (detail, took) =
-                (step_detail(cx, node, step), took_ms(node, step).map(units::seconds));
+            let detail = step_detail(cx, node, step);
+            let took = took_ms(node, step).map(units::seconds);
             let mut line = cell(theme.ok(), &[&detail, "done"], width);
             let spare = width.saturating_sub(line.width());
             let took = took.filter(|_| width >= 22 && spare > 7 && step != Step::Start);

@@ -108,7 +108,8 @@ pub(crate) fn wrap_code(line: &str, cells: usize) -> Vec<String> {
 /// Wraps a shell command to a width of `cells`. Each line but the last ends with a backslash, so
 /// that typing the lines as they are shown runs the command.
 pub(crate) fn wrap_command(command: &str, cells: usize) -> Vec<String> {
-    let (mut lines, mut remaining) = (Vec::new(), command.to_owned());
+    let mut lines = Vec::new();
+    let mut remaining = command.to_owned();
     while width(&remaining) > cells {
         // A space before the backslash takes a cell, too.
         let offset = |cells| break_offset(&remaining, cells, 0);
@@ -127,7 +128,10 @@ pub(crate) fn wrap_command(command: &str, cells: usize) -> Vec<String> {
 /// The byte offset at which to break `line`: after a space or comma, else after `=`, else at the
 /// width limit.
 fn break_offset(line: &str, cells: usize, min_offset: usize) -> Option<usize> {
-    let (mut after_word, mut after_equals, mut any, mut used) = (None, None, None, 0);
+    let mut after_word = None;
+    let mut after_equals = None;
+    let mut any = None;
+    let mut used = 0;
     for (offset, grapheme) in line.grapheme_indices(true) {
         let end = offset + grapheme.len();
         used += width(grapheme);

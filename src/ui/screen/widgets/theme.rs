@@ -84,7 +84,7 @@ impl Theme {
         line
     }
 
-    /// Pushes an area into the background, behind a dialog.
+    /// Dims an area that is behind a dialog.
     pub(crate) fn fade(&self, area: Rect, buf: &mut Buffer) {
         buf.set_style(area, Style::reset().patch(self.dim));
     }
@@ -105,7 +105,8 @@ impl Theme {
         Span::styled(text.into(), self.dim)
     }
 
-    /// A text that offers a key, or nothing in an export.
+    /// Returns `text`, which mentions a key, or an empty string in an export, where keys do
+    /// nothing.
     pub(crate) fn key_hint(&self, text: &'static str) -> &'static str {
         if self.has_keys { text } else { "" }
     }

@@ -17,7 +17,8 @@ pub(crate) fn lines(
     let available = width.saturating_sub(indent.len() + 3);
     let mut lines = Vec::new();
     for (index, warning) in warnings.iter().enumerate() {
-        let (mut wrapped, left) = (text::wrap(warning, available, "", ""), warnings.len() - index);
+        let mut wrapped = text::wrap(warning, available, "", "");
+        let left = warnings.len() - index;
         let fits = lines.len() + wrapped.len() + usize::from(left > 1) <= max_rows;
         if !fits {
             let noun = if index == 0 { "warning" } else { "more warning" };

@@ -32,12 +32,11 @@ pub struct HostKeyState {
 
 impl HostKeyState {
     pub(super) fn new(presented: PresentedHostKey) -> Self {
-        let (presented_at, prompt_ids, replaces) = Default::default();
         Self {
             presented,
-            presented_at,
-            prompt_ids,
-            replaces,
+            presented_at: Duration::ZERO,
+            prompt_ids: Vec::new(),
+            replaces: None,
             accepted: false,
             skipped: false,
             matches_paste: None,
@@ -157,8 +156,9 @@ pub fn unconfirmed_count(cx: &Context) -> usize {
     cx.access.keys.values().filter(|key| key.is_unconfirmed()).count()
 }
 
-/// Compares the new keys with the pasted ones, and accepts every match. A key is wrong if the paste
-/// has another one for its machine, or one of the same type that no machine shows.
+/// Compares the new host keys with the pasted ones, and accepts every match. Without a match, a
+/// host key counts as a mismatch if the paste has a key of the same type that either names this
+/// machine, or names no machine and was presented by none.
 pub(super) fn match_pasted_keys(cx: &mut Context) {
     let presented_keys: Vec<_> = rows(cx)
         .into_iter()

@@ -27,8 +27,10 @@ pub(crate) fn edit(cx: &mut Context, request: InputRequest) {
 
 /// Clears the password field; returns whether it contained anything.
 pub(crate) fn clear(cx: &mut Context) -> bool {
-    let typing = is_typing_secret(cx);
-    let secret = cx.access.secrets.front_mut().filter(|_| typing);
+    if !is_typing_secret(cx) {
+        return false;
+    }
+    let secret = cx.access.secrets.front_mut();
     secret.is_some_and(|secret| !Secret::from(secret.input.0.value_and_reset()).reveal().is_empty())
 }
 

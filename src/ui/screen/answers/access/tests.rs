@@ -108,7 +108,8 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
     let started = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
     assert_eq!(started, 3, "all at once");
     for n in 1..=3 {
-        let (user, root) = ("ops".to_owned(), RootAccess::Sudo);
+        let user = "ops".to_owned();
+        let root = RootAccess::Sudo;
         let login = LoginResult::LoggedIn {
             caller: None,
             user,
@@ -235,7 +236,8 @@ fn promise_a_changed_key_is_never_accepted() {
     let (mut model, _) = open_page();
     let location = EntryLocation { file: PathBuf::from("/home/ops/.ssh/known_hosts"), line: 7 };
     let status = HostKeyStatus::Changed { location, known: fake_fingerprint('z') };
-    let (host, key_type) = ("10.0.0.2".to_owned(), "ssh-ed25519".to_owned());
+    let host = "10.0.0.2".to_owned();
+    let key_type = "ssh-ed25519".to_owned();
     let fingerprint = fake_fingerprint('b');
     let presented =
         PresentedHostKey { host, address: None, key_type, fingerprint, status, user: None };

@@ -73,7 +73,7 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
         .collect()
 }
 
-/// Why a machine cannot get the distribution's package.
+/// Why some machine cannot install the distribution's etcd package, as the start of a sentence.
 pub(super) fn package_obstacle(cx: &Context) -> Option<String> {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
     let mut surveys =
@@ -128,7 +128,8 @@ fn summarize(
     }
 }
 
-/// Returns a label for any etcd already on the machine, and whether it is foreign.
+/// Returns a label for any etcd already on the machine, and whether that etcd is foreign: it runs
+/// or has data, but is not known to be the planned member.
 fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) -> (String, bool) {
     let is_running = facts.etcd_runs();
     match (&facts.data, identity) {
@@ -160,11 +161,8 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
     let release = version::current(&cx.etcd).ok().and_then(VersionChoice::version);
     let version = release.or_else(|| {
         let versions: BTreeSet<_> = surveys.values().map(|f| f.installed.or(f.offered)).collect();
-        versions
-            .first()
-            .copied()
-            .flatten()
-            .filter(|_| surveys.len() == total && versions.len() == 1)
+        let all_agree = surveys.len() == total && versions.len() == 1;
+        if all_agree { versions.first().copied().flatten() } else { None }
     });
     if let Some(version) = version {
         let is_for_kubeadm = purpose::current(&cx.etcd) == Some(Application::Kubernetes);

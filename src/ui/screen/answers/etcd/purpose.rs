@@ -1,4 +1,5 @@
-//! What the cluster is for. That proposes the etcd version, and decides who compacts the history.
+//! The application that the cluster is for. It determines the proposed etcd version, and whether
+//! etcd or the application compacts the history.
 
 use super::{PURPOSE_FIELD, State, VERSION_FIELD, version};
 use crate::{
@@ -31,7 +32,8 @@ pub(crate) fn is_choosing(cx: &Context) -> bool {
 /// Handles Left and Right on the purpose row; returns whether the command was used. The version
 /// follows until the user chooses another one.
 pub(crate) fn choose(state: &mut State, command: Command) -> bool {
-    let (choices, before) = (choices(), current(state));
+    let choices = choices();
+    let before = current(state);
     let index = choices.iter().position(|choice| *choice == before).unwrap_or_default();
     let index = match command {
         Command::Left => index.saturating_sub(1),
@@ -52,7 +54,7 @@ fn proposed_version(purpose: Option<Application>) -> &'static str {
     if purpose.is_some() { version::RECOMMENDED } else { version::PACKAGE }
 }
 
-/// Explains what follows from the purpose.
+/// Describes the etcd version and the history compaction that result from the chosen application.
 pub(crate) fn describe(state: &State, release: Option<EtcdVersion>) -> String {
     let etcd = release
         .map_or_else(|| "The distribution's etcd".to_owned(), |version| format!("etcd {version}"));
@@ -76,7 +78,8 @@ mod tests {
 
     #[test]
     fn the_purpose_sets_the_version_and_the_compaction() {
-        let (mut state, release) = (State::default(), Some(kubeadm::RECOMMENDED));
+        let mut state = State::default();
+        let release = Some(kubeadm::RECOMMENDED);
         for expected in [
             (Some(Application::Kubernetes), release, None),
             (Some(Application::K3s), release, None),

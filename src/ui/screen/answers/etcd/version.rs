@@ -12,7 +12,8 @@ use crate::{
     ui::screen::{Context, PageId, input::keymap::Command},
 };
 
-/// The choices as stored in the field and in saved answers, from when they were named after a purpose.
+/// The field's text for [`VersionChoice::Recommended`]. This value and [`PACKAGE`] are stored in
+/// drafts, so they keep the names from when the wizard offered purposes instead of versions.
 pub const RECOMMENDED: &str = "kubernetes";
 pub const PACKAGE: &str = "lab";
 
@@ -103,7 +104,8 @@ pub(crate) fn choose(state: &mut State, command: Command) -> bool {
     true
 }
 
-/// Replaces the package with the recommended release if a machine cannot install it. Returns whether it did.
+/// Replaces the package with the recommended release if a machine cannot install it. Returns
+/// whether it did.
 pub(crate) fn avoid_package(cx: &mut Context) -> bool {
     let is_replaced =
         cx.etcd.form.text(VERSION_FIELD) == PACKAGE && machines::package_obstacle(cx).is_some();

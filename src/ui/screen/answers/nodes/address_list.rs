@@ -6,7 +6,8 @@ use super::{
 };
 use crate::ui::screen::input::{addresses, form::Form};
 
-/// The addresses in `text`, if it has several and nothing else. Their rows report any typo.
+/// The addresses in `text`, if it has several and nothing else. Mistyped addresses are included, so
+/// that their rows can report the typo.
 pub(crate) fn address_list(text: &str) -> Option<Vec<String>> {
     let resembles_address = |item: &String| {
         item.chars().all(|c| c.is_ascii_digit() || ".:".contains(c)) && item.contains('.')
@@ -15,8 +16,9 @@ pub(crate) fn address_list(text: &str) -> Option<Vec<String>> {
     Some(addresses::expand(text)).filter(|all| all.len() > 1 && all.iter().all(resembles_address))
 }
 
-/// Puts the addresses into row `first`, the empty rows after it, and new ones. Names stay, and
-/// suggested rows that are left over go. The error is a sentence.
+/// Puts the addresses into row `first`, then into the later rows without an address, and then into
+/// new rows. Existing names are kept. Later rows that stay empty are removed if they still have
+/// their default name. The error is a sentence.
 pub(crate) fn fill_rows(form: &mut Form, first: usize, list: &[String]) -> Result<(), String> {
     let has_address = |row: usize| row != first && !form.text(row * COLUMNS + 1).is_empty();
     if (0..rows(form)).filter(|row| has_address(*row)).count() + list.len() > MAX_ROWS {

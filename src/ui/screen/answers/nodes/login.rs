@@ -40,7 +40,8 @@ pub enum LoginResult {
         took_ms: Option<u64>,
         /// The survey, if it worked.
         facts: Option<Box<Facts>>,
-        /// Where the node sees the login come from. Only a node with a firewall is asked.
+        /// The source address of the SSH connection, as the node sees it. Only read on a node with
+        /// a firewall.
         caller: Option<IpAddr>,
     },
 

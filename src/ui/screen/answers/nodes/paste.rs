@@ -37,8 +37,8 @@ pub struct PastedMembers {
 }
 
 impl PastedMembers {
-    /// Proposes valid names if the list follows another convention, or has one name for all. A single
-    /// bad name is more likely a typo, and is left for its row to report.
+    /// Rewrites the names if several are invalid (as in `ETCD_1`), or if all rows have the same
+    /// name. A single invalid name is more likely a typo, and is left for its row to report.
     #[must_use]
     pub fn with_valid_names(mut self) -> Self {
         let names = || self.rows.iter().map(|(name, _)| name);
@@ -84,9 +84,11 @@ pub(crate) fn parse_lists(text: &str) -> Vec<(String, PastedMembers)> {
     lists.map(|(title, list)| (title.to_owned(), parse_list(list).with_valid_names())).collect()
 }
 
-/// Each address in a list is a machine. If its words say otherwise, they are not names.
+/// Parses one of several lists, in which every address is a separate machine. If the names found
+/// would put several addresses into one row, they are not machine names, and are dropped.
 fn parse_list(text: &str) -> PastedMembers {
-    let (pasted, words) = (parse_paste(text), words::split(text));
+    let pasted = parse_paste(text);
+    let words = words::split(text);
     let addresses: Vec<_> =
         words.iter().filter(|word| word.is_address).map(|word| word.text).collect();
     if pasted.rows.len() < addresses.len() { parse_paste(&addresses.join("\n")) } else { pasted }
@@ -132,7 +134,8 @@ pub(crate) fn split_user(word: &str) -> Option<(&str, &str)> {
 struct ListBuilder {
     pasted: PastedMembers,
     has_names: bool,
-    /// Addresses and names, each with the reason. Those that are mentioned elsewhere are ignored.
+    /// The skipped addresses and names, each with the reason. Those in `mentioned` are not
+    /// reported.
     skipped: Vec<(String, String)>,
     /// The addresses and names in rows and notes.
     mentioned: BTreeSet<String>,
@@ -140,7 +143,8 @@ struct ListBuilder {
 
 impl ListBuilder {
     fn add_machines(&mut self, machines: &[Machine<'_>], are_peers: bool) {
-        // With nothing better on offer, keep the addresses: a cluster can be all on loopback.
+        // If no address is usable, skip none of them: a whole cluster can run on loopback
+        // addresses.
         let has_usable = machines
             .iter()
             .any(|machine| machine.addresses.iter().any(|a| skip_reason(machine, a).is_none()));
@@ -155,7 +159,9 @@ impl ListBuilder {
                     None => usable.push(*address),
                 }
             }
-            if let Some(name) = machine.name.filter(|_| machine.addresses.is_empty()) {
+            if let Some(name) = machine.name
+                && machine.addresses.is_empty()
+            {
                 self.skip(name.text, "no address");
             }
             let Some((address, others)) = usable.split_first() else { continue };
@@ -322,7 +328,7 @@ fn short_name(host: &str) -> &str {
 fn without_port<'a>(address: &'a str, ports: &[&str]) -> &'a str {
     let is_bare_ipv6 = address.parse::<IpAddr>().is_ok();
     let stripped = ports.iter().find_map(|port| address.strip_suffix(port));
-    stripped.filter(|_| !is_bare_ipv6).unwrap_or(address)
+    if is_bare_ipv6 { address } else { stripped.unwrap_or(address) }
 }
 
 /// One spelling for each address, without a port. Any other text is returned unchanged.

@@ -83,7 +83,8 @@ pub fn members(form: &Form) -> Result<Vec<(MemberName, Address)>, String> {
 
 /// How many members can fail, and whether another number would be better.
 pub fn describe_tolerance(members: usize) -> String {
-    let (needed, tolerance) = (quorum(members), fault_tolerance(members));
+    let needed = quorum(members);
+    let tolerance = fault_tolerance(members);
     match members {
         0 => "no members yet".to_owned(),
         1 => "none can fail; three, five or seven are better".to_owned(),

@@ -1,7 +1,7 @@
 //! An exam in progress: handing it in, and its end.
 //!
-//! The log records the end only once the lab's cluster is back. So an exam that is interrupted at any
-//! point is still in progress on the next visit, and can be ended again.
+//! The log records the end only once the lab's cluster is back. So an exam that is interrupted at
+//! any point is still in progress on the next visit, and can be ended again.
 
 use super::{Attempt, ExerciseJob, Phase, end_with, record, record_mistake};
 use crate::{

@@ -12,8 +12,9 @@ use crate::{
     },
 };
 
-/// The step that help is about, and the most help that was opened for it. A fault has no step.
-fn subject(cx: &Context) -> Option<(Option<usize>, Option<Hint>)> {
+/// The index of the current step, and the highest level of help that the user has opened for it.
+/// The index is `None` for a fault, whose help is not per step.
+fn step_and_help_level(cx: &Context) -> Option<(Option<usize>, Option<Hint>)> {
     let attempt = cx.live.exercise.as_ref()?;
     let step =
         if attempt.exercise.is_fault() { None } else { Some(repair_shell::open_step(cx)?.0) };
@@ -22,7 +23,7 @@ fn subject(cx: &Context) -> Option<(Option<usize>, Option<Hint>)> {
 
 /// The help that `h` gives next.
 pub fn next(cx: &Context) -> Option<Hint> {
-    let (_, opened) = subject(cx)?;
+    let (_, opened) = step_and_help_level(cx)?;
     [Hint::Hint, Hint::Line].into_iter().find(|help| Some(*help) > opened)
 }
 
@@ -36,7 +37,7 @@ pub fn next_label(cx: &Context) -> Option<&'static str> {
 }
 
 pub(crate) fn give(cx: &mut Context) -> Vec<Effect> {
-    let help = next(cx).zip(subject(cx));
+    let help = next(cx).zip(step_and_help_level(cx));
     let action = help.map(|(hint, (step, _))| ExerciseAction::Helped { hint, step });
     action.and_then(|action| record(cx, &action)).into_iter().collect()
 }
@@ -48,9 +49,9 @@ pub(crate) fn on_command_typed(cx: &mut Context) -> Option<Effect> {
     is_new.then(|| record(cx, &ExerciseAction::Helped { hint: Hint::Line, step }))?
 }
 
-/// The most help that was opened for the open step of a tutorial.
+/// The highest level of help that the user has opened for the current step of a tutorial.
 pub fn opened_for_step(cx: &Context) -> Option<Hint> {
-    subject(cx)?.1
+    step_and_help_level(cx)?.1
 }
 
 /// The hint or the answer of the fault in progress, with its label, once the user has asked.
@@ -63,9 +64,11 @@ pub fn for_fault(cx: &Context) -> Option<String> {
     Some(fill(cx, node_to_inspect(cx, &attempt.record.nodes)?, &text))
 }
 
-/// The selected node, where a shell opens, unless the fault is elsewhere.
+/// The broken node that the help text names. Prefers a node that is down, and then the selected
+/// node, because a shell opens there.
 fn node_to_inspect<'a>(cx: &Context, broken: &'a [MemberName]) -> Option<&'a MemberName> {
-    let (selected, down) = (cx.selected().map(|node| &node.plan.name), live::down_members(cx));
+    let selected = cx.selected().map(|node| &node.plan.name);
+    let down = live::down_members(cx);
     broken.iter().min_by_key(|node| {
         (!down.iter().any(|member| member.name == node.as_str()), Some(*node) != selected)
     })

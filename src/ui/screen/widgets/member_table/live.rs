@@ -26,7 +26,7 @@ use crate::{
     },
 };
 
-/// The least and the most space between two columns.
+/// The minimum and maximum gap between two columns, in cells.
 const GAP: (usize, usize) = (2, 10);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -156,13 +156,15 @@ pub(crate) fn draw(
             _ => column.cell(cx, member, theme),
         }));
     }
-    if let Some(index) = selected.filter(|_| inner.height > 1) {
+    if let Some(index) = selected
+        && inner.height > 1
+    {
         let padding = Rect::new(area.x + 1, inner.y + 1 + cells(index - first), 1, 1);
         RowWriter::new(padding, buf).line(Span::styled("▸", theme.accent));
     }
 }
 
-/// The entry that the cluster file leads to, until etcd has reported one.
+/// The member list entry predicted from the cluster file, for use until etcd has reported one.
 fn planned_entry(cx: &Context, member: &Member) -> Option<KnownMember> {
     let node = cx.run.nodes.iter().find(|node| node.plan.name.as_str() == member.name)?;
     predicted(&[(node.plan.name.clone(), node.plan.address, member.id?)]).pop()
@@ -215,8 +217,12 @@ impl Column {
                 version.map(|version| version.to_string().into())
             }
             Self::Database => report().map(|seen| units::bytes(seen.db_bytes).into()),
-            Self::Revision => readings().and_then(|own| own.revision).map(|n| n.to_string().into()),
-            Self::Read => readings().and_then(|own| own.read_us).map(|us| units::millis(us).into()),
+            Self::Revision => {
+                readings().and_then(|readings| readings.revision).map(|n| n.to_string().into())
+            }
+            Self::Read => {
+                readings().and_then(|readings| readings.read_us).map(|us| units::millis(us).into())
+            }
         };
         cell.unwrap_or_else(|| theme.muted("-").into())
     }

@@ -11,7 +11,8 @@ use super::{
 /// The list that suits traffic between members best comes first.
 pub(super) fn find(text: &str) -> Vec<(&str, &str)> {
     let words = words::split(text);
-    let (mut lists, mut rest) = (Vec::new(), words.as_slice());
+    let mut lists = Vec::new();
+    let mut rest = words.as_slice();
     while let Some((title, after)) = rest.split_first() {
         rest = after;
         if !title.is_key || vocabulary::field(title.text) != Some(Field::Address) {
@@ -26,7 +27,7 @@ pub(super) fn find(text: &str) -> Vec<(&str, &str)> {
         }
     }
     let titles: BTreeSet<_> = lists.iter().map(|(title, _)| title).collect();
-    // Titles that recur are the fields of single machines.
+    // A title that occurs twice is a field of each machine, not the title of a list.
     if lists.len() < 2 || titles.len() < lists.len() {
         return Vec::new();
     }

@@ -40,7 +40,8 @@ pub(super) fn group<'a>(words: &'a [Word<'a>]) -> Vec<Machine<'a>> {
     };
     let has_address = |words: &[Word<'_>]| words.iter().any(|word| word.is_address);
     let names_follow = has_address(&words[..first.index]) && !has_address(&words[last.index..]);
-    let (mut machines, mut start) = (Vec::new(), 0);
+    let mut machines = Vec::new();
+    let mut start = 0;
     for (nth, name) in names.iter().enumerate() {
         let cut = names.get(nth + 1).and_then(|next| {
             let between = name.index + 1..=next.index;
@@ -82,20 +83,21 @@ fn read_record<'a>(record: &'a [Word<'a>], name: Name) -> Vec<Machine<'a>> {
     if is_repeated || is_title && !name.is_labeled {
         return all.into_iter().map(|(_, word)| Machine::unnamed(word)).collect();
     }
-    let (separate, mut own): (Vec<_>, Vec<_>) = all.into_iter().partition(|(index, word)| {
-        name.follows.is_some()
-            && *index != line_start
-            && word.starts_line()
-            && word.gap.indent <= record[line_start].gap.indent
-    });
-    own.sort_by_cached_key(|&(index, word)| {
+    let (separate, mut of_machine): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|(index, word)| {
+            name.follows.is_some()
+                && *index != line_start
+                && word.starts_line()
+                && word.gap.indent <= record[line_start].gap.indent
+        });
+    of_machine.sort_by_cached_key(|&(index, word)| {
         let between = &record[index.min(name.index) + 1..=index.max(name.index)];
         let distance = Reverse(between.iter().map(|word| word.gap).min());
         (distance, vocabulary::address_label_rank(word.label), word.ip().is_none())
     });
     let position = separate.partition_point(|(index, _)| *index < name.index);
     let mut machines: Vec<_> = separate.into_iter().map(|(_, w)| Machine::unnamed(w)).collect();
-    let addresses = own.into_iter().map(|(_, word)| word).collect();
+    let addresses = of_machine.into_iter().map(|(_, word)| word).collect();
     machines.insert(position, Machine { name: Some(&record[name.index]), addresses });
     machines
 }

@@ -35,7 +35,8 @@ struct Score {
 struct NameFinder<'a> {
     words: &'a [Word<'a>],
     recurring: BTreeSet<&'a str>,
-    /// Counts only each line's leading pair, so that a remark can mention another machine.
+    /// Like `recurring`, but counts only the first two words of each line. So a name stays unique
+    /// even if a remark on another machine's line mentions it.
     recurring_in_pairs: BTreeSet<&'a str>,
 }
 
@@ -47,7 +48,9 @@ pub(super) fn find(words: &[Word<'_>]) -> Vec<Name> {
         recurring_in_pairs: recurring_words(lines(words).filter_map(leading_pair).collect()),
     };
     let best_label = words.iter().filter_map(|word| finder.label_rank(word)).min();
-    let (mut names, mut headings, mut end) = (Vec::new(), Vec::new(), 0);
+    let mut names = Vec::new();
+    let mut headings = Vec::new();
+    let mut end = 0;
     for line in lines(words) {
         let range = end..end + line.len();
         end = range.end;
@@ -59,7 +62,8 @@ pub(super) fn find(words: &[Word<'_>]) -> Vec<Name> {
         if line.iter().any(|word| word.is_address) {
             if found.is_empty() {
                 found = finder.beside_addresses(range);
-                // Nested keys that recur are fields. Among labeled names, so is `storage:`.
+                // An indented key that recurs is a field name, not a machine name. If the text has
+                // labeled names, so is any key without a number, such as `storage:`.
                 let is_flat = line[0].gap.indent == 0;
                 found.retain(|name| {
                     let word = &words[name.index];
@@ -87,7 +91,9 @@ pub(super) fn find(words: &[Word<'_>]) -> Vec<Name> {
 
 /// The words that occur with more than one address of the same IP version.
 fn recurring_words<'a>(lines: Vec<&[Word<'a>]>) -> BTreeSet<&'a str> {
-    let (mut seen, mut recurring, mut nearest) = (BTreeMap::new(), BTreeSet::new(), None);
+    let mut seen = BTreeMap::new();
+    let mut recurring = BTreeSet::new();
+    let mut nearest = None;
     for line in lines.into_iter().rev() {
         nearest = line.iter().rfind(|word| word.is_address).or(nearest);
         for word in line.iter().rev() {
@@ -108,12 +114,12 @@ fn recurring_words<'a>(lines: Vec<&[Word<'a>]>) -> BTreeSet<&'a str> {
 impl NameFinder<'_> {
     fn label_rank(&self, word: &Word<'_>) -> Option<usize> {
         let is_shared = self.recurring.contains(word.text) && !is_numbered(word.text);
-        vocabulary::name_label_rank(word.label).filter(|_| {
-            !(word.is_address
-                || is_shared
-                || is_attribute(word.text)
-                || vocabulary::is_function_word(word.text))
-        })
+        let rank = vocabulary::name_label_rank(word.label)?;
+        let is_excluded = word.is_address
+            || is_shared
+            || is_attribute(word.text)
+            || vocabulary::is_function_word(word.text);
+        (!is_excluded).then_some(rank)
     }
 
     /// `None` if the word cannot be a name. `is_paired`: the line starts with it and an address.
@@ -125,7 +131,7 @@ impl NameFinder<'_> {
             return None;
         }
         let is_setting = !word.is_key && word.separator.contains('=') && !is_paired;
-        // `db-host` only ends like a field.
+        // A name such as `db-host` is not a field name, although it ends in `host`.
         let is_compound = is_paired && !word.is_key && word.text.contains('-');
         let is_field = !is_compound && vocabulary::field(word.text).is_some();
         if !is_setting && !is_field && !is_attribute(word.text) {
@@ -157,8 +163,10 @@ impl NameFinder<'_> {
                 is_sentence && !is_paired && !labels_address && !word.text.contains(['.', '-']);
             let is_excluded = (is_other_key || is_filler) && !is_numbered(word.text)
                 || line.len() > 2 && vocabulary::is_function_word(word.text);
-            let score = self.score(word, is_paired).filter(|_| !is_excluded)?;
-            Some((score, Reverse(position)))
+            if is_excluded {
+                return None;
+            }
+            Some((self.score(word, is_paired)?, Reverse(position)))
         };
         let positions: Vec<_> = (0..line.len()).collect();
         let mut best: Vec<_> = positions

@@ -72,7 +72,9 @@ pub(super) fn lines<'w, 'a>(words: &'w [Word<'a>]) -> impl Iterator<Item = &'w [
 
 pub(super) fn split(text: &str) -> Vec<Word<'_>> {
     let mut words: Vec<Word<'_>> = Vec::new();
-    let (mut end, mut depth, mut resume) = (0, 0, 0);
+    let mut end = 0;
+    let mut depth = 0;
+    let mut resume = 0;
     for (offset, _) in text.char_indices() {
         let len = if offset < resume { 0 } else { word_len(&text[offset..]) };
         resume = resume.max(offset + len);
@@ -236,7 +238,8 @@ fn unlabel_remarks(words: &mut [Word<'_>]) {
 
 /// Labels the first word of each table cell with its column heading.
 fn label_columns<'a>(text: &'a str, words: &mut [Word<'a>]) {
-    let (mut headings, mut delimiter) = (Vec::new(), None);
+    let mut headings = Vec::new();
+    let mut delimiter = None;
     for line in words.chunk_by_mut(|_, next| next.gap.indent == usize::MAX) {
         let start = text[..line[0].offset].rfind('\n').map_or(0, |newline| newline + 1);
         let source = text[start..].lines().next().unwrap_or_default();
@@ -277,7 +280,9 @@ struct Cell<'a> {
 
 fn cells(line: &str, delimiter: Option<char>) -> Vec<Cell<'_>> {
     let separator = delimiter.unwrap_or(' ');
-    let (mut cells, mut offset, mut quoted) = (Vec::new(), 0, false);
+    let mut cells = Vec::new();
+    let mut offset = 0;
+    let mut quoted = false;
     let parts = line.split(|c| {
         quoted ^= c == '"';
         c == separator && !quoted
