@@ -28,7 +28,8 @@ const DAY_SECS: i64 = 24 * 60 * 60;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Client {
     pub kind: Application,
-    /// Tells two of a kind apart. It follows the rules for a cluster's name, for the same reasons.
+    /// Distinguishes two applications of the same kind. Like a cluster's name, it is used in paths
+    /// and commands, so it follows the same rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<ClusterName>,
 }
@@ -51,7 +52,8 @@ pub struct Connection {
     pub way_in: WayIn,
 }
 
-/// How a client's files let it connect. What is empty is unknown: older records lack all of it.
+/// The addresses and CAs in a client's files. An empty field means unknown, because older records
+/// lack all of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WayIn {
     /// The `host:port` of each member in its settings.
@@ -63,7 +65,7 @@ pub struct WayIn {
     /// The CA that has signed its certificate, as PEM.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
-    /// The members accepted that CA when the cluster file already had another one. They keep
+    /// The members still accepted `issuer` when the cluster file already had another CA. They keep
     /// accepting it until the client has a new certificate.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_issuer: bool,
@@ -82,7 +84,7 @@ impl Client {
     /// How the application takes new files, as a clause.
     pub fn reload_step(&self) -> String {
         match self.kind {
-            // A restart of Patroni is a failover.
+            // Reload instead of restart, because restarting Patroni causes a failover.
             Application::Patroni | Application::Prometheus => format!("reload {}", self.kind),
             Application::Etcdctl => "source its settings again".to_owned(),
             kind => format!("restart {kind} on one machine at a time"),

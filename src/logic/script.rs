@@ -161,7 +161,7 @@ pub fn fill(template: &str, values: &[(&str, &dyn Display)]) -> String {
         if let Some((value, tail)) = placeholder {
             script.push_str(&value.to_string());
             let at_line_start = script.is_empty() || script.ends_with('\n');
-            rest = tail.strip_prefix('\n').filter(|_| at_line_start).unwrap_or(tail);
+            rest = if at_line_start { tail.strip_prefix('\n').unwrap_or(tail) } else { tail };
         } else {
             script.push('@');
             rest = tail;

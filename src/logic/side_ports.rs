@@ -15,8 +15,9 @@ pub const METRICS_FLAG: &str = "listen-metrics-urls";
 pub const METRICS_PORT: u16 = 2381;
 
 pub const PEER_NAME_FLAG: &str = "peer-cert-allowed-hostname";
-/// The members' certificates have this name, and those from `connect` have none. Unlike a list of
-/// members, it needs no restart before a member joins.
+/// The host name that the peer port requires in a certificate. The members' certificates have it,
+/// and those from `quorate connect` have no host names. Unlike a list of members, it needs no
+/// restart before a member joins.
 pub const PEER_NAME: &str = "localhost";
 /// The first etcd with [`PEER_NAME_FLAG`].
 pub const PEER_NAME_SINCE: EtcdVersion = EtcdVersion::new(3, 4, 0);
@@ -31,8 +32,8 @@ pub fn add_defaults(etcd: &mut Etcd, cluster: &Cluster, closes_peer_port: bool) 
     }
 }
 
-/// Whether the node's etcd package is known to have [`PEER_NAME_FLAG`]. Without apt's package lists,
-/// only the Debian release tells: Debian 12 has etcd 3.4.
+/// Whether the node's etcd package is known to have [`PEER_NAME_FLAG`]. Without apt's package
+/// lists, only the Debian release tells: Debian 12 has etcd 3.4.
 pub fn package_can_close_peer_port(facts: &Facts) -> bool {
     let is_recent = || facts.os == "debian" && facts.os_version.parse().is_ok_and(|n: u32| n >= 12);
     facts.installed.or(facts.offered).map_or_else(is_recent, |version| version >= PEER_NAME_SINCE)
@@ -44,7 +45,7 @@ pub fn new_metrics_listeners(etcd: &Etcd, facts: &Facts) -> Vec<SocketAddr> {
     let variable = crate::cluster::etcd::variable(METRICS_FLAG);
     let in_use = facts.process.as_ref().and_then(|process| process.setting(&variable));
     let urls = etcd.settings.get(METRICS_FLAG).into_iter().flat_map(|urls| urls.split(','));
-    let new = urls.filter(|url| !in_use.unwrap_or_default().split(',').any(|own| own == *url));
+    let new = urls.filter(|url| !in_use.unwrap_or_default().split(',').any(|used| used == *url));
     new.filter_map(Url::parse)
         .filter(|url| ![CLIENT_PORT, PEER_PORT].contains(&url.port))
         .filter_map(|url| Some(SocketAddr::new(url.ip()?, url.port)))
@@ -57,7 +58,8 @@ pub fn metrics_port(etcd: &Etcd) -> Option<u16> {
     urls.find(|url| !url.has_tls && !url.is_loopback()).map(|url| url.port)
 }
 
-/// The value to suggest for [`METRICS_FLAG`]. All members share it, so it names no member's address.
+/// The value to suggest for [`METRICS_FLAG`]. All members share it, so it names no member's
+/// address.
 pub fn metrics_urls(cluster: &Cluster) -> String {
     let has_ipv6 = cluster.members.iter().any(|member| member.address.ip().is_ipv6());
     format!("http://{}:{METRICS_PORT}", if has_ipv6 { "[::]" } else { "0.0.0.0" })

@@ -28,7 +28,7 @@ use crate::{
     },
 };
 
-/// Half of etcd's default election timeout.
+/// A read that takes longer is slow. This is half of etcd's default election timeout.
 const SLOW_READ_US: u64 = 500_000;
 
 /// The result of polling all members once.
@@ -187,7 +187,8 @@ impl Status {
         }
     }
 
-    /// Gives each member that runs, but does not serve, the finding about its machine as the cause.
+    /// For each member that is not up and has no cause yet, uses the finding about its slow machine
+    /// as the cause.
     pub(crate) fn add_slow_machines(&mut self, findings: &[Diagnosis]) {
         for member in self.members.iter_mut().filter(|m| !m.is_up() && m.cause.is_none()) {
             let is_own = |found: &&Diagnosis| {
@@ -198,7 +199,8 @@ impl Status {
         }
     }
 
-    /// Reduces an expired certificate to its symptom, for a user who is to find that out.
+    /// Shows an expired certificate only as a failed TLS handshake, for an exercise in which the
+    /// user has to find the cause.
     pub(crate) fn conceal_expiry(&mut self) {
         for member in self.members.iter_mut().filter(|member| member.has_expired()) {
             member.response = Err(NoAnswer::new(NoAnswerKind::Other, "the TLS handshake fails"));
@@ -216,7 +218,7 @@ impl Status {
         let usage = self.members.iter().filter_map(|member| {
             nearly_full(member.response.as_ref().ok()?.db_bytes, member.quota_bytes)
         });
-        usage.max().filter(|_| !self.is_full())
+        if self.is_full() { None } else { usage.max() }
     }
 
     /// The number of voting members. Falls back to the cluster file if no member responded.
@@ -323,12 +325,13 @@ impl Status {
         self.describe("cannot reach the others")
     }
 
-    /// Like [`Self::sentences`], for a user who is to find the cause.
+    /// Like [`Self::sentences`], without naming the cause, for an exercise in which the user has to
+    /// find it.
     pub fn symptoms(&self) -> [String; 2] {
         self.describe("cannot serve clients")
     }
 
-    /// `if_isolated` is the predicate for members that answer, but have no quorum.
+    /// `if_isolated` follows the names of members that respond, but have no quorum.
     fn describe(&self, if_isolated: &str) -> [String; 2] {
         match self.health() {
             Health::Healthy => healthy_sentences(self.voters()),
@@ -423,7 +426,8 @@ impl Status {
         if self.has_expired() {
             return "No client can connect: the members' certificates have expired.".to_owned();
         }
-        let (voters, responding) = (self.voters(), self.count_voters(|_| true));
+        let voters = self.voters();
+        let responding = self.count_voters(|_| true);
         let needed = quorum(voters);
         if responding >= needed {
             return "No writes: the members have no leader. They may not reach each other."

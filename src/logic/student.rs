@@ -24,8 +24,8 @@ pub struct Student {
 pub struct InvalidName;
 
 impl Student {
-    /// The name's ASCII letters and digits, and a digest of the whole name: `ada-lovelace-177f85df`.
-    /// Reports are verified with it, so it must never change.
+    /// The name's ASCII letters and digits, and a digest of the whole name:
+    /// `ada-lovelace-177f85df`. Reports are verified with it, so it must never change.
     pub fn token(&self) -> &Token {
         &self.token
     }

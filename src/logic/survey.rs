@@ -73,12 +73,12 @@ pub fn read_pem(path: &str, label: &str) -> Script {
     ))
 }
 
-/// `own` is the address from which the node has to reach `peers`.
-fn build(name: &str, own: &str, peers: &[String], data_dir: &str) -> Script {
+/// `address` is the address from which the node has to reach `peers`.
+fn build(name: &str, address: &str, peers: &[String], data_dir: &str) -> Script {
     Script::builder()
         .var("data", data_dir)
         .var("own_name", name)
-        .var("own_address", own)
+        .var("own_address", address)
         .var("peers", peers.join(" "))
         .var("data_dir_entries", layout::DATA_DIR_ENTRIES)
         .var("min_free_kib", MIN_FREE_KIB)

@@ -35,16 +35,17 @@ pub struct Certificate {
 /// What etcd's authentication asks of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Authentication {
-    /// Nothing that the test has shown.
+    /// The test request has shown no sign of authentication.
     Off,
-    /// The certificate alone opens no key.
+    /// The certificate alone gives no access to keys: the client needs an etcd user.
     NeedsUser,
-    /// It is on, but without `client-cert-auth`, etcd takes no user from a certificate.
+    /// Authentication is on, but without `client-cert-auth`, etcd takes no user from a certificate.
     IgnoresCertificate,
-    /// The certificate alone opens keys, because the JSON gateway lends it the roles of a user.
-    /// `None`: that user's name is not known here, or it cannot be deleted.
+    /// The certificate alone gives access to keys, because the JSON gateway's clients get the roles
+    /// of its user. `None`: that user's name is not known here, or it cannot be deleted.
     BorrowsRoles { user: Option<String> },
-    /// The certificate alone opens keys, because etcd checks no permissions in a nested transaction.
+    /// The certificate alone gives access to keys, because etcd checks no permissions in a nested
+    /// transaction.
     SkipsChecks,
 }
 
@@ -83,7 +84,7 @@ pub struct Outcome {
     pub moved_aside: Vec<PathBuf>,
     /// `None`: the members were not asked.
     pub proof: Option<Proof>,
-    /// The oldest member's, if it is known.
+    /// The oldest etcd version among the members, if it is known.
     pub version: Option<EtcdVersion>,
     /// The cluster file turns on etcd's own compaction.
     pub compacts: bool,
@@ -198,12 +199,13 @@ impl Outcome {
 
     fn login_problem(&self) -> Option<String> {
         self.has(&Authentication::IgnoresCertificate).then(|| {
-            let (client, on) = (self.client(), "ETCD_CLIENT_CERT_AUTH");
+            let client = self.client();
+            let variable = "ETCD_CLIENT_CERT_AUTH";
             let remedy = if client.kind == Application::Etcdctl {
                 "Set ETCDCTL_USER to a user and its password.".to_owned()
             } else {
                 format!(
-                    "Once all other clients have certificates, set {on}=true in /etc/default/etcd \
+                    "Once all other clients have certificates, set {variable}=true in /etc/default/etcd \
                      on each node, and run `quorate restart {}`.",
                     quote(&self.cluster)
                 )
@@ -242,10 +244,13 @@ impl Outcome {
     }
 
     fn shared_keys_problem(&self) -> Option<String> {
-        let own = self.client();
+        let client = self.client();
+        if !client.kind.is_kubernetes() {
+            return None;
+        }
         let mut others = self.earlier.iter().map(|earlier| &earlier.client);
-        let other = others.find(|other| *other != own && other.kind.is_kubernetes());
-        other.filter(|_| own.kind.is_kubernetes()).map(|other| {
+        let other = others.find(|other| *other != client && other.kind.is_kubernetes());
+        other.map(|other| {
             format!(
                 "{other} is connected too. Two Kubernetes clusters overwrite each other's keys in \
                  /registry, so give each an etcd cluster of its own."
@@ -254,7 +259,8 @@ impl Outcome {
     }
 
     fn advice(&self) -> Vec<String> {
-        let (client, mut advice) = (self.client(), Vec::new());
+        let client = self.client();
+        let mut advice = Vec::new();
         if client.kind == Application::Kubernetes && self.version.is_none() {
             advice.push(format!(
                 "kubeadm needs etcd {} or newer; `quorate status` shows the version.",

@@ -9,7 +9,8 @@ use crate::{
 /// APISIX refuses to start with an older etcd (APISIX 3.18, `apisix/cli/env.lua`).
 pub const OLDEST_FOR_APISIX: EtcdVersion = EtcdVersion::new(3, 4, 0);
 
-/// The first Patroni that renews its token with such an etcd (Patroni, `docs/releases.rst`).
+/// The first Patroni that renews its authentication token with an etcd for which
+/// [`needs_new_patroni`] is true (Patroni, `docs/releases.rst`).
 pub const OLDEST_PATRONI_WITH_USERS: &str = "4.1.1";
 
 /// Whether etcd checks permissions on the requests with which Patroni keeps its lock.

@@ -1,4 +1,4 @@
-//! What is left to do for an application's way in, after `connect` has written its files.
+//! What the user still has to do for an application, after `connect` has written its files.
 
 use super::{Connection, outcome::Level, settings::CA_FILE};
 use crate::logic::{script::quote, side_ports::METRICS_FLAG};
@@ -7,15 +7,17 @@ use crate::logic::{script::quote, side_ports::METRICS_FLAG};
 pub enum Remark {
     /// The members do not have the new CA yet, so the application keeps its certificate.
     TrustsBothCas,
-    /// It has got a certificate from the new CA, and the members still accept the old one.
+    /// The application has a certificate from the new CA, and the members still accept the old CA.
     LeftOldCa,
-    /// It has got files from the new CA, which the members may not have yet.
+    /// The application has files from the new CA, which the members may not have yet.
     UntestedNewCa,
-    /// `[firewall]` names no address for its port. `is_certain`: this computer was shut out too.
+    /// `[firewall]` admits no address to the application's port. `is_certain`: the firewall has
+    /// blocked this computer, too.
     NotAdmitted { is_certain: bool },
-    /// It needs a certificate for the metrics. `urls` is the setting that would change that.
+    /// Without a metrics port, the application needs a certificate to read the metrics. `urls` is
+    /// the value of `listen-metrics-urls` that would open such a port.
     NoMetricsPort { urls: String },
-    /// It reads the metrics port now, and had a certificate before.
+    /// The application now reads the metrics port, so its earlier certificate and key are unused.
     UnusedKey,
 }
 
@@ -23,7 +25,8 @@ impl Remark {
     /// `cluster` is the cluster's argument in a command.
     pub(super) fn note(&self, connection: &Connection, cluster: &str) -> (Level, String) {
         let client = &connection.client;
-        let (again, reload) = (client.command(cluster), client.reload_step());
+        let again = client.command(cluster);
+        let reload = client.reload_step();
         let up = format!("quorate up {}", quote(cluster));
         let note = match self {
             Self::TrustsBothCas => format!(

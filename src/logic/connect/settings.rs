@@ -23,11 +23,12 @@ pub struct Settings<'a> {
     pub cluster: &'a ClusterName,
     /// Each member with the `host:port` of its client URL.
     pub members: Vec<(MemberName, String)>,
-    /// Without one, the hosts are those of the metrics port.
+    /// Whether the client has a certificate. Without one, the hosts in `members` have the metrics
+    /// port.
     pub has_certificate: bool,
     /// A DNS name that every member's certificate has.
     pub server_name: Option<String>,
-    /// The oldest member's, if it is known.
+    /// The oldest etcd version among the members, if it is known.
     pub version: Option<EtcdVersion>,
     /// Where the files are written; absolute.
     pub folder: &'a Path,
@@ -100,7 +101,8 @@ impl Settings<'_> {
                 "      - targets: [{host}]\n        labels: {{cluster: {cluster}, member: {member}}}\n"
             )
         };
-        // etcdctl speaks the old API by default before 3.4, and warns about the variable from 3.6 on.
+        // etcdctl speaks the old API by default before 3.4, and warns about the variable from 3.6
+        // on.
         let is_old = self.version.is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
         let scheme = if self.has_certificate {
             format!(
@@ -128,7 +130,8 @@ impl Settings<'_> {
     }
 }
 
-/// Quotes all but plain paths and URLs: YAML would read a name such as `no` or `1e3` as another type.
+/// Quotes all but plain paths and URLs: YAML would read a name such as `no` or `1e3` as another
+/// type.
 fn yaml_string(text: &str) -> String {
     let is_plain = (text.starts_with('/') || text.starts_with("https://"))
         && text.chars().all(|c| c.is_ascii_alphanumeric() || "/._-:[]".contains(c))

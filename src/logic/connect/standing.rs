@@ -26,13 +26,14 @@ pub struct Requirements {
 /// The worst thing that is wrong with a client's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Problem {
-    /// It does not trust the members' certificates in the cluster file.
+    /// The client does not trust the members' certificates in the cluster file.
     DistrustsMembers,
-    /// Its certificate is from a CA that the cluster file no longer has.
+    /// The client's certificate is from a CA that the cluster file no longer has.
     ForeignCertificate,
-    /// It trusts the new CA, and the members keep the old one for its certificate.
+    /// The client trusts the new CA, but its certificate is from the old one, which the members
+    /// keep accepting for it.
     Moving,
-    /// Its settings list other members or addresses.
+    /// The client's settings list other members or addresses.
     OldHosts,
 }
 
@@ -72,7 +73,7 @@ impl Standing {
             (_, Some(_)) => Some(Problem::Moving),
             _ => (has_old_hosts && !way_in.hosts.is_empty()).then_some(Problem::OldHosts),
         };
-        // Where a name leads is unknown.
+        // Only an IP address can be known to be gone: a host name may resolve to any member.
         let is_gone = |host: &String| {
             host.parse::<SocketAddr>().is_ok()
                 && !required.hosts.contains(host)
@@ -127,7 +128,8 @@ impl Standing {
         }))
     }
 
-    /// What a plan that changes the members' CAs, or their addresses, does to the client.
+    /// The finding for a client that is affected by a plan that changes the members' CAs or
+    /// addresses.
     pub fn cost(&self, changes_cas: bool, changes_hosts: bool) -> Option<Diagnosis> {
         match self.problem? {
             _ if changes_cas && self.needs_new_ca() => Some(self.diagnosis("closes-way-in")),

@@ -1,6 +1,6 @@
 //! The lines of a script that do its work, for a panel that has no room for all of it.
 
-/// A script with one of these exists to run it.
+/// Commands that are the main purpose of any script that contains them.
 const ACTIONS: [&str; 20] = [
     "apt-get ",
     "tar -x",
@@ -23,11 +23,13 @@ const ACTIONS: [&str; 20] = [
     "ufw ",
     "firewall-cmd ",
 ];
-/// In any other script, the lines that begin with one of these matter.
+/// In a script without any of the [`ACTIONS`], the main commands are those that begin with one of
+/// these.
 const FILE_COMMANDS: [&str; 8] =
     ["cat >", "install ", "chown ", "chmod ", "mv ", "ln ", "rm ", "systemctl "];
 
-/// The main commands, as the script has them. Those that always run are preferred to those in a branch.
+/// The main commands, as the script has them. Those that always run are preferred to those in a
+/// branch.
 pub fn main_commands(script: &str) -> Vec<&str> {
     let acts = |line: &str| {
         ACTIONS.iter().any(|action| line.contains(action))
@@ -50,7 +52,8 @@ pub fn main_commands(script: &str) -> Vec<&str> {
 
 /// The lines outside comments, function definitions and here-documents.
 fn statements(script: &str) -> Vec<&str> {
-    let (mut lines, mut statements) = (script.lines(), Vec::new());
+    let mut lines = script.lines();
+    let mut statements = Vec::new();
     while let Some(line) = lines.next() {
         let end = match line.split_once("() ").filter(|(name, _)| is_name(name)) {
             Some((_, "{")) => Some("}"),

@@ -71,10 +71,11 @@ pub fn quoted_data_dir(cluster: &Cluster) -> String {
 /// The free space needed to install and start etcd.
 pub const MIN_FREE_KIB: u64 = 300 << 10;
 
-/// Where a node keeps staged files, those that a switch has replaced, and the version of its cluster file.
+/// quorate's state directory on a node. It has the files staged for a configuration change, the
+/// files that such a change has replaced, and the version of the last applied cluster file.
 pub const STATE_DIR: &str = "/var/lib/quorate-node";
 
-/// Exists while an exam has set the node's member aside, and has its files.
+/// Exists during an exam, and keeps the files of the node's real member until the exam ends.
 pub const EXAM_DIR: &str = "/var/lib/quorate-exam";
 
 /// Defines the `etcdctl` function for login shells.

@@ -26,17 +26,18 @@ pub struct Task {
     pub probe: Script,
     pub change: Script,
     pub undo: Option<Script>,
-    /// What a user types instead of `change`. Only double quotes, so that it can wrap anywhere.
+    /// The command that a user types to do the task by hand. It uses only double quotes, so that it
+    /// can be wrapped at any point.
     pub command: Option<String>,
     /// Whether to survey the node again after the change, because later tasks depend on the result.
     pub resurvey: bool,
-    /// The member that begins the same task first.
+    /// Another member that must begin the same task before this node does.
     pub after: Option<MemberName>,
     /// The survey has seen everything that the probe checks, and it passes. Right after that
     /// survey, the probe is skipped.
     pub passed_in_survey: bool,
-    /// A former member, on whose machine the scripts run instead. If that machine is unreachable or a
-    /// script fails there, the run warns and continues.
+    /// A former member, on whose machine the scripts run instead. If that machine is unreachable or
+    /// a script fails there, the run warns and continues.
     pub former_member: Option<Box<Member>>,
 }
 
@@ -87,7 +88,7 @@ impl Task {
         self
     }
 
-    /// Notes whether the survey has answered the whole probe.
+    /// Records whether the survey has already shown that the probe would pass.
     #[must_use]
     pub fn passed_in_survey(mut self, passed: bool) -> Self {
         self.passed_in_survey = passed;

@@ -1,4 +1,4 @@
-//! How this computer reaches the members. What it cannot reach is not therefore down.
+//! How this computer reaches the members. A member that it cannot reach is not necessarily down.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,8 @@ use crate::{cluster::quorum, event::words::list};
 pub enum Reach {
     /// Over SSH, because this computer cannot reach the client port.
     Ssh,
-    /// The same, although SSH reaches the same address: a firewall is in the way.
+    /// Over SSH, which reaches the address whose client port is unreachable. So a firewall blocks
+    /// that port.
     Firewalled,
     /// Neither the client port nor SSH has worked.
     Unreachable,
@@ -58,7 +59,8 @@ impl Status {
             && self.count_voters(|_| true) < quorum(self.voters())
     }
 
-    /// Stops counting unreachable members as down if they cannot all be.
+    /// Marks the unreachable members as out of reach instead of down, if a working quorum proves
+    /// that some of them are up.
     pub(crate) fn mark_out_of_reach(&mut self) {
         if !self.has_unseen_voters() {
             return;

@@ -20,11 +20,13 @@ pub struct Assignment {
     pub old_cas: String,
     /// The release to install. `None`: the node keeps its etcd.
     pub version: Option<EtcdVersion>,
-    /// A request that this node sends to the cluster, and what follows from it.
+    /// The tasks that send a request, such as `member add`, from this node to the cluster, and
+    /// their follow-up tasks.
     pub request: Vec<Task>,
     /// The file version to record on the node when the change ends.
     pub file: Option<FileVersion>,
-    /// The values that this file and earlier ones have replaced, to record with it.
+    /// The values that this cluster file and earlier ones have replaced. They are recorded on the
+    /// node together with [`Self::file`].
     pub replaced: Vec<ReplacedValue>,
     /// Set if the change restores data.
     pub restore: Option<RestoreRecord>,

@@ -1,7 +1,7 @@
 //! Step 2: copies the CA certificate, the member's certificate and its key to `/etc/etcd`.
 //!
-//! The user etcd does not exist before the packages are installed, so at first only root can read the
-//! key; [`super::configure`] gives it to etcd. A renewed key belongs to etcd from the start.
+//! The user etcd does not exist before the packages are installed, so at first only root can read
+//! the key; [`super::configure`] gives it to etcd. A renewed key belongs to etcd from the start.
 
 use super::{
     NodeContext,
@@ -93,7 +93,8 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 /// Tasks that put the TLS files into `/root`, where practice machines have them from the start.
 /// A student who does the step by hand on other machines copies them from there.
 pub fn starters(node: &NodeContext<'_>) -> Vec<Task> {
-    let (step, files) = (Step::Certificates, node.files);
+    let step = Step::Certificates;
+    let files = node.files;
     let in_root = |path: &str| format!("/root/{}", path.rsplit('/').next().unwrap_or(path));
     let public = |name, path, content: &str| {
         public_file(step, name, "", &in_root(path), content, node.facts)
@@ -120,8 +121,8 @@ pub fn starters(node: &NodeContext<'_>) -> Vec<Task> {
     tasks
 }
 
-/// A task that replaces certificate and key at once. A running etcd reads both for each new connection, and
-/// refuses it if they do not match.
+/// A task that replaces certificate and key at once. A running etcd reads both for each new
+/// connection, and refuses it if they do not match.
 fn replace_pair(node: &NodeContext<'_>) -> Task {
     let cert = ExpectedFile::public(CERT, &node.files.cert);
     let key = ExpectedFile::private(KEY, &node.files.key.digest);
@@ -150,7 +151,8 @@ fn replace_pair(node: &NodeContext<'_>) -> Task {
     .passed_in_survey(cert.is_in(node.facts) && key.is_in(node.facts))
 }
 
-/// Copies the file with the same name from the current directory, as the lab does.
+/// The command for doing the task by hand. It copies the file from the current directory, as the
+/// course's lab exercise does.
 fn copy_command(path: &str, mode: &str) -> String {
     let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
     format!("install -m {mode} {name} {dir}/")

@@ -21,8 +21,8 @@ use crate::{
 
 const STEP: Step = Step::Configure;
 
-/// Moves foreign data aside, then sets up the data directory, the key, the settings, etcdctl, backups
-/// and the firewall.
+/// Moves foreign data aside, then sets up the data directory, the key, the settings, etcdctl,
+/// backups and the firewall.
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let files = [settings(node), etcdctl_profile::task(node)];
     let tasks = move_foreign_data(node).into_iter().chain(permissions(node)).chain(files);

@@ -51,9 +51,9 @@ impl<'a> NodeContext<'a> {
         self.inputs.foreign_data(self.cluster, self.facts)
     }
 
-    /// The directory that the data leaves, if the node's current change moves it.
+    /// The old data directory, if the node's current change moves the data to a new one.
     pub fn moves_data_from(&self) -> Option<&'a Path> {
-        self.inputs.assignment.as_ref().filter(|own| own.kind.moves_data())?;
+        self.inputs.assignment.as_ref().filter(|assignment| assignment.kind.moves_data())?;
         self.facts.previous_data_dir.as_ref().map(|previous| &*previous.dir)
     }
 

@@ -11,7 +11,8 @@ use crate::{
 
 /// Precedes the reason in the output of a failed script.
 pub(crate) const FAILURE: &str = "not defragmented: ";
-/// Has the start time of the last run that defragmented the member.
+/// Contains the start time of the last run that defragmented the member, so that the probe can tell
+/// whether this run has.
 const STAMP_FILE: &str = "/run/quorate-defragmented";
 
 pub fn task(node: &NodeContext<'_>, run_unix: i64) -> Task {

@@ -11,8 +11,8 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExistingCluster {
     pub id: ClusterId,
-    /// The member list from a consistent read, or from a member that only waits for a joining one.
-    /// `None` if no quorum answers.
+    /// The member list from a linearizable read, or from a member that lacks a quorum only until a
+    /// joining member starts. `None` if no quorum responds.
     pub members: Option<Vec<KnownMember>>,
     /// The role of each node in the cluster file.
     pub roles: BTreeMap<MemberName, Role>,

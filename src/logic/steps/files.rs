@@ -13,8 +13,8 @@ use crate::{
 /// Defines the shell function `remove_generated FILE SHA256`.
 pub(crate) const REMOVE_GENERATED: &str = include_str!("files/remove_generated.sh");
 
-/// Defines the shell functions `flush` and `put_in_place`. Every file that quorate leaves on a node goes
-/// through one of them: a rename alone can leave an empty file after a power cut.
+/// Defines the shell functions `flush` and `put_in_place`. Every file that quorate leaves on a node
+/// goes through one of them: a rename alone can leave an empty file after a power cut.
 pub(crate) const DURABLE: &str = include_str!("files/durable.sh");
 
 /// Who can read a file.
@@ -81,6 +81,7 @@ pub(crate) fn write_atomically(
         .line(format!("put_in_place {} {path}", temp_path(path)))
 }
 
+/// Returns the commands that write the temporary file for `path`, and remove those of dead writers.
 /// The lessons quote these commands, so they have real paths instead of variables.
 pub(crate) fn write_temp_file(
     path: &str,
@@ -97,14 +98,15 @@ pub(crate) fn write_temp_file(
         .line(format!("chmod {mode} {temp}"))
 }
 
-/// The temporary name of a file. It contains the shell's process ID, so that no two writers share it,
-/// and a file left by a killed writer can be recognized.
+/// The temporary name of a file. It contains the shell's process ID, so that no two writers share
+/// it, and a file left by a killed writer can be recognized.
 pub(crate) fn temp_path(path: &str) -> String {
     let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
     format!("{dir}/.{name}.new.$$")
 }
 
-/// Needs [`DURABLE`].
+/// Returns the commands that keep a dated copy of `path`, if the survey found that file. They need
+/// the shell functions of [`DURABLE`].
 pub(crate) fn back_up_existing(path: &str, facts: &Facts) -> String {
     if facts.has_file(path) {
         format!("{}flush {path}.[0-9]*\n", move_aside::back_up_numbered(path))

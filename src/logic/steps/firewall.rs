@@ -16,11 +16,12 @@ use crate::{
     },
 };
 
-/// ufw takes a call for each rule, and each call starts Python.
+/// Generous, because ufw needs one call for each rule, and each call starts Python.
 const TIMEOUT: Duration = Duration::from_mins(5);
 
-/// Rules, each with one of its places.
-type Placed<'a> = Vec<(&'a str, Rule)>;
+/// Rules, each with the name of a rule set that it belongs in: `ufw`, or a firewalld zone such as
+/// `runtime:public`.
+type LocatedRules<'a> = Vec<(&'a str, Rule)>;
 
 /// Gives the node exactly the rules that it needs.
 pub fn task(node: &NodeContext<'_>) -> Option<Task> {
@@ -47,12 +48,14 @@ pub(super) fn reset(node: &NodeContext<'_>) -> Option<Task> {
 }
 
 fn open(node: &NodeContext<'_>, adds_only: bool) -> Option<Task> {
-    let (plan, name) = (&node.inputs.firewalls, &node.member.name);
-    let (title, rules, kept) = if let Some(own) = plan.managed(name, node.facts) {
-        let rules = own.required();
-        let places: BTreeSet<_> = rules.iter().map(|(place, _)| *place).collect();
-        let tool = if places.is_empty() { own.firewall.tool.clone() } else { describe(&places) };
-        (format!("Open etcd's ports in {tool}"), rules, own.tolerated())
+    let plan = &node.inputs.firewalls;
+    let name = &node.member.name;
+    let (title, rules, kept) = if let Some(managed) = plan.managed(name, node.facts) {
+        let rules = managed.required();
+        let rule_sets: BTreeSet<_> = rules.iter().map(|(rule_set, _)| *rule_set).collect();
+        let tool =
+            if rule_sets.is_empty() { managed.firewall.tool.clone() } else { describe(&rule_sets) };
+        (format!("Open etcd's ports in {tool}"), rules, managed.tolerated())
     } else {
         let rules = plan.wanted_on(name)?.into_iter().map(|rule| ("any", rule)).collect();
         ("Open etcd's ports, if a firewall is active".to_owned(), rules, Vec::new())
@@ -68,10 +71,11 @@ fn set_rules(
     step: Step,
     title: &str,
     node: &NodeContext<'_>,
-    rules_and_kept: [Placed<'_>; 2],
+    rules_and_kept: [LocatedRules<'_>; 2],
     adds_only: bool,
 ) -> Task {
-    let line = |(place, rule): (&str, Rule)| format!("{place} {} {}", rule.source(), rule.ports());
+    let line =
+        |(rule_set, rule): (&str, Rule)| format!("{rule_set} {} {}", rule.source(), rule.ports());
     let [rules, kept] =
         rules_and_kept.map(|rules| rules.into_iter().map(line).collect::<Vec<_>>().join(", "));
     let script = |last: &str| {

@@ -26,7 +26,7 @@ pub struct NodeInputs {
     /// The member's `client_address` in the cluster file.
     pub client_address: Option<Address>,
     pub request: Arc<Request>,
-    /// The user agreed to move aside what is in the way.
+    /// The user agreed to move conflicting data and files aside.
     pub may_move_aside: bool,
     /// Packages and files that the user agreed to copy from other nodes.
     pub peer_copies: Vec<PeerCopy>,

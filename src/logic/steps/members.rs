@@ -34,8 +34,8 @@ pub struct Host<'a> {
 }
 
 impl Host<'_> {
-    /// Both scripts get the `variables`, `$own`, the host's client URL, and `$members`, the output
-    /// of `member list`.
+    /// Builds a task whose probe and change both get `variables`, the host's client URL in `$own`,
+    /// and the output of `member list` in `$members`.
     fn task(
         &self,
         name: &str,
@@ -54,15 +54,16 @@ impl Host<'_> {
     }
 }
 
-/// Removes a member from the list. A leader hands over first, so that writes continue.
-pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, name: &str) -> Task {
+/// Removes the member `id` from the member list. If it is the leader, it transfers its leadership
+/// first, so that writes continue.
+pub fn remove(host: &Host<'_>, host_id: MemberId, id: MemberId, name: &str) -> Task {
     let probe = format!(
         "! echo \"$members\" | grep -q '^{id}, ' || {{ echo 'member {id} is in the cluster'; exit 1; }}\n"
     );
     let variables =
-        Script::builder().var("member_id", id).var("decimal_id", id.0).var("own_id", own);
-    let (title, change) =
-        (format!("Remove {name} from the cluster"), include_str!("members/remove.sh"));
+        Script::builder().var("member_id", id).var("decimal_id", id.0).var("own_id", host_id);
+    let title = format!("Remove {name} from the cluster");
+    let change = include_str!("members/remove.sh");
     host.task(&task_name::with_target(task_name::REMOVE, id), &title, variables, &probe, change)
         .with_command(format!("etcdctl member remove {id}"))
 }
@@ -77,7 +78,8 @@ pub fn disable(former: Member, id: MemberId, cluster: ClusterId) -> Task {
         .include(READ_SETTINGS)
         .include(include_str!("members/disable.sh"));
     let title = format!("Disable etcd and its backup timer on {}", former.name);
-    let (probe, change) = (Script::builder().line(probe), change.build().with_timeout(TIMEOUT));
+    let probe = Script::builder().line(probe);
+    let change = change.build().with_timeout(TIMEOUT);
     let task = Task::new(
         Step::Members,
         &task_name::with_target(task_name::DISABLE, id),
@@ -205,7 +207,9 @@ esac
 
     #[test]
     fn promise_12_a_member_leaves_only_while_the_others_have_a_quorum() {
-        let (cluster, facts, inputs) = (lab(), Facts::default(), NodeInputs::default());
+        let cluster = lab();
+        let facts = Facts::default();
+        let inputs = NodeInputs::default();
         let host = host(&cluster, &facts, &inputs);
         let change = |id: u64| remove(&host, MemberId(1), MemberId(id), "it").change.text;
         let run_remove = |id| run(tempfile::tempdir().unwrap().path(), &change(id));
@@ -218,7 +222,9 @@ esac
 
     #[test]
     fn a_leader_hands_over_before_it_leaves() {
-        let (cluster, facts, inputs) = (lab(), Facts::default(), NodeInputs::default());
+        let cluster = lab();
+        let facts = Facts::default();
+        let inputs = NodeInputs::default();
         let host = host(&cluster, &facts, &inputs);
         let dir = tempfile::tempdir().unwrap();
         let all_answer = ETCDCTL.replace("[ \"$url\" != https://10.0.0.3:2379 ]", ":");
@@ -237,7 +243,9 @@ esac
 
     #[test]
     fn a_learner_gets_its_vote_only_if_the_larger_quorum_does_not_need_it() {
-        let (cluster, facts, inputs) = (lab(), Facts::default(), NodeInputs::default());
+        let cluster = lab();
+        let facts = Facts::default();
+        let inputs = NodeInputs::default();
         let host = host(&cluster, &facts, &inputs);
         let dir = tempfile::tempdir().unwrap();
         let task = promote(&host, MemberId(3), "c");

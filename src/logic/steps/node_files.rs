@@ -29,7 +29,8 @@ pub struct NodeFiles {
     pub root_user: Option<RootUserFiles>,
 }
 
-/// The pair with which a node's etcdctl and backups log in. etcd itself never presents it.
+/// The certificate and key of etcd's user root, with which a node's etcdctl and backups log in.
+/// etcd itself never presents them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RootUserFiles {
     pub cert: String,

@@ -194,7 +194,7 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
         .filter(|(to, result)| is_blocked(result) && !node.inputs.firewalls.opens(**to))
         .map(|(to, _)| to.to_string())
         .collect();
-    // The verification explains the connections of a running member.
+    // The verify step reports the broken connections of a running member.
     if blocked.is_empty() || node.inputs.existing.is_some() && node.facts.active_pid().is_some() {
         return None;
     }
@@ -235,9 +235,12 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
         matches!(existing.role(&node.member.name), Role::Lost(_))
             || node.facts.owner().is_some_and(|(_, cluster)| cluster == existing.id)
     });
-    let data =
-        node.foreign_data().filter(|_| !node.inputs.may_move_aside && !harmless && !in_cluster)?;
-    // The members know this node's member, so a database without a log is its own.
+    if node.inputs.may_move_aside || harmless || in_cluster {
+        return None;
+    }
+    let data = node.foreign_data()?;
+    // If etcd's journal shows that the cluster already knows this member, a database without a
+    // readable WAL is this member's damaged data, not another cluster's.
     let failures: Vec<_> = node.facts.inspection.failures.iter().map(String::as_str).collect();
     let mut logged = findings::journal(&node.member.name, &failures).into_iter();
     if let Some(Diagnosis { evidence, .. }) = logged.find(|line| line.id() == "member-was-wiped")
@@ -268,7 +271,10 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Diagnosis> {
 /// Reports data in another directory, which the new cluster will not include.
 fn data_elsewhere(node: &NodeContext<'_>) -> Option<Diagnosis> {
     let is_new = node.inputs.existing.is_none() && node.facts.running.is_none();
-    let dir = node.facts.elsewhere.as_ref().filter(|_| is_new)?.dir.display();
+    if !is_new {
+        return None;
+    }
+    let dir = node.facts.elsewhere.as_ref()?.dir.display();
     Some(node_finding(node, "data-elsewhere", &[("dir", &dir)]))
 }
 
@@ -367,7 +373,8 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     }));
     let expected = expected_digests(node);
     let in_place = expected.iter().filter(|(path, _)| node.facts.has_file(path)).count();
-    let (files, total) = (in_place + usize::from(node.facts.has_settings()), expected.len() + 1);
+    let files = in_place + usize::from(node.facts.has_settings());
+    let total = expected.len() + 1;
     present.extend((files > 0).then(|| format!("{files} of {total} files in place")));
     NodeSeen {
         node: node.member.name.clone(),

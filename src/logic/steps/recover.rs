@@ -23,7 +23,8 @@ use crate::{
 /// removed. With a restore record, the revision is bumped too. Data that etcd refuses is only
 /// restored.
 pub(crate) fn force_new_cluster(node: &NodeContext<'_>, assignment: &Assignment) -> Task {
-    let (record, can_start) = (assignment.restore.as_ref(), !assignment.recovers_damaged_data);
+    let record = assignment.restore.as_ref();
+    let can_start = !assignment.recovers_damaged_data;
     let pair = client_pair(&node.inputs.etcd, node.facts.has_root_user());
     let read = Query::Read.etcdctl(node.member.address, pair);
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();

@@ -67,7 +67,7 @@ pub enum OperationKind {
     Other,
 }
 
-/// What quorate would refuse without the user's word.
+/// The user's consents to actions that quorate would otherwise refuse.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Consents {
     /// Nodes whose conflicting data and files may be moved aside.
@@ -126,7 +126,8 @@ impl Operation {
         matches!(self, Self::Apply | Self::Recover | Self::Restore(_) | Self::EnableTls)
     }
 
-    /// Whether members get the file's version of etcd. A restore and a move to TLS set all of them up again.
+    /// Whether members get the file's version of etcd. A restore and a move to TLS set all of them
+    /// up again.
     pub fn installs_new_version(&self) -> bool {
         matches!(self, Self::Apply | Self::Restore(_) | Self::EnableTls)
     }

@@ -27,7 +27,8 @@ use crate::{
 
 const STEP: Step = Step::Reset;
 
-/// Defines the shell function `remove_dir`. `dir` under `[backup]` can name any directory.
+/// Defines the shell function `remove_dir`. It renames a directory that contains backups instead of
+/// deleting it, because `dir` under `[backup]` can name any directory.
 pub(super) const REMOVE_DIR: &str = include_str!("reset/remove_dir.sh");
 
 /// Returns the tasks in reverse setup order. The settings are removed before the data. Otherwise,

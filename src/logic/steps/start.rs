@@ -32,13 +32,15 @@ use crate::{
     },
 };
 
-/// Defines `read_unit`, which sets `$ActiveState`, `$SubState` and `$MainPID` with one call to systemd.
+/// Defines `read_unit`, which sets `$ActiveState`, `$SubState` and `$MainPID` with one call to
+/// systemd.
 pub(crate) const READ_UNIT: &str = include_str!("start/read_unit.sh");
 /// Slightly longer than the 90 s that systemd gives etcd to start (`DefaultTimeoutStartSec=`).
 const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
-/// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
-/// machine, the probe of [`task_name::STARTED`] can run in between.
+/// Waits until etcd's environment is readable in `/proc`. During an `exec`, the kernel shows the
+/// new executable before its environment. On a busy machine, the probe of [`task_name::STARTED`]
+/// can run in between.
 pub fn await_environment() -> Script {
     Script::builder().include(READ_UNIT).include(include_str!("start/await_environment.sh")).build()
 }
@@ -127,7 +129,8 @@ pub(crate) fn probe_started(node: &NodeContext<'_>) -> ScriptBuilder {
 pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
     // A starting member asks this member first whether the cluster exists.
     let first = node.cluster.asked_first().map(|first| &first.name);
-    // A member may have come up since it was observed, unless there is no quorum that it could be part of.
+    // The member may have started serving since the survey. That is impossible only if the cluster
+    // has no quorum that it could be part of.
     let may_be_serving = node.inputs.assignment.as_ref().is_none_or(|assignment| {
         !matches!(assignment.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress)
     });
@@ -177,7 +180,8 @@ fn await_quorum(node: &NodeContext<'_>) -> Task {
 
 /// Rewrites the two settings that etcd reads only while it has no data.
 pub(crate) fn mark_joined(step: Step, member: &Member) -> Task {
-    let (probe, change) = (env_file::probe_joined(member), env_file::mark_joined(member));
+    let probe = env_file::probe_joined(member);
+    let change = env_file::mark_joined(member);
     let title = "Keep etcd from starting without its data";
     Task::new(step, task_name::JOINED, title, Script::new(probe), Script::new(change))
 }

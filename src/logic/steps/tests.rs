@@ -37,7 +37,8 @@ fn a_running_member_matches_only_its_own_cluster() {
 #[test]
 fn a_takeover_proves_the_settings_that_the_old_unit_had_in_its_own_file() {
     let files = &NodeFiles::placeholder("/lab/key.pem".into(), Arc::default());
-    let (cluster, inputs) = (&lab(), &NodeInputs::default());
+    let cluster = &lab();
+    let inputs = &NodeInputs::default();
     let compares_name = |facts: &Facts| {
         let node = NodeContext { cluster, member: &cluster.members[0], files, facts, inputs };
         String::from(start::probe_started(&node)).contains("ETCD_NAME=icc-etcd-1")
@@ -54,7 +55,8 @@ fn a_takeover_proves_the_settings_that_the_old_unit_had_in_its_own_file() {
 fn an_interrupted_install_is_repaired_first() {
     let facts = &Facts::parse(include_str!("../survey/samples/survey-interrupted.txt"), 0).unwrap();
     let files = &NodeFiles::placeholder("/lab/key.pem".into(), Arc::default());
-    let (cluster, inputs) = (&lab(), &NodeInputs::default());
+    let cluster = &lab();
+    let inputs = &NodeInputs::default();
     let node = NodeContext { cluster, member: &cluster.members[0], files, facts, inputs };
     let tasks = install::tasks(&node);
     let names: Vec<_> = tasks.iter().map(|task| task.id.name.as_str()).collect();

@@ -69,7 +69,8 @@ pub fn read(version: EtcdVersion) -> ApiRequest {
     (format!("{}/kv/range", version.gateway()), body)
 }
 
-/// Like [`read`], inside a transaction within a transaction. Older releases check no permissions there.
+/// Like [`read`], inside a transaction within a transaction. Older releases check no permissions
+/// there.
 pub fn nested_read(version: EtcdVersion) -> ApiRequest {
     let (_, range) = read(version);
     let body =
@@ -116,13 +117,13 @@ pub fn quota(metrics: &str) -> Option<u64> {
     gauge(metrics, "etcd_server_quota_backend_bytes")
 }
 
-/// A negative value is returned as 0.
+/// Parses a metric without labels from etcd's metrics. A negative value is returned as 0.
 fn gauge(metrics: &str, name: &str) -> Option<u64> {
     let value = metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '))?;
     value.trim().parse().ok().map(whole)
 }
 
-/// Prometheus prints every value as a float.
+/// Converts a metric's value to an integer. The Prometheus format has only floats.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a whole number")]
 fn whole(value: f64) -> u64 {
     value as u64

@@ -1,4 +1,4 @@
-//! Whom a node's firewall admits, and the address under which the node sees this computer.
+//! Reads a node's firewall rules, and this computer's address as the node sees it.
 
 use std::net::IpAddr;
 
@@ -32,7 +32,7 @@ pub fn script(member: &Member) -> Script {
         .build()
 }
 
-/// For a node whose survey has already read the firewall.
+/// Prints only this computer's address, for a node whose survey has already read the firewall.
 pub fn caller_script() -> Script {
     Script::new(PRINT_CALLER.to_owned())
 }

@@ -6,9 +6,9 @@ use super::{Facts, facts::OtherDataDir};
 use crate::cluster::Cluster;
 
 impl Facts {
-    /// Takes the data that the node's settings point to as its own, if the file's directory has none.
-    /// quorate must have written those settings for this cluster, or someone else's etcd must be
-    /// running with them.
+    /// If the cluster file's data directory has no data, treats the data that the node's settings
+    /// point to as the member's. quorate must have written those settings for this cluster, or
+    /// someone else's etcd must be running with them.
     pub fn find_previous_data_dir(&mut self, cluster: &Cluster) {
         let has = |line: String| self.settings_lines.contains(&line);
         let is_own = |other: &OtherDataDir| {

@@ -24,11 +24,13 @@ pub struct Url<'a> {
 }
 
 impl<'a> Url<'a> {
-    /// `None` for a Unix socket, too.
+    /// Parses an HTTP or HTTPS URL with a port. Returns `None` for anything else, such as a Unix
+    /// socket.
     pub fn parse(text: &'a str) -> Option<Self> {
         let (scheme, rest) = text.split_once("://").filter(|(s, _)| s.starts_with("http"))?;
         let (host, port) = rest.trim_end_matches('/').rsplit_once(':')?;
-        let (has_tls, host) = (scheme == "https", host.trim_matches(['[', ']']));
+        let has_tls = scheme == "https";
+        let host = host.trim_matches(['[', ']']);
         Some(Self { has_tls, host, port: port.parse().ok()? })
     }
 
@@ -44,7 +46,7 @@ impl<'a> Url<'a> {
         self.ip().is_some_and(|ip| ip.is_loopback())
     }
 
-    /// Whether a listener with this URL has the connections to `address`.
+    /// Whether a listener with this URL accepts connections to `address`.
     pub fn listens_on(self, address: SocketAddr) -> bool {
         let covers = |ip: IpAddr| ip == address.ip() || ip.is_unspecified();
         self.port == address.port() && self.ip().is_some_and(covers)
@@ -74,7 +76,7 @@ impl Endpoint {
         let urls = if port == Port::Client { &entry.client_urls } else { &entry.peer_urls };
         let urls = urls.iter().filter_map(|url| Url::parse(url));
         let Some(url) = urls.min_by_key(|url| (url.is_loopback(), !url.has_tls)) else {
-            // Older locks have only the peer URLs.
+            // A `cluster.lock` from an older version has only the peer URLs.
             let has_tls = !entry.peer_urls.iter().any(|url| url.starts_with("http:"));
             return Self { has_tls, ..standard };
         };
@@ -86,7 +88,8 @@ impl Endpoint {
     }
 }
 
-/// An import shortens a member's name to its first label, in lower case.
+/// Finds the member's entry in etcd's member list, by address or else by name. Names are compared
+/// as an import shortens them: the first DNS label, in lower case.
 fn entry_of<'a>(member: &Member, list: &'a [KnownMember]) -> Option<&'a KnownMember> {
     let has_address = |entry: &&KnownMember| {
         entry.peer_urls.iter().any(|url| Address::in_url(url) == Some(member.address))

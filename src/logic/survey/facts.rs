@@ -142,19 +142,21 @@ pub struct Facts {
     pub backup_schedule: Option<InstalledSchedule>,
     pub process: Option<Process>,
     pub inspection: Inspection,
-    /// The tasks of a member that are not done, with the output of their probes. `None`: not probed.
+    /// The tasks of a member that are not done, with the output of their probes. `None`: not
+    /// probed.
     pub drift: Option<BTreeMap<TaskId, Vec<String>>>,
     /// Data in another directory, where the node's own settings point.
     pub elsewhere: Option<OtherDataDir>,
     /// Set if [`Self::data`] is still in the directory that an earlier cluster file named.
     pub previous_data_dir: Option<OtherDataDir>,
-    /// The log in the data directory contains only members and elections, so no client has ever written to
-    /// that cluster. Checked only if etcd is not running.
+    /// The log in the data directory contains only members and elections, so no client has ever
+    /// written to that cluster. Checked only if etcd is not running.
     pub never_written: bool,
     /// The status reported by the node's etcd, if it responds.
     pub running: Option<RunningEtcd>,
-    /// The user in the certificate of etcd's JSON gateway, and then former ones that it may still be.
-    /// Fetched only if authentication is on, or the user is about to change.
+    /// The etcd user in the JSON gateway's certificate, followed by the users in former
+    /// certificates that the running gateway may still present. Fetched only if authentication is
+    /// on, or the user is about to change.
     pub gateway_users: Vec<GatewayUser>,
     /// Fetched only if the user has named a serving member whose data may be moved aside.
     pub data_hash: Option<DataHash>,
@@ -321,7 +323,8 @@ impl Facts {
         let mut facts = Self::default();
         let mut packages = Vec::new();
         let mut log = Vec::new();
-        let (mut schedule, mut prunable) = (Vec::new(), None);
+        let mut schedule = Vec::new();
+        let mut prunable = None;
         for line in lines {
             let (key, rest) = line.split_once(' ').unwrap_or((line, ""));
             let fields: Vec<_> = rest.split(' ').collect();
@@ -473,13 +476,14 @@ impl Facts {
 
     /// Whether etcd runs at an address that its machine no longer has.
     pub fn is_stranded(&self) -> bool {
-        let is_gone = |own: Address| !self.addresses.contains(&own.ip());
+        let is_gone = |address: Address| !self.addresses.contains(&address.ip());
         !self.addresses.is_empty() && self.advertised_address().is_some_and(is_gone)
     }
 
     /// Whether etcd is started by someone else's unit, flags or configuration file.
     pub fn is_foreign(&self) -> bool {
-        // The package's unit is quorate's too. The unused etcd that it starts has no peers.
+        // quorate also uses the package's unit, so the unit alone does not tell whose etcd this is.
+        // The unused etcd that the package starts has no peer URLs, and does not count as foreign.
         let has_other_tls = |process: &Process| {
             let is_standard = ["ETCD_CERT_FILE", "ETCD_PEER_CERT_FILE"].iter();
             let is_standard =
@@ -539,10 +543,13 @@ impl Facts {
         self.lacks_tls() || self.is_foreign() && process.is_some_and(is_unfit)
     }
 
-    /// The version of someone else's etcd, if its programs are a complete release. From 3.6 on, only
-    /// `etcdutl` restores a snapshot.
-    pub fn own_release(&self) -> Option<EtcdVersion> {
-        let tools = &self.process.as_ref().filter(|_| self.is_foreign())?.tools;
+    /// The version of someone else's etcd, if its programs are a complete release. From 3.6 on,
+    /// only `etcdutl` restores a snapshot.
+    pub fn foreign_release(&self) -> Option<EtcdVersion> {
+        if !self.is_foreign() {
+            return None;
+        }
+        let tools = &self.process.as_ref()?.tools;
         let version = self.running.as_ref()?.version?;
         (tools.contains("etcdctl") && (version.minor < 6 || tools.contains("etcdutl")))
             .then_some(version)
@@ -632,7 +639,8 @@ impl Data {
     }
 }
 
-/// Parses the output of `tls_progress`. A record that cannot be read rules out no write.
+/// Parses the output of the shell function `tls_progress`. An unreadable record is treated as a
+/// state in which clients may have written.
 fn tls_progress(fields: &[&str]) -> TlsProgress {
     let revision = fields.get(1).and_then(|revision| revision.parse().ok());
     match fields {

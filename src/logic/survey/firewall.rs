@@ -1,4 +1,7 @@
 //! A node's firewalld or ufw, and quorate's rules in it.
+//!
+//! A *rule set* is one list of rules: ufw's, or that of one firewalld zone in one configuration.
+//! The shell scripts call it a "place".
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -14,7 +17,8 @@ use crate::{
 /// Defines the shell function `read_firewall ADDRESS`.
 pub(crate) const READ_FIREWALL: &str = include_str!("firewall.sh");
 
-/// ufw's only place. The others are firewalld's, such as `runtime:public` and `permanent:public`.
+/// The name of ufw's single rule set. firewalld has one for each configuration and zone, such as
+/// `runtime:public` and `permanent:public`.
 pub(crate) const UFW: &str = "ufw";
 
 /// Lets one source connect.
@@ -42,7 +46,7 @@ impl Rule {
         source
     }
 
-    /// The port that the source cannot do without.
+    /// The rule's essential port. For a member, that is the peer port.
     pub fn port(self) -> u16 {
         match self {
             Self::Member(_) => PEER_PORT,
@@ -75,9 +79,9 @@ impl Rule {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Conflict<'a> {
     /// This part of the source belongs to a zone whose target is DROP or REJECT.
-    Zone { place: &'a str, source: Network },
+    Zone { rule_set: &'a str, source: Network },
     /// Another rule denies the source first.
-    Denied { place: &'a str },
+    Denied { rule_set: &'a str },
     /// ufw has `IPV6=no`.
     Ipv6,
 }
@@ -89,20 +93,21 @@ enum Target {
     Blocks,
 }
 
-/// One source of a zone.
+/// A source that is bound to a firewalld zone.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Binding {
-    place: String,
+    rule_set: String,
     target: Target,
     /// `None` if its addresses are unknown, as those of an IP set are.
     source: Option<Network>,
 }
 
-/// A rule that can decide before one of quorate's.
+/// Another firewall rule, which can match a packet before one of quorate's does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Filter {
-    place: String,
-    /// The lowest decides. Of equal ones, firewalld tries those that deny first.
+    rule_set: String,
+    /// The priority: the lowest matching rule wins. At equal priority, firewalld tries deny rules
+    /// first.
     order: i32,
     allows: bool,
     /// `None` is any source.
@@ -112,14 +117,14 @@ struct Filter {
 
 impl Filter {
     fn parse(fields: &[&str]) -> Option<Self> {
-        let [place, order, action, source, ports] = *fields else { return None };
+        let [rule_set, order, action, source, ports] = *fields else { return None };
         let range = |text: &str| {
             let text = if text == "any" { "0-65535" } else { text };
             let (first, last) = text.split_once('-').unwrap_or((text, text));
             Some(first.parse().ok()?..=last.parse().ok()?)
         };
         Some(Self {
-            place: place.to_owned(),
+            rule_set: rule_set.to_owned(),
             order: order.parse().ok()?,
             allows: action == "allow",
             source: if source == "any" { None } else { Some(Network::around(source)?) },
@@ -132,15 +137,15 @@ impl Filter {
 pub struct Firewall {
     /// `firewalld`, `ufw`, or both names.
     pub tool: String,
-    /// It filters nothing now, so a connection that works says nothing about its rules.
+    /// The firewall is not running, so a working connection proves nothing about its rules.
     pub is_stopped: bool,
     is_ipv4_only: bool,
-    /// The places that traffic to the member's address passes, unless its source has a zone.
-    places: BTreeSet<String>,
-    /// The same for the machine's addresses on the devices of other zones.
-    other_places: Vec<(IpAddr, String)>,
+    /// The rule sets that traffic to the member's address passes, unless its source has a zone.
+    rule_sets: BTreeSet<String>,
+    /// The rule sets for the machine's other addresses, whose devices are in other zones.
+    other_rule_sets: Vec<(IpAddr, String)>,
     bindings: Vec<Binding>,
-    /// Where each of quorate's rules is.
+    /// The rule sets that contain each of quorate's rules.
     rules: BTreeMap<Rule, BTreeSet<String>>,
     filters: Vec<Filter>,
 }
@@ -148,19 +153,20 @@ pub struct Firewall {
 impl Firewall {
     /// Parses the lines of `read_firewall` in a survey. `None` if there are none.
     pub fn parse(output: &str) -> Option<Self> {
-        let (mut firewall, mut tools) = (Self::default(), BTreeSet::new());
+        let mut firewall = Self::default();
+        let mut tools = BTreeSet::new();
         for line in output.lines().filter_map(|line| line.strip_prefix("firewall ")) {
             match *line.split(' ').collect::<Vec<_>>() {
                 ["tool", tool] => drop(tools.insert(tool)),
                 ["stopped"] => firewall.is_stopped = true,
                 ["ipv4-only"] => firewall.is_ipv4_only = true,
-                ["place", place] => drop(firewall.places.insert(place.to_owned())),
-                ["other", place, address] => {
-                    let other = address.parse().map(|address| (address, place.to_owned()));
-                    firewall.other_places.extend(other);
+                ["place", rule_set] => drop(firewall.rule_sets.insert(rule_set.to_owned())),
+                ["other", rule_set, address] => {
+                    let other = address.parse().map(|address| (address, rule_set.to_owned()));
+                    firewall.other_rule_sets.extend(other);
                 }
-                ["zone", place, target, ref source @ ..] => firewall.bindings.push(Binding {
-                    place: place.to_owned(),
+                ["zone", rule_set, target, ref source @ ..] => firewall.bindings.push(Binding {
+                    rule_set: rule_set.to_owned(),
                     target: match target {
                         "accepts" => Target::Accepts,
                         "blocks" => Target::Blocks,
@@ -168,9 +174,9 @@ impl Firewall {
                     },
                     source: source.first().and_then(|source| Network::around(source)),
                 }),
-                ["rule", place, source, ports] => {
+                ["rule", rule_set, source, ports] => {
                     if let Some(rule) = Rule::parse(source, ports) {
-                        firewall.rules.entry(rule).or_default().insert(place.to_owned());
+                        firewall.rules.entry(rule).or_default().insert(rule_set.to_owned());
                     }
                 }
                 ["filter", ref fields @ ..] => firewall.filters.extend(Filter::parse(fields)),
@@ -181,7 +187,7 @@ impl Firewall {
         (!firewall.tool.is_empty()).then_some(firewall)
     }
 
-    /// quorate's rules, including those that are in only some of their places.
+    /// quorate's rules, including those that are in only some of their rule sets.
     pub fn rules(&self) -> impl Iterator<Item = Rule> {
         self.rules.keys().copied()
     }
@@ -190,63 +196,76 @@ impl Firewall {
         !self.rules.is_empty()
     }
 
-    /// The places that have the rule.
-    pub fn places_of(&self, rule: Rule) -> impl Iterator<Item = &str> {
+    /// The rule sets that have the rule.
+    pub fn rule_sets_with(&self, rule: Rule) -> impl Iterator<Item = &str> {
         self.rules.get(&rule).into_iter().flatten().map(String::as_str)
     }
 
-    /// The places that need the rule. Clients may connect to a `client_address` too.
-    pub fn places_for(&self, rule: Rule, client_address: Option<IpAddr>) -> BTreeSet<&str> {
+    /// The rule sets that need the rule. Clients may connect to a `client_address` too.
+    pub fn rule_sets_needing(&self, rule: Rule, client_address: Option<IpAddr>) -> BTreeSet<&str> {
         let needs_rule = |binding: &&Binding| match (binding.target, binding.source) {
-            (Target::Filters, source) => source.is_none_or(|own| own.overlaps(rule.source())),
-            // The set may have the members, but a client's subnet could cover what it is meant to block.
+            (Target::Filters, source) => {
+                source.is_none_or(|network| network.overlaps(rule.source()))
+            }
+            // A blocking zone is bound to an IP set with unknown addresses. The IP set may contain
+            // members, so they get a rule there. Clients do not, because their subnet could cover
+            // addresses that the zone is meant to block.
             (Target::Blocks, None) => {
-                rule.is_member() && !matches!(zone(&binding.place), Some("drop" | "block"))
+                rule.is_member() && !matches!(zone(&binding.rule_set), Some("drop" | "block"))
             }
             _ => false,
         };
-        let by_source = self.bindings.iter().filter(needs_rule).map(|binding| &binding.place);
-        let for_clients = self.other_places.iter().filter(|_| !rule.is_member());
+        let by_source = self.bindings.iter().filter(needs_rule).map(|binding| &binding.rule_set);
+        let for_clients = self.other_rule_sets.iter().filter(|_| !rule.is_member());
         let for_clients = for_clients.filter(|(address, _)| Some(*address) == client_address);
-        let places = self.places.iter().chain(by_source).chain(for_clients.map(|(_, at)| at));
-        places.map(String::as_str).filter(|at| *at != UFW || !self.lacks_family(rule)).collect()
+        let rule_sets =
+            self.rule_sets.iter().chain(by_source).chain(for_clients.map(|(_, set)| set));
+        rule_sets
+            .map(String::as_str)
+            .filter(|set| *set != UFW || !self.lacks_family(rule))
+            .collect()
     }
 
-    /// Whether any traffic to the machine passes this place.
-    pub fn is_in_use(&self, place: &str) -> bool {
-        self.places.contains(place)
-            || self.bindings.iter().any(|binding| binding.place == place)
-            || self.other_places.iter().any(|(_, other)| other == place)
+    /// Whether any traffic to the machine passes this rule set.
+    pub fn is_in_use(&self, rule_set: &str) -> bool {
+        self.rule_sets.contains(rule_set)
+            || self.bindings.iter().any(|binding| binding.rule_set == rule_set)
+            || self.other_rule_sets.iter().any(|(_, other)| other == rule_set)
     }
 
-    /// Why the rule would not admit its source, although it is in all its places.
+    /// Why the rule would not admit its source, although it is in all its rule sets.
     pub fn conflict(&self, rule: Rule, client_address: Option<IpAddr>) -> Option<Conflict<'_>> {
         if self.lacks_family(rule) {
             return Some(Conflict::Ipv6);
         }
-        // Only the runtime configuration's other rules are read.
-        let is_read = |place: &str| !place.starts_with("permanent:");
-        let blocking = self.bindings.iter().filter(|own| own.target == Target::Blocks);
-        let in_zone = blocking.filter(|own| is_read(&own.place)).find_map(|binding| {
-            let (place, source) = (&*binding.place, binding.source?.shared_with(rule.source())?);
-            let is_admitted = self.decision(place, source, rule.port()) == Some(true)
-                || rule.is_member() && self.places_of(rule).any(|own| own == place);
-            (!is_admitted).then_some(Conflict::Zone { place, source })
+        // The survey does not read the administrator's rules in firewalld's permanent
+        // configuration.
+        let is_read = |rule_set: &str| !rule_set.starts_with("permanent:");
+        let blocking = self.bindings.iter().filter(|binding| binding.target == Target::Blocks);
+        let in_zone = blocking.filter(|binding| is_read(&binding.rule_set)).find_map(|binding| {
+            let rule_set = &*binding.rule_set;
+            let source = binding.source?.shared_with(rule.source())?;
+            let is_admitted = self.decision(rule_set, source, rule.port()) == Some(true)
+                || rule.is_member() && self.rule_sets_with(rule).any(|other| other == rule_set);
+            (!is_admitted).then_some(Conflict::Zone { rule_set, source })
         });
         // A source that has a zone never reaches the zone of the network device.
         let covering = |binding: &&Binding| binding.source.is_some_and(|s| s.covers(rule.source()));
-        let own_zones: Vec<_> = self.bindings.iter().filter(covering).map(|b| &*b.place).collect();
-        let is_passed = |at: &&str| *at == UFW || own_zones.is_empty() || own_zones.contains(at);
-        let mut places = self.places_for(rule, client_address).into_iter().filter(is_passed);
-        let denies = |place: &&str| self.decision(place, rule.source(), rule.port()) == Some(false);
-        in_zone.or_else(|| places.find(denies).map(|place| Conflict::Denied { place }))
+        let own_zones: Vec<_> =
+            self.bindings.iter().filter(covering).map(|b| &*b.rule_set).collect();
+        let is_passed = |set: &&str| *set == UFW || own_zones.is_empty() || own_zones.contains(set);
+        let mut rule_sets =
+            self.rule_sets_needing(rule, client_address).into_iter().filter(is_passed);
+        let denies =
+            |rule_set: &&str| self.decision(rule_set, rule.source(), rule.port()) == Some(false);
+        in_zone.or_else(|| rule_sets.find(denies).map(|rule_set| Conflict::Denied { rule_set }))
     }
 
     /// Whether the first filter for the whole source allows it. `None` if there is no such filter.
-    fn decision(&self, place: &str, source: Network, port: u16) -> Option<bool> {
+    fn decision(&self, rule_set: &str, source: Network, port: u16) -> Option<bool> {
         let matching = self.filters.iter().filter(|filter| {
-            filter.place == place
-                && filter.source.is_none_or(|own| own.covers(source))
+            filter.rule_set == rule_set
+                && filter.source.is_none_or(|network| network.covers(source))
                 && filter.ports.iter().any(|ports| ports.contains(&port))
         });
         matching.map(|filter| (filter.order, filter.allows)).min().map(|(_, allows)| allows)
@@ -257,19 +276,20 @@ impl Firewall {
     }
 }
 
-/// The zone of a place in firewalld.
-pub fn zone(place: &str) -> Option<&str> {
-    place.split_once(':').map(|(_, zone)| zone)
+/// The zone of a rule set in firewalld.
+pub fn zone(rule_set: &str) -> Option<&str> {
+    rule_set.split_once(':').map(|(_, zone)| zone)
 }
 
-/// Names the firewalls and zones of `places`, such as "firewalld (zones internal and public)".
-pub fn describe(places: &BTreeSet<&str>) -> String {
-    let zones = Vec::from_iter(places.iter().filter_map(|at| zone(at)).collect::<BTreeSet<_>>());
+/// Names the firewalls and zones of `rule_sets`, such as "firewalld (zones internal and public)".
+pub fn describe(rule_sets: &BTreeSet<&str>) -> String {
+    let zones =
+        Vec::from_iter(rule_sets.iter().filter_map(|set| zone(set)).collect::<BTreeSet<_>>());
     let firewalld = match zones.as_slice() {
         [] => None,
         [zone] => Some(format!("firewalld (zone {zone})")),
         zones => Some(format!("firewalld (zones {})", words::list(zones))),
     };
-    let ufw = places.contains(UFW).then(|| UFW.to_owned());
+    let ufw = rule_sets.contains(UFW).then(|| UFW.to_owned());
     words::list(&firewalld.into_iter().chain(ufw).collect::<Vec<_>>())
 }

@@ -1,9 +1,9 @@
 //! Asks etcd which roles the user of its JSON gateway has. Read-only.
 //!
-//! The gateway connects to its own member with the member's certificate, or with `client-cert-file`.
-//! etcd takes that certificate's common name as the user of every request that has neither a token nor an
-//! `Accept` header (`AuthInfoFromTLS` in `auth/store.go`, the same from 3.3 to 3.7). So every client of
-//! the gateway can use that user's roles.
+//! The gateway connects to its own member with the member's certificate, or with
+//! `client-cert-file`. etcd takes that certificate's common name as the user of every request that
+//! has neither a token nor an `Accept` header (`AuthInfoFromTLS` in `auth/store.go`, the same from
+//! 3.3 to 3.7). So every client of the gateway can use that user's roles.
 
 use serde::Deserialize;
 
@@ -31,8 +31,9 @@ pub struct UserResponse {
     pub roles: Vec<String>,
 }
 
-/// Whether the member has a gateway, and takes users from certificates.
-pub fn is_lent(process: &Process) -> bool {
+/// Whether the gateway's clients can act as its user: the gateway is enabled, and etcd takes user
+/// names from certificates.
+pub fn is_shared_with_clients(process: &Process) -> bool {
     const GATEWAY: &str = "ETCD_ENABLE_GRPC_GATEWAY";
     process.is_on("ETCD_CLIENT_CERT_AUTH")
         && (process.setting(GATEWAY).is_none() || process.is_on(GATEWAY))
@@ -53,7 +54,8 @@ pub fn certificates_script(process: &Process) -> Option<Script> {
     Some(script.build())
 }
 
-/// Asks for a user's roles. The gateway's certificate is enough for that: every user may ask for their own.
+/// Asks for a user's roles. The gateway's certificate is enough for that: every user may ask for
+/// their own.
 pub fn roles_script(facts: &Facts, name: &str) -> Script {
     let ask = format!("process_ctl -w json user get -- {} 2>&1", quote(name));
     // Without a quorum, this command retries for minutes, whatever its own timeout.
@@ -62,7 +64,7 @@ pub fn roles_script(facts: &Facts, name: &str) -> Script {
     script.line("unset etcd_login").line(ask).build()
 }
 
-/// The commands that take these users, and so their roles, from the gateway.
+/// The commands that delete these users, so that the gateway's clients lose their roles.
 pub fn delete_commands<'a>(users: impl Iterator<Item = &'a str>) -> String {
     let commands = users.map(|name| format!("etcdctl user delete {}", quote(name)));
     commands.collect::<Vec<_>>().join("; ")

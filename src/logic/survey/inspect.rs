@@ -54,7 +54,8 @@ pub fn has_flags_to_check(facts: &Facts, etcd: &Etcd) -> bool {
     facts.installed.is_some() && !etcd.settings.is_empty()
 }
 
-/// The reason for such a failure may be the only sign that the node once had data.
+/// Whether etcd has failed on a node without data. Its error message may be the only sign that the
+/// node once had data.
 pub fn has_failed_without_data(facts: &Facts) -> bool {
     facts.data.is_none() && facts.has_failed()
 }
@@ -67,7 +68,8 @@ pub fn script(
     timeout: Duration,
     reads_certificates: bool,
 ) -> Script {
-    let (dir, seconds) = (layout::quoted_data_dir(cluster), timeout.as_secs());
+    let dir = layout::quoted_data_dir(cluster);
+    let seconds = timeout.as_secs();
     let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
     let files =
         [PEER_CA, PEER_CERT, CLIENTS_CA, SERVER_CERT].into_iter().filter(|_| reads_certificates);
@@ -133,7 +135,8 @@ impl Inspection {
                 }
                 ("ca", _) => inspection.ca_changed = true,
                 ("revision", _) => inspection.revision = rest.parse().ok(),
-                // Free pages may still have earlier versions.
+                // The database's free pages may still contain earlier versions, so the highest one
+                // counts.
                 ("data-version", _) => {
                     inspection.data_version = inspection.data_version.max(rest.parse().ok());
                 }

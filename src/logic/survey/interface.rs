@@ -7,7 +7,8 @@ use std::net::IpAddr;
 pub struct Interface {
     pub device: String,
     pub prefix_len: u8,
-    /// The kernel opens no connections from it. quorate's temporary addresses are such.
+    /// The kernel does not choose a deprecated address as the source of new connections. quorate
+    /// marks its temporary addresses that way.
     pub is_deprecated: bool,
 }
 

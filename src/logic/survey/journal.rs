@@ -8,7 +8,8 @@ use crate::{base::sanitize, logic::script::Script};
 
 /// How many entries are read and kept.
 pub const MAX_ENTRIES: usize = 200;
-/// Longer lines are cut on the node. Only etcd's line with all its settings is.
+/// Longer lines are truncated on the node. Only the line in which etcd logs all its settings is
+/// that long.
 const MAX_LINE_BYTES: usize = 1200;
 const MAX_TEXT_CHARS: usize = 400;
 
@@ -72,7 +73,7 @@ impl JournalEntry {
     }
 }
 
-/// The fields of a structured line. Of one that was cut, those before a comma that closes it.
+/// Parses the fields of a JSON log line. A truncated line is cut back to its last complete field.
 fn json_fields(text: &str) -> Option<Map<String, Value>> {
     let starts = text.rmatch_indices(",\"").filter_map(|(at, _)| text.get(..at)).take(8);
     let mut candidates =

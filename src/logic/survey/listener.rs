@@ -18,7 +18,8 @@ pub fn script(wanted: &[SocketAddr]) -> Script {
     Script::new(format!("ss -Hltnp '{}' 2>/dev/null || :\n", ports.join(" or ")))
 }
 
-/// The first listener in the output of [`script`] that conflicts with `wanted`, and is not the node's etcd.
+/// The first listener in the output of [`script`] that conflicts with `wanted`, and is not the
+/// node's etcd.
 pub fn in_the_way(output: &str, wanted: &[SocketAddr], facts: &Facts) -> Option<Listener> {
     let is_own = |listener: &Listener| match &facts.process {
         Some(process) => process.pid == listener.pid,
@@ -26,14 +27,16 @@ pub fn in_the_way(output: &str, wanted: &[SocketAddr], facts: &Facts) -> Option<
         None => listener.program == "etcd" && facts.has_failed(),
     };
     let conflicts = |(ip, listener): &(Option<IpAddr>, Listener)| {
-        let overlaps = |own: IpAddr| own.is_unspecified() || ip.is_none_or(|ip| ip == own);
-        wanted.iter().any(|own| own.port() == listener.port && overlaps(own.ip()))
+        let overlaps =
+            |wanted_ip: IpAddr| wanted_ip.is_unspecified() || ip.is_none_or(|ip| ip == wanted_ip);
+        wanted.iter().any(|socket| socket.port() == listener.port && overlaps(socket.ip()))
     };
     let listeners = output.lines().filter_map(parse).filter(conflicts);
     listeners.map(|(_, listener)| listener).find(|listener| !is_own(listener))
 }
 
-/// Parses `LISTEN 0 128 *:2381 *:* users:(("name",pid=7,fd=3))`. No address stands for all.
+/// Parses `LISTEN 0 128 *:2381 *:* users:(("name",pid=7,fd=3))`. The address is `None` for a
+/// wildcard listener.
 fn parse(line: &str) -> Option<(Option<IpAddr>, Listener)> {
     let (host, port) = line.split_whitespace().nth(3)?.rsplit_once(':')?;
     let ip = host.split('%').next()?.trim_matches(['[', ']']).parse::<IpAddr>().ok();

@@ -27,8 +27,9 @@ use crate::{
 /// The output label for the node's own etcd. Other members are labeled with their address.
 pub const LOCAL_LABEL: &str = "own";
 
-/// The pairs that `etcdctl` may present, the best first. Clients may have a CA of their own.
-const PAIRS: [[&str; 2]; 3] = [
+/// The variables that name a certificate and key for `etcdctl` to present, in order of preference.
+/// The client certificate comes first, because clients may have a separate CA.
+const CERT_KEY_VARIABLES: [[&str; 2]; 3] = [
     ["ETCD_CLIENT_CERT_FILE", "ETCD_CLIENT_KEY_FILE"],
     ["ETCD_CERT_FILE", "ETCD_KEY_FILE"],
     ["ETCD_PEER_CERT_FILE", "ETCD_PEER_KEY_FILE"],
@@ -43,7 +44,7 @@ pub(crate) fn process_ctl(facts: &Facts) -> ScriptBuilder {
     let url = local_url(facts);
     let pairs = process.filter(|_| url.starts_with("https:")).into_iter().flat_map(|process| {
         let path = |variable| Some(quote(&process.path(process.setting(variable)?)).into_owned());
-        PAIRS
+        CERT_KEY_VARIABLES
             .iter()
             .filter_map(move |[cert, key]| Some(format!("use_pair {} {}", path(cert)?, path(key)?)))
     });

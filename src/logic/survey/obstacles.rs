@@ -31,7 +31,8 @@ pub struct Obstacles {
     pub on_metrics_port: Option<super::listener::Listener>,
     /// Entries in the data directory that do not belong to etcd.
     pub unrelated_files: Vec<String>,
-    /// The time of day in UTC at which `unattended-upgrades` reboots the node, if an update needs it.
+    /// The time of day in UTC at which `unattended-upgrades` reboots the node, if an update needs
+    /// it.
     pub reboot_time: Option<String>,
 }
 

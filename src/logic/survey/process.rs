@@ -104,7 +104,8 @@ impl Process {
                 ("peer-transport-security", _) => self.read_table("peer-", value),
                 (_, Some(text)) if text.is_empty() => {}
                 (key, Some(text)) => {
-                    // The only keys of these tables whose flags have other names.
+                    // In the transport security tables, only the `allowed-*` keys are named
+                    // differently from their flags.
                     let infix = match (prefix, key.starts_with("allowed-")) {
                         ("", true) => "client-cert-",
                         (_, true) => "cert-",
@@ -132,7 +133,8 @@ impl Process {
         self.setting(variable).into_iter().flat_map(|urls| urls.split(',')).map(str::trim)
     }
 
-    /// Where the node finds a file that the process names. Someone else's etcd may be in a container.
+    /// Where the node finds a file that the process names. Someone else's etcd may be in a
+    /// container.
     pub fn path(&self, path: &str) -> String {
         match path.strip_prefix('/') {
             None => format!("/proc/{}/cwd/{path}", self.pid),
@@ -169,14 +171,16 @@ fn flags<'a>(args: impl Iterator<Item = &'a str>) -> BTreeMap<String, String> {
     flags
 }
 
-/// The file has durations in nanoseconds, and YAML's words for booleans. A flag takes neither.
+/// Converts a value from etcd's configuration file to flag syntax. The file has durations in
+/// nanoseconds and YAML's words for booleans, and a flag accepts neither.
 fn flag_syntax(key: &str, text: String) -> String {
     let is_milliseconds =
         matches!(key, "heartbeat-interval" | "election-timeout") || key.starts_with("proxy");
     let is_span =
         ["-time", "-interval", "-timeout", "-duration"].iter().any(|end| key.ends_with(end));
     match text.to_ascii_lowercase().as_str() {
-        // `proxy: 'off'` is a word, and so may be a name or a token.
+        // `proxy: 'off'` is a string, not a boolean. A name or a token may look like a boolean,
+        // too.
         _ if key == "proxy" || key == "name" || key.ends_with("-token") => text,
         "yes" | "y" | "on" => true.to_string(),
         "no" | "n" | "off" => false.to_string(),

@@ -78,8 +78,8 @@ impl StatusResponse {
 
     /// If the member is a learner: a member list with nothing but its own entry.
     pub(crate) fn list_of_learner(&self) -> Option<MemberListResponse> {
-        let own = ListedMember { id: self.header.member_id, is_learner: true, ..<_>::default() };
-        self.is_learner.then(|| MemberListResponse { members: Some(vec![own]) })
+        let entry = ListedMember { id: self.header.member_id, is_learner: true, ..<_>::default() };
+        self.is_learner.then(|| MemberListResponse { members: Some(vec![entry]) })
     }
 
     pub(crate) fn leader(&self) -> Option<MemberId> {
@@ -278,7 +278,8 @@ mod tests {
 
     #[test]
     fn missing_fields_are_zero_but_version_and_members_are_required() {
-        let (node, list) = ("n1".parse().unwrap(), r#"{"members":[{}]}"#);
+        let node = "n1".parse().unwrap();
+        let list = r#"{"members":[{}]}"#;
         let status: StatusResponse = parse(r#"{"version":"3.4.23","errors":["no leader"]}"#);
         let seen = status.observation(&node, parse(list)).unwrap();
         assert_eq!((seen.leader, seen.term, seen.errors.len()), (None, 0, 1));

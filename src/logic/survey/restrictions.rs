@@ -8,9 +8,9 @@ pub struct Restrictions {
     pub read_only_release: Option<String>,
     /// The mount point of the folder for upstream releases, if it has the option `noexec`.
     pub noexec_release: Option<String>,
-    /// On the way to the upstream releases.
+    /// A folder in the path of the upstream releases that the user etcd cannot enter.
     pub closed_release: Option<ClosedFolder>,
-    /// On the way to the data directory.
+    /// A folder in the path of the data directory that the user etcd cannot enter.
     pub closed_data: Option<ClosedFolder>,
     pub has_read_only_etc: bool,
     /// `/usr/local/bin` or `/usr/local/sbin` is read-only or missing.

@@ -17,7 +17,8 @@ impl Route {
     /// Parses `PEER DEVICE OUTPUT`.
     pub fn parse(text: &str) -> Option<(IpAddr, Self)> {
         let mut fields = text.splitn(3, ' ');
-        let (peer, own_device) = (fields.next()?.parse().ok()?, fields.next()?.to_owned());
+        let peer = fields.next()?.parse().ok()?;
+        let own_device = fields.next()?.to_owned();
         Some((peer, Self { own_device, line: fields.next()?.trim().to_owned() }))
     }
 
@@ -25,22 +26,23 @@ impl Route {
         self.line.split(' ').skip_while(|word| *word != name).nth(1)
     }
 
-    /// Why the route may keep a connection from opening, as a predicate for the node's name.
+    /// Why the route may keep a connection from opening, worded to follow the node's name in a
+    /// sentence.
     pub fn dead_end(&self, peer: &str) -> Option<String> {
-        let own = &self.own_device;
+        let own_device = &self.own_device;
         match self.field("dev") {
             None => Some(format!("has no route to {peer}")),
             // Routed networks put the address on the loopback interface.
-            Some(device) => (device != own && own != "lo").then(|| {
-                format!("sends traffic for {peer} to {device}, but its address is on {own}")
+            Some(device) => (device != own_device && own_device != "lo").then(|| {
+                format!("sends traffic for {peer} to {device}, but its address is on {own_device}")
             }),
         }
     }
 
     /// Why a peer may reject an open connection: etcd checks its source against the certificate.
-    pub fn other_source(&self, own: IpAddr, peer: &str) -> Option<String> {
-        let source = self.field("src").filter(|source| source.parse() != Ok(own))?;
-        Some(format!("sends traffic for {peer} from {source}, not from {own}"))
+    pub fn other_source(&self, address: IpAddr, peer: &str) -> Option<String> {
+        let source = self.field("src").filter(|source| source.parse() != Ok(address))?;
+        Some(format!("sends traffic for {peer} from {source}, not from {address}"))
     }
 }
 

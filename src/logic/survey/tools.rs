@@ -1,6 +1,6 @@
 //! The programs that the node scripts need, whatever the distribution.
 
-/// `sha256sum` stands for all of GNU coreutils.
+/// The programs that every node needs. `sha256sum` represents all of GNU coreutils.
 pub const ALWAYS: &[&str] = &[
     "awk",
     "bash",
@@ -16,13 +16,15 @@ pub const ALWAYS: &[&str] = &[
     "xargs",
 ];
 
-/// What installing an upstream release needs besides.
+/// The additional programs needed to install an upstream release.
 pub const FOR_RELEASES: &[&str] = &["groupadd", "gzip", "tar", "useradd"];
 
-/// The version in RHEL 8. That of RHEL 7 lacks `StateDirectory=` and `systemctl show --value`.
+/// The oldest supported systemd, which is RHEL 8's. RHEL 7's lacks `StateDirectory=` and
+/// `systemctl show --value`.
 pub const MIN_SYSTEMD: u32 = 239;
 
-/// The package that has `tool`. The names are those of the Red Hat family; Debian always has these tools.
+/// The package that has `tool`. The names are those of the Red Hat family; Debian always has these
+/// tools.
 pub fn package(tool: &str) -> &str {
     match tool {
         "awk" => "gawk",

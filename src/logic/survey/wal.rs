@@ -2,8 +2,8 @@
 
 use crate::cluster::{ClusterId, MemberId};
 
-/// Defines `has_no_data DIR`, which succeeds if `DIR` has no member's data. An etcd that was rejected
-/// at startup leaves no WAL, no snapshot and an empty four-page database.
+/// Defines `has_no_data DIR`, which succeeds if `DIR` has no member's data. An etcd that was
+/// rejected at startup leaves no WAL, no snapshot and an empty four-page database.
 ///
 /// etcd 3.6 adds a fifth page, and grows the file to 16 MB. bbolt stores the number of pages at
 /// byte 56. A member's database can have five pages too, but it has the bucket `members`.
@@ -35,7 +35,7 @@ pub fn has_client_writes(bytes: &[u8]) -> Option<bool> {
         return Some(true);
     }
     // WAL files are preallocated, so zeros follow the last record.
-    log.0.iter().take(8).all(|byte| *byte == 0).then_some(false).filter(|_| log.0.len() >= 8)
+    log.0.starts_with(&[0; 8]).then_some(false)
 }
 
 /// Record types (etcd `server/storage/wal/wal.go`).

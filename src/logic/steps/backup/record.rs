@@ -119,7 +119,8 @@ impl RestoreRecord {
     }
 }
 
-/// The revision from which a cluster continues that is known to have reached `highest`.
+/// The revision from which a restored cluster continues. `highest` is the highest revision that the
+/// cluster is known to have reached before.
 fn next_revision(serial: u64, highest: Option<u64>) -> u64 {
     let is_legacy = highest.is_some_and(|revision| revision >= MAX_PORTABLE_REVISION);
     let rate = if is_legacy { LEGACY_REVISIONS_PER_SECOND } else { REVISIONS_PER_SECOND };
@@ -128,8 +129,8 @@ fn next_revision(serial: u64, highest: Option<u64>) -> u64 {
     ahead.map_or(clock, |revision| revision.saturating_add(MIN_BUMP))
 }
 
-/// The highest revision that only the record of a restore shows. An etcd that cannot bump the
-/// revision gets such a record too, so any data of that cluster is the better evidence.
+/// The highest revision in the restore records of clusters that have no data left. A record has a
+/// revision even if its etcd could not bump to it, so actual data is preferred as evidence.
 fn recorded_revision(
     surveys: &Surveys,
     lineage: &[ClusterId],
@@ -176,7 +177,9 @@ mod tests {
         let node = SurveyedNode::new(facts, &Arc::default());
         let digest = Digest::of(b"");
         let file = LocalFile { path: "a.db".into(), name: String::new(), bytes: 1, digest };
-        let (revision, members, alarms) = (snapshot_revision, Vec::new(), BTreeSet::new());
+        let revision = snapshot_revision;
+        let members = Vec::new();
+        let alarms = BTreeSet::new();
         let content = SnapshotContent { revision, version: None, members, alarms };
         let snapshot = Snapshot { file, content, cluster: None, taken_unix: None };
         let surveys = [("n1".parse().unwrap(), node)].into();

@@ -88,7 +88,8 @@ pub(in crate::logic::steps) fn exchange(
         .include(include_str!("exchange_data.sh"))
 }
 
-/// Clears the alarms that came with the snapshot. A database that is still full raises its alarm again.
+/// Clears the alarms that came with the snapshot. A database that is still full raises its alarm
+/// again.
 pub fn finish(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
     // Once any node has the final record, an alarm is the cluster's own, not the snapshot's.
     let (title, disarm) = if record.pending.is_some() {

@@ -51,7 +51,8 @@ pub fn stream(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
     with_scratch_file(cluster, etcd, facts, save)
 }
 
-/// Prints the revision of a member that serves no clients. etcd may hold the lock on the original.
+/// Prints the revision of a member that serves no clients. Reads a copy of the database, because
+/// etcd may have locked the original.
 pub fn read_revision(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
     with_scratch_file(cluster, etcd, facts, "cp \"$db\" \"$file\" && revision_of \"$file\"\n")
 }
@@ -66,14 +67,16 @@ fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &s
         .with_timeout(shell::timeout(facts.db_bytes))
 }
 
-/// Verifies and prints a node's backups, for [`BackupEntry::parse_list`](super::status::BackupEntry::parse_list).
+/// Verifies and prints a node's backups, for
+/// [`BackupEntry::parse_list`](super::status::BackupEntry::parse_list).
 pub fn list(cluster: &Cluster, etcd: &Etcd, member: &Member, scope: Scope) -> Script {
-    let (all, own) = (format!("{}_", cluster.name), format!("{}_{}_", cluster.name, member.name));
+    let cluster_prefix = format!("{}_", cluster.name);
+    let member_prefix = format!("{}_{}_", cluster.name, member.name);
     Script::builder()
         .var("dir", shell::backup_dir(etcd))
         .var("default_dir", DEFAULT_DIR)
-        .var("stem", if scope == Scope::All { &all } else { &own })
-        .var("own", own)
+        .var("stem", if scope == Scope::All { &cluster_prefix } else { &member_prefix })
+        .var("own", member_prefix)
         .var("ledger", BACKUP_LEDGER)
         .flag("lists_all", scope == Scope::All)
         .include(shell::VERIFY)

@@ -110,8 +110,9 @@ fn script(node: &NodeContext<'_>, policy: &BackupPolicy) -> String {
     )
 }
 
-/// The `after` command as it runs. One that does not name the backup gets a disposable copy as its
-/// last argument: `cp -t DIR` needs that, and `tee -a LOG` would damage the original.
+/// The policy's `after` command as the timer runs it. If it does not refer to the backup as `$1` or
+/// `$@`, a disposable copy is appended as its last argument. `cp -t DIR` needs such an argument,
+/// and `tee -a LOG` would damage the original.
 pub fn after_command(policy: &BackupPolicy) -> Option<String> {
     let command = policy.after.as_ref()?;
     let names_backup = ["$1", "${1", "$@"].iter().any(|word| command.contains(word));

@@ -18,10 +18,12 @@ use crate::{
 /// Defines the shell functions `checksum_in`, `matches_checksum` and `is_intact`.
 pub(super) const VERIFY: &str = include_str!("verify.sh");
 
-/// For `copy_database`, which the timer never calls.
+/// Defines a fallback for `cmp`, which minimal images lack. Only `copy_database` needs it, so the
+/// backup timer's script leaves it out.
 const CMP: &str = include_str!("cmp.sh");
 
-/// Enough to pass over a database several times, at the 3 MB/s of an overloaded machine.
+/// A timeout that allows reading the database several times, at the 3 MB/s of an overloaded
+/// machine.
 pub(crate) fn timeout(db_bytes: Option<u64>) -> Duration {
     db_bytes.map_or(Duration::from_hours(4), |bytes| Duration::from_secs(900 + 2 * (bytes >> 20)))
 }
@@ -35,15 +37,16 @@ pub(crate) fn for_member(node: &NodeContext<'_>, failure: &str) -> String {
     let etcdctl = layout::program_path(node.release(), "etcdctl");
     let pair = client_pair(&node.inputs.etcd, node.facts.has_root_user());
     let ctl = format!("logged_in {etcdctl} {}", connection_flags(node, pair));
-    let (data, tools) =
-        (layout::quoted_data_dir(node.cluster), layout::program_path(node.release(), ""));
+    let data = layout::quoted_data_dir(node.cluster);
+    let tools = layout::program_path(node.release(), "");
     [LOGGED_IN, CMP].concat() + &functions(&data, &tools, &ctl, failure)
 }
 
 /// The functions for the timer, which has no password for etcd.
 pub(super) fn for_timer(node: &NodeContext<'_>) -> String {
     let ctl = format!("tool etcdctl {}", connection_flags(node, node.client_pair()));
-    // Both places, so that an upgrade does not change the script.
+    // Search the directories of both the release and the package, so that an upgrade does not
+    // change the script.
     functions(&layout::quoted_data_dir(node.cluster), "/opt/etcd/current:/usr/bin", &ctl, "")
 }
 

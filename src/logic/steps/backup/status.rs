@@ -37,7 +37,7 @@ impl TimerState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
     All,
-    /// In each place, the newest good one, and any that are newer.
+    /// On each node and on this computer: the newest good backup, and any that are newer.
     Latest,
 }
 
@@ -73,7 +73,8 @@ impl BackupEntry {
     /// Parses a file's modification time, size and path.
     pub fn parse(node: &MemberName, line: &str) -> Option<Self> {
         let mut fields = line.splitn(3, ' ');
-        let (taken_unix, bytes) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
+        let taken_unix = fields.next()?.parse().ok()?;
+        let bytes = fields.next()?.parse().ok()?;
         let path = fields.next()?.to_owned();
         let doubtful = path.ends_with("_before-recover.db");
         let node = Some(node.clone());
@@ -88,7 +89,8 @@ impl BackupEntry {
         })
     }
 
-    /// The warning for a place whose newest backup is this one.
+    /// The warning if this backup is damaged. Meant for the newest backup of a node or of this
+    /// computer.
     pub fn damage_warning(&self) -> Option<Diagnosis> {
         let values: [(_, &dyn Display); 2] = [("place", &self.place()), ("path", &self.path)];
         self.damaged.then(|| found("backup-damaged", self.node.as_ref(), &values))
@@ -158,8 +160,8 @@ impl NodeSchedule {
     ) -> Self {
         let has_failed = timer.is_none_or(|timer| timer.failure.is_some())
             || newest.is_some_and(|backup| backup.damaged);
-        let (due_unix, is_pending) =
-            (timer.map(|timer| timer.due_unix), timer.is_some_and(|timer| timer.is_pending));
+        let due_unix = timer.map(|timer| timer.due_unix);
+        let is_pending = timer.is_some_and(|timer| timer.is_pending);
         Self { node: node.clone(), due_unix, has_failed, is_pending }
     }
 }
@@ -169,12 +171,16 @@ impl BackupStatus {
         self.backups.iter().find(|backup| !backup.doubtful)
     }
 
-    /// When a new schedule makes the first backup; `None` if there is one, or should be by now.
+    /// When a new schedule will make its first backup. `None` if a backup exists, or should exist
+    /// by now.
     pub fn first_due_unix(&self) -> Option<i64> {
         let is_new = self.backups.is_empty()
             && self.warnings.is_empty()
             && self.schedules.iter().all(|schedule| schedule.is_pending);
-        self.schedules.iter().filter_map(|schedule| schedule.due_unix).min().filter(|_| is_new)
+        if !is_new {
+            return None;
+        }
+        self.schedules.iter().filter_map(|schedule| schedule.due_unix).min()
     }
 
     /// A warning for each reason why nodes could not be asked about their schedule. `cluster` is

@@ -43,7 +43,7 @@ impl V2Api {
         }
     }
 
-    /// The nodes with data decide, if there are any.
+    /// The highest state among the nodes that have data, or among all nodes if none has.
     pub fn of_cluster<'a>(nodes: impl Iterator<Item = &'a SurveyedNode>) -> Self {
         let states =
             nodes.map(|node| (node.facts.data.is_some(), Self::of(&node.facts, &node.inputs.etcd)));

@@ -1,7 +1,8 @@
 //! The settings of a member whose clients are on another network than its peers.
 //!
-//! etcd advertises only the client address, because applications such as Patroni try every URL in the
-//! member list. It keeps listening on the member's address, which quorate and the node scripts use.
+//! etcd advertises only the client address, because applications such as Patroni try every URL in
+//! the member list. It keeps listening on the member's address, which quorate and the node scripts
+//! use.
 
 use std::net::SocketAddr;
 
@@ -16,9 +17,12 @@ pub(crate) const ADVERTISE: &str = "ETCD_ADVERTISE_CLIENT_URLS";
 
 /// The client address that quorate has written into a node's file.
 pub fn on_node(facts: &Facts) -> Option<Address> {
-    let url = env_file::value(facts, ADVERTISE).filter(|_| !facts.kept_keys.contains(ADVERTISE))?;
-    let own = env_file::address(facts).filter(|_| !facts.is_foreign())?;
-    Address::in_url(url).filter(|address| *address != own && address.client_url() == url)
+    if facts.kept_keys.contains(ADVERTISE) || facts.is_foreign() {
+        return None;
+    }
+    let url = env_file::value(facts, ADVERTISE)?;
+    let peer_address = env_file::address(facts)?;
+    Address::in_url(url).filter(|address| *address != peer_address && address.client_url() == url)
 }
 
 /// Adds the client address to the value of a setting.
@@ -45,9 +49,11 @@ mod tests {
 
     const OWN: &str = "https://141.22.30.32:2379";
 
-    /// Writes the settings with each client address in turn. Returns the listen and advertised URLs.
+    /// Writes the settings with each client address in turn. Returns the listen and advertised
+    /// URLs.
     fn urls_after(mut facts: Facts, addresses: &[Option<&str>]) -> [String; 2] {
-        let (cluster, files) = (lab(), NodeFiles::placeholder("key".into(), Arc::default()));
+        let cluster = lab();
+        let files = NodeFiles::placeholder("key".into(), Arc::default());
         let member = &cluster.members[0];
         for address in addresses {
             let client_address = address.map(|address| address.parse().unwrap());
@@ -85,8 +91,8 @@ mod tests {
             ],
             ..Facts::default()
         };
-        let (standard, kept) =
-            (format!("{OWN},https://localhost:2379"), format!("{OWN},http://127.0.0.1:2379"));
+        let standard = format!("{OWN},https://localhost:2379");
+        let kept = format!("{OWN},http://127.0.0.1:2379");
         let steps = [Some("10.0.0.1"), Some("2001:db8::1"), None];
         for (facts, listen) in [(Facts::default(), standard), (taken_over(&kept), kept)] {
             for (count, url) in [(1, "https://10.0.0.1:2379"), (2, "https://[2001:db8::1]:2379")] {

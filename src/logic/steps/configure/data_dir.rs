@@ -94,7 +94,8 @@ pub fn create(cluster: &Cluster) -> Task {
     .with_command(format!("install -d -o etcd -g etcd -m 0700 {dir}"))
 }
 
-/// Defines the shell functions `move_data` and `move_data_back`, for a restart with the data in `$data`.
+/// Defines the shell functions `move_data` and `move_data_back`, for a restart with the data in
+/// `$data`.
 pub(crate) fn move_functions(from: Option<&Path>) -> ScriptBuilder {
     let Some(from) = from else {
         return Script::builder().line("move_data() { :; }; move_data_back() { :; }");

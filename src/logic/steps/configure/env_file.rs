@@ -75,7 +75,7 @@ pub(crate) fn content(node: &NodeContext<'_>) -> String {
     let list =
         |prefix, names: String| if names.is_empty() { names } else { format!("{prefix}{names}\n") };
     let kept = kept::of_member(node.member, node.facts, node.inputs);
-    let mark = list(KEPT_LIST_PREFIX, kept.keys().map(|key| format!(" {key}")).collect())
+    let key_lists = list(KEPT_LIST_PREFIX, kept.keys().map(|key| format!(" {key}")).collect())
         + &list(
             KEY_LIST_PREFIX,
             node.inputs.etcd.variables().map(|(key, _)| format!(" {key}")).collect(),
@@ -85,7 +85,7 @@ pub(crate) fn content(node: &NodeContext<'_>) -> String {
         .map(line)
         .collect();
     generated
-        + &mark
+        + &key_lists
         + &cluster_file_settings(node.inputs).map(|setting| line(&setting)).collect::<String>()
 }
 
@@ -127,7 +127,8 @@ pub fn lacks_settings(facts: &Facts, inputs: &NodeInputs) -> bool {
         || removed_keys(facts, inputs).any(|key| has_prefix(&format!("{key}=")))
 }
 
-/// Remembers removed settings until etcd has restarted, because a run may be interrupted before that.
+/// Remembers removed settings until etcd has restarted, because a run may be interrupted before
+/// that.
 pub fn record_removed_keys(node: &NodeContext<'_>) -> String {
     let names: Vec<_> = removed_keys(node.facts, node.inputs).map(String::as_str).collect();
     if names.is_empty() {
@@ -175,10 +176,10 @@ fn generated_settings(
     let running = inputs.existing.as_ref().and_then(|existing| existing.members.as_ref());
     let joins = facts.data.is_none() || inputs.foreign_data(cluster, facts).is_some();
     let Some(members) = running.filter(|_| joins) else { return entries };
-    let own = member.address.peer_url();
+    let peer_url = member.address.peer_url();
     let peers = members.iter().flat_map(|known| {
-        let own = known.peer_urls.contains(&own);
-        let label = if own { member.name.to_string() } else { known.id.to_string() };
+        let is_this_member = known.peer_urls.contains(&peer_url);
+        let label = if is_this_member { member.name.to_string() } else { known.id.to_string() };
         known.peer_urls.iter().map(move |url| format!("{label}={url}"))
     });
     let members = peers.collect::<Vec<_>>().join(",");
@@ -221,7 +222,8 @@ pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeI
     };
     // The settings for joining an existing cluster are rewritten each time.
     let first_start = facts.data.is_none() && inputs.existing.is_none();
-    // Both paths are quorate's own: `client_ca` may have been added or removed since.
+    // quorate writes either of these paths, depending on `client_ca` in the cluster file. That key
+    // may have been added or removed since, which is not a conflict.
     let has_own_ca = value(facts, "ETCD_TRUSTED_CA_FILE")
         .is_some_and(|path| [crate::logic::script::layout::CA, CLIENT_CA].contains(&path));
     let is_compared = |key: &str| {
@@ -229,13 +231,14 @@ pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeI
     };
     facts.settings_lines.iter().any(is_generated)
         && wanted.iter().any(|(key, value)| {
-            let actual = self::value(facts, key).map(|actual| meaning(key, actual));
-            is_compared(key) && actual != Some(meaning(key, value))
+            let actual = self::value(facts, key).map(|actual| normalize(key, actual));
+            is_compared(key) && actual != Some(normalize(key, value))
         })
 }
 
-/// One form for all spellings of a value that mean the same to etcd, as in `compare.sh`.
-fn meaning(key: &str, value: &str) -> Vec<String> {
+/// Normalizes a value, so that spellings that mean the same to etcd compare equal. `compare.sh`
+/// does the same on the node.
+fn normalize(key: &str, value: &str) -> Vec<String> {
     let value = match key {
         "ETCD_DATA_DIR" => value.trim_end_matches('/').to_owned(),
         "ETCD_LISTEN_CLIENT_URLS" => value.replace("/127.0.0.1:", "/localhost:"),
@@ -493,9 +496,9 @@ mod tests {
 
     #[test]
     fn user_settings_are_preserved_and_not_compared() {
-        let own = "# Package's words.\nETCD_QUOTA_BACKEND_BYTES=8589934592\n\
+        let content = "# Package's words.\nETCD_QUOTA_BACKEND_BYTES=8589934592\n\
                    ETCD_NAME='old' \\\n  still\nETCD_LISTEN_METRICS_URLS=\"http://a\"\n";
-        let node = Node::new(own);
+        let node = Node::new(content);
         let (status, output) = node.differs();
         assert_eq!(status, 1);
         assert!(
@@ -591,10 +594,10 @@ mod tests {
             (INITIAL_CLUSTER, "icc-etcd-2", "other", false),
         ] {
             let mut node = Node::new("");
-            for (own, value) in settings(&node.cluster, &node.cluster.members[0]) {
-                let value = if own == key { value.replace(old, new) } else { value };
+            for (variable, value) in settings(&node.cluster, &node.cluster.members[0]) {
+                let value = if variable == key { value.replace(old, new) } else { value };
                 let reversed: Vec<_> = value.rsplit(',').collect();
-                node.facts.settings_lines.push(format!("{own}={}", reversed.join(",")));
+                node.facts.settings_lines.push(format!("{variable}={}", reversed.join(",")));
             }
             fs::write(node.dir.path().join("etcd"), node.facts.settings_lines.join("\n")).unwrap();
             assert_eq!(node.differs().0 == 0, is_same, "{key} {new}");
@@ -644,7 +647,10 @@ mod tests {
         let settings =
             generated_settings(&cluster, &cluster.members[1], &Facts::default(), &inputs);
         let (_, members) = settings.iter().find(|(key, _)| key == INITIAL_CLUSTER).unwrap();
-        let [first, own] = [0, 1].map(|index| cluster.members[index].address.peer_url());
-        assert_eq!(*members, format!("{}={first},{}={own}", MemberId(10), cluster.members[1].name));
+        let [first, second] = [0, 1].map(|index| cluster.members[index].address.peer_url());
+        assert_eq!(
+            *members,
+            format!("{}={first},{}={second}", MemberId(10), cluster.members[1].name)
+        );
     }
 }

@@ -89,7 +89,8 @@ fn can_replace_wrapper() -> ScriptBuilder {
 
 /// Writes the profile and the wrapper. A user's own etcdctl at the wrapper's path is left in place.
 pub fn task(node: &NodeContext<'_>) -> Task {
-    let (profile, wrapper) = (profile(node), wrapper_script(node));
+    let profile = profile(node);
+    let wrapper = wrapper_script(node);
     let probe = Script::builder()
         .var("profile", PROFILE)
         .var("wrapper", WRAPPER)

@@ -41,7 +41,8 @@ pub(crate) fn of_member(member: &Member, facts: &Facts, inputs: &NodeInputs) -> 
         None => KeptSettings::new(),
     };
     if let Some(urls) = kept.get_mut(LISTEN) {
-        // The listener for a client address is quorate's, and goes when that address does.
+        // quorate added the listen URL for the old `client_address`, so it removes that URL when
+        // the address changes.
         let old = client_address::on_node(facts).filter(|old| Some(*old) != inputs.client_address);
         let old = old.map(Address::client_url);
         let others: Vec<_> = urls.split(',').filter(|url| Some(*url) != old.as_deref()).collect();
@@ -53,7 +54,8 @@ pub(crate) fn of_member(member: &Member, facts: &Facts, inputs: &NodeInputs) -> 
     kept
 }
 
-/// What another member needs, so that the same clients can connect to it.
+/// The kept settings that a new member needs to accept the same clients. URLs that are specific to
+/// `member`'s machine are left out.
 pub(crate) fn for_new_members(member: &Member, facts: &Facts) -> KeptSettings {
     let mut kept = of_node(member.address, facts);
     kept.remove(ADVERTISE);
@@ -86,25 +88,27 @@ fn of_node(address: Address, facts: &Facts) -> KeptSettings {
 }
 
 fn of_process(address: Address, process: &Process) -> KeptSettings {
-    let own = address.client_url();
+    let member_url = address.client_url();
     let local = ["localhost", "127.0.0.1"].map(|host| format!("https://{host}:{CLIENT_PORT}"));
     let urls_unless = |key, is_standard: &dyn Fn(&str) -> bool| {
         let urls = process.urls(key).collect::<Vec<_>>().join(",");
         (!process.urls(key).all(is_standard) && is_safe(&urls)).then_some((key, urls))
     };
     let kept = [
-        urls_unless(LISTEN, &|url| url == own || local.iter().any(|local| local == url)),
-        urls_unless(ADVERTISE, &|url| url == own),
-        // With it, the JSON gateway refuses a password from a client whose certificate has a name.
+        urls_unless(LISTEN, &|url| url == member_url || local.iter().any(|local| local == url)),
+        urls_unless(ADVERTISE, &|url| url == member_url),
+        // With `client-cert-auth`, the JSON gateway refuses a password from a client whose
+        // certificate has a common name. So it stays off if it is off.
         (!process.is_on(CERT_AUTH)).then(|| (CERT_AUTH, false.to_string())),
-        // With a CA, etcd demands a certificate from every client.
+        // With a trusted CA, etcd demands a certificate from every client. So none is added.
         process.setting(CLIENT_CA).is_none().then(|| (CLIENT_CA, String::new())),
     ];
     kept.into_iter().flatten().collect()
 }
 
-/// A member that gets TLS keeps its addresses and ports, and its clients their passwords. It keeps
-/// advertising the host names that its certificate has.
+/// The kept settings of a member that moves to TLS. It keeps its listen addresses and ports, and
+/// its clients can still log in with passwords. It keeps advertising those host names that are in
+/// its new certificate.
 fn with_tls(address: Address, process: &Process, facts: &Facts) -> KeptSettings {
     let is_certified = |url: &&str| {
         let name = Url::parse(url).filter(|url| url.ip().is_none()).map(|url| url.host);
@@ -126,20 +130,21 @@ fn with_tls(address: Address, process: &Process, facts: &Facts) -> KeptSettings 
     kept
 }
 
-/// quorate and the other members connect to the member's address.
+/// Adds the member's own client URL to `urls`, unless one of them already covers it. quorate and
+/// the other members connect to that address.
 fn with_own_listener(urls: &str, address: Address) -> String {
-    let own = SocketAddr::new(address.ip(), CLIENT_PORT);
+    let socket = SocketAddr::new(address.ip(), CLIENT_PORT);
     let others = urls.split(',').filter(|url| !url.is_empty());
-    let is_covered = others.clone().filter_map(Url::parse).any(|url| url.listens_on(own));
-    let own = (!is_covered).then(|| address.client_url());
-    own.as_deref().into_iter().chain(others).collect::<Vec<_>>().join(",")
+    let is_covered = others.clone().filter_map(Url::parse).any(|url| url.listens_on(socket));
+    let added_url = (!is_covered).then(|| address.client_url());
+    added_url.as_deref().into_iter().chain(others).collect::<Vec<_>>().join(",")
 }
 
 /// Why a takeover cannot keep the process's client URLs, as a clause, and the URL.
 pub(crate) fn obstacle(address: Address, process: &Process) -> Option<(String, &str)> {
-    let own = SocketAddr::new(address.ip(), CLIENT_PORT);
+    let socket = SocketAddr::new(address.ip(), CLIENT_PORT);
     let is_in_the_way =
-        |url: &&str| Url::parse(url).is_some_and(|url| url.listens_on(own) && !url.has_tls);
+        |url: &&str| Url::parse(url).is_some_and(|url| url.listens_on(socket) && !url.has_tls);
     let plain = process.urls(LISTEN).find(is_in_the_way);
     let odd = process.urls(LISTEN).chain(process.urls(ADVERTISE)).find(|url| !is_safe(url));
     let plain = plain.map(|url| (format!("it listens on {url}, where quorate needs TLS"), url));
@@ -165,9 +170,9 @@ mod tests {
     fn a_takeover_keeps_every_way_in_and_a_new_member_gets_them_too() {
         let cluster = lab();
         let (member, new) = (&cluster.members[0], &cluster.members[1]);
-        let (own, other) = (member.address.client_url(), new.address.client_url());
+        let (member_url, other) = (member.address.client_url(), new.address.client_url());
         let settings = [
-            (LISTEN, format!("{own},http://127.0.0.1:2379,https://192.0.2.7:2379")),
+            (LISTEN, format!("{member_url},http://127.0.0.1:2379,https://192.0.2.7:2379")),
             (ADVERTISE, "https://a.test:2379".to_owned()),
             (CLIENT_CA, "/ca".to_owned()),
             ("ETCD_LISTEN_PEER_URLS", member.address.peer_url()),
@@ -184,7 +189,7 @@ mod tests {
         let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
         let values =
             |member, facts| of_member(member, facts, &inputs).into_values().collect::<Vec<_>>();
-        let listen = format!("{own},http://127.0.0.1:2379,https://192.0.2.7:2379");
+        let listen = format!("{member_url},http://127.0.0.1:2379,https://192.0.2.7:2379");
         assert_eq!(values(member, &facts), ["https://a.test:2379", "false", &listen]);
         let bare = Facts::default();
         assert_eq!(values(new, &bare), ["false", &format!("{other},http://127.0.0.1:2379")]);
@@ -197,7 +202,7 @@ mod tests {
             ],
             ..Facts::default()
         };
-        assert_eq!(values(new, &moved), [listen.replace(&own, &other)]);
+        assert_eq!(values(new, &moved), [listen.replace(&member_url, &other)]);
         assert!(of_member(member, &facts, &NodeInputs::default()).is_empty(), "a new cluster");
     }
 }

@@ -1,4 +1,5 @@
-//! What the user has to know about the firewalls: who gets in, who does not, and what stays open.
+//! Findings about the firewalls: which sources are admitted, which are blocked, and which old rules
+//! remain.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -38,11 +39,12 @@ pub(in crate::logic::steps) fn of_cluster(cluster: &Cluster, surveys: &Surveys) 
 fn announcement(surveys: &Surveys) -> Option<Diagnosis> {
     let mut nodes: BTreeMap<String, Vec<&MemberName>> = BTreeMap::new();
     for (name, SurveyedNode { facts, inputs }) in surveys {
-        let new = inputs.firewalls.managed(name, facts).filter(|own| !own.firewall.has_rules());
-        let places: BTreeSet<_> =
-            new.into_iter().flat_map(NodeFirewall::missing).map(|(place, _)| place).collect();
-        if !places.is_empty() {
-            nodes.entry(describe(&places)).or_default().push(name);
+        let new =
+            inputs.firewalls.managed(name, facts).filter(|managed| !managed.firewall.has_rules());
+        let rule_sets: BTreeSet<_> =
+            new.into_iter().flat_map(NodeFirewall::missing).map(|(rule_set, _)| rule_set).collect();
+        if !rule_sets.is_empty() {
+            nodes.entry(describe(&rule_sets)).or_default().push(name);
         }
     }
     let with_nodes = |(tool, names): (&String, &Vec<&MemberName>)| {
@@ -53,7 +55,10 @@ fn announcement(surveys: &Surveys) -> Option<Diagnosis> {
         }
     };
     let tools: Vec<_> = nodes.iter().map(with_nodes).collect();
-    let plan = &surveys.values().next().filter(|_| !tools.is_empty())?.inputs.firewalls;
+    if tools.is_empty() {
+        return None;
+    }
+    let plan = &surveys.values().next()?.inputs.firewalls;
     let has_clients = plan.in_file.iter().any(|rule| rule.is_client());
     let key = if has_clients { "firewall-rules" } else { "firewall-rules/without-clients" };
     Some(found(key, None, &[("tool", &tools.join(", and in "))]))
@@ -62,7 +67,7 @@ fn announcement(surveys: &Surveys) -> Option<Diagnosis> {
 /// The administrator's settings that keep a member, a client or a metrics address from connecting.
 pub(in crate::logic::steps) fn of_node(node: &NodeContext<'_>) -> Vec<Diagnosis> {
     let name = &node.member.name;
-    let Some(own) = node.inputs.firewalls.managed(name, node.facts) else {
+    let Some(managed) = node.inputs.firewalls.managed(name, node.facts) else {
         let stopped = node.facts.firewall.iter().filter(|firewall| firewall.is_stopped);
         let stopped = stopped.filter(|_| node.inputs.existing.is_some());
         let finding = |tool| {
@@ -70,32 +75,35 @@ pub(in crate::logic::steps) fn of_node(node: &NodeContext<'_>) -> Vec<Diagnosis>
         };
         return stopped.map(|firewall| finding(&firewall.tool)).collect();
     };
-    let missing: BTreeSet<_> = own.missing().into_iter().map(|(_, rule)| rule).collect();
+    let missing: BTreeSet<_> = managed.missing().into_iter().map(|(_, rule)| rule).collect();
     let mut groups: BTreeMap<_, (Vec<Rule>, bool)> = BTreeMap::new();
-    for (rule, conflict) in own.conflicts(node.member.address) {
+    for (rule, conflict) in managed.conflicts(node.member.address) {
         let is_new = missing.contains(&rule);
-        // Only what this run would add is refused, so that `up` can still repair a cluster.
-        let (key, place, source, stops) = match conflict {
-            Conflict::Zone { place, source }
-                if own.firewall.places_of(rule).any(|at| at == place) =>
+        // Only a conflict with a rule that this run would add stops the run, so that `up` can still
+        // repair a cluster.
+        let (key, rule_set, source, stops) = match conflict {
+            Conflict::Zone { rule_set, source }
+                if managed.firewall.rule_sets_with(rule).any(|set| set == rule_set) =>
             {
-                ("firewall-zone-blocks/admitted", place, source, false)
+                ("firewall-zone-blocks/admitted", rule_set, source, false)
             }
-            Conflict::Zone { place, source } => ("firewall-zone-blocks", place, source, is_new),
-            Conflict::Denied { place } => {
-                ("firewall-denies", place, rule.source(), is_new && rule.is_member())
+            Conflict::Zone { rule_set, source } => {
+                ("firewall-zone-blocks", rule_set, source, is_new)
+            }
+            Conflict::Denied { rule_set } => {
+                ("firewall-denies", rule_set, rule.source(), is_new && rule.is_member())
             }
             Conflict::Ipv6 => ("firewall-without-ipv6", "", rule.source(), false),
         };
-        let group = groups.entry((key, place)).or_default();
+        let group = groups.entry((key, rule_set)).or_default();
         group.0.push(with_source(rule, source));
         group.1 |= stops;
     }
-    let finding = |((key, place), (rules, stops)): ((&str, &str), (Vec<Rule>, bool))| {
-        let commands: Vec<_> = rules.iter().map(|rule| admit_first(place, *rule)).collect();
+    let finding = |((key, rule_set), (rules, stops)): ((&str, &str), (Vec<Rule>, bool))| {
+        let commands: Vec<_> = rules.iter().map(|rule| admit_first(rule_set, *rule)).collect();
         let values: [(&str, &dyn Display); 5] = [
-            ("firewall", &describe(&[place].into())),
-            ("zone", &zone(place).unwrap_or_default()),
+            ("firewall", &describe(&[rule_set].into())),
+            ("zone", &zone(rule_set).unwrap_or_default()),
             ("sources", &sources_with_ports(&rules)),
             ("commands", &commands.join(" && ")),
             ("name", &node.cluster.name),
@@ -126,9 +134,10 @@ fn sources_with_ports<'a>(rules: impl IntoIterator<Item = &'a Rule>) -> String {
 }
 
 /// The commands that admit a source ahead of the administrator's rules, and change nothing else.
-fn admit_first(place: &str, rule: Rule) -> String {
-    let (source, ports) = (rule.source(), rule.ports());
-    let Some(zone) = zone(place) else {
+fn admit_first(rule_set: &str, rule: Rule) -> String {
+    let source = rule.source();
+    let ports = rule.ports();
+    let Some(zone) = zone(rule_set) else {
         let ports = ports.replace('-', ":");
         // ufw skips a rule that matches the same packets as another. The source ports prevent that.
         return format!(
@@ -141,14 +150,15 @@ fn admit_first(place: &str, rule: Rule) -> String {
          port port={ports} protocol=tcp accept'",
         quote(zone)
     );
-    if place.starts_with("offline:") {
+    if rule_set.starts_with("offline:") {
         format!("firewall-offline-cmd {options}")
     } else {
         format!("firewall-cmd {options} && firewall-cmd --permanent {options}")
     }
 }
 
-/// Names whoever can no longer connect once the old rules are gone, and the lines that would admit them.
+/// Reports the sources that can no longer connect once the old rules are gone, and the lines in the
+/// cluster file that would admit them.
 pub fn shut_out(
     cluster: &Cluster,
     plan: &FirewallPlan,
@@ -165,13 +175,15 @@ pub fn shut_out(
     let is_metrics: fn(Rule) -> bool = |rule| matches!(rule, Rule::Metrics(..));
     let lines = line("clients", Rule::is_client).into_iter().chain(line("metrics", is_metrics));
     let mut lines = format!("{} under [firewall]", words::list(&lines.collect::<Vec<_>>()));
-    // The port itself has changed or gone if the file still names the address.
+    // If the cluster file still admits the address, its rule is removed because the metrics port
+    // has changed or is no longer set.
     let is_named = |rule: &Rule| {
-        plan.in_file.iter().any(|own| is_metrics(*own) && own.source().covers(rule.source()))
+        plan.in_file.iter().any(|other| is_metrics(*other) && other.source().covers(rule.source()))
     };
     let mut scrapers = gone.iter().filter(|rule| is_metrics(**rule));
     if let Some(rule) = scrapers.find(|rule| plan.lacks_metrics_port || is_named(rule)) {
-        let (flag, port) = (side_ports::METRICS_FLAG, rule.port());
+        let flag = side_ports::METRICS_FLAG;
+        let port = rule.port();
         lines = format!("{lines}, and port {port} in `{flag}`");
     }
     let values: [(&str, &dyn Display); 3] =
@@ -179,18 +191,20 @@ pub fn shut_out(
     Some(found("firewall-shuts-out", None, &values))
 }
 
-/// Says which old rules a run has left, and how to get rid of them.
+/// Reports the old rules that a run has kept, and how to get rid of them.
 pub fn left_over(cluster: &Cluster, surveys: &Surveys) -> Option<Diagnosis> {
     let plan = &surveys.values().next()?.inputs.firewalls;
-    if let Some(node) = &plan.unproved {
+    if let Some(node) = &plan.unverified_node {
         let finding = found("firewall-rules-kept", Some(node), &[("name", &cluster.name)]);
-        return plan.awaits_proof().then_some(finding);
+        return plan.awaits_verification().then_some(finding);
     }
-    let (mut addresses, mut steps) = (Vec::<&IpAddr>::new(), Vec::new());
+    let mut addresses = Vec::<&IpAddr>::new();
+    let mut steps = Vec::new();
     for member in &cluster.members {
         let facts = &surveys.get(&member.name)?.facts;
-        let device = facts.interfaces.get(&member.address.ip()).map(|own| &own.device);
-        // A machine with several networks may connect from another device for good.
+        let device = facts.interfaces.get(&member.address.ip()).map(|interface| &interface.device);
+        // An address on another device is not old while the machine connects from it: a machine
+        // with several networks may do so permanently.
         let is_old = |(address, interface): &(&IpAddr, &Interface)| {
             plan.is_left_over(Rule::Member((**address).into()))
                 && (Some(&interface.device) == device
@@ -198,8 +212,10 @@ pub fn left_over(cluster: &Cluster, surveys: &Surveys) -> Option<Diagnosis> {
         };
         let old: Vec<_> = facts.interfaces.iter().filter(is_old).collect();
         if !old.is_empty() {
-            let removals: Vec<_> = old.iter().map(|(at, own)| remove_address(**at, own)).collect();
-            let (name, removals) = (&member.name, removals.join(" && "));
+            let removals: Vec<_> =
+                old.iter().map(|(at, interface)| remove_address(**at, interface)).collect();
+            let name = &member.name;
+            let removals = removals.join(" && ");
             steps.push(format!(
                 "On {name}: `systemctl stop etcd && {removals}; systemctl start etcd`."
             ));

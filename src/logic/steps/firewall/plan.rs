@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use super::Placed;
+use super::LocatedRules;
 use crate::{
     cluster::{
         Address, CLIENT_PORT, Cluster, Member, MemberId, MemberName, PEER_PORT,
@@ -30,16 +30,18 @@ type Surveys = BTreeMap<MemberName, SurveyedNode>;
 /// The rules that quorate keeps, and the nodes that get them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FirewallPlan {
-    /// For the file's members, clients and metrics addresses.
+    /// The rules for the members, clients and metrics addresses in the cluster file.
     pub(super) in_file: BTreeSet<Rule>,
-    /// For the addresses in the member list. A member that leaves or moves needs its rule until then.
+    /// The rules for the addresses in etcd's member list. A member that leaves or moves needs its
+    /// old rule until it has done so.
     listed: BTreeSet<(MemberId, Rule)>,
-    /// For every address of the members' machines, any of which can be a connection's source. These
-    /// rules are not added, but they stay.
-    held: BTreeSet<Rule>,
-    /// A node whose connections are not known to work. All members' rules stay until they are.
-    pub(super) unproved: Option<MemberName>,
-    managed: BTreeMap<MemberName, Needs>,
+    /// The rules for every address of the members' machines, any of which can be a connection's
+    /// source. quorate does not add these rules, but keeps those that exist.
+    machine_rules: BTreeSet<Rule>,
+    /// A node whose connections to its peers are not known to work. No member's rule is removed
+    /// until they are.
+    pub(super) unverified_node: Option<MemberName>,
+    managed: BTreeMap<MemberName, NodeNeeds>,
     /// The rules that any managed node has.
     present: BTreeSet<Rule>,
     /// The nodes whose firewall lacks a rule for a member.
@@ -50,8 +52,9 @@ pub struct FirewallPlan {
 
 /// What one node's rules depend on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Needs {
-    /// For the addresses from which the other members connect to it. The route chooses them, not etcd.
+struct NodeNeeds {
+    /// The rules for the source addresses from which the other members connect to this node. The
+    /// kernel's routing chooses those addresses, not etcd.
     sources: BTreeSet<Rule>,
     /// The sources from which a new connection has just passed the firewall.
     passed: BTreeSet<Rule>,
@@ -101,7 +104,7 @@ impl FirewallPlan {
             if !is_asked && !needs_rules(cluster, member, node, surveys) {
                 continue;
             }
-            let mut needs = Needs::new(member, node, surveys);
+            let mut needs = NodeNeeds::new(member, node, surveys);
             needs.sources.retain(|_| follows_sources);
             plan.managed.insert(member.name.clone(), needs);
             plan.present.extend(node.facts.firewall.iter().flat_map(Firewall::rules));
@@ -113,20 +116,22 @@ impl FirewallPlan {
         if follows_sources {
             let interfaces = surveys.values().flat_map(|node| &node.facts.interfaces);
             let lasting = interfaces.filter(|(_, interface)| !interface.is_deprecated);
-            plan.held = lasting.map(|(address, _)| member_rule(*address)).collect();
-            plan.unproved = plan.find_unproved(cluster, surveys);
+            plan.machine_rules = lasting.map(|(address, _)| member_rule(*address)).collect();
+            plan.unverified_node = plan.find_unverified_node(cluster, surveys);
         }
         plan
     }
 
-    /// A connection that the plan opens a firewall for is tested again before any rule is removed.
-    fn find_unproved(&self, cluster: &Cluster, surveys: &Surveys) -> Option<MemberName> {
-        let is_proved = |facts: &Facts| {
+    /// Finds a node that was not surveyed, has unknown interfaces, or cannot reach a peer. A
+    /// blocked connection does not count if the plan opens that firewall, because it is tested
+    /// again before any rule is removed.
+    fn find_unverified_node(&self, cluster: &Cluster, surveys: &Surveys) -> Option<MemberName> {
+        let is_verified = |facts: &Facts| {
             let mut blocked = facts.peer_ports.iter().filter(|(_, state)| is_blocked(**state));
             !facts.interfaces.is_empty() && blocked.all(|(to, _)| self.opens(*to))
         };
         let mut names = cluster.members.iter().map(|member| &member.name);
-        names.find(|name| !surveys.get(name).is_some_and(|node| is_proved(&node.facts))).cloned()
+        names.find(|name| !surveys.get(name).is_some_and(|node| is_verified(&node.facts))).cloned()
     }
 
     /// The node's firewall, if quorate keeps its rules there.
@@ -157,11 +162,13 @@ impl FirewallPlan {
     }
 
     fn keeps(&self, rule: Rule) -> bool {
-        rule.is_member() && (self.held.contains(&rule) || self.unproved.is_some())
+        rule.is_member() && (self.machine_rules.contains(&rule) || self.unverified_node.is_some())
     }
 
-    /// The rules of clients and metrics addresses that go, and those of the members for which `leaves`
-    /// holds, unless a rule in the file admits the same source. A member's counts as a client's.
+    /// The rules whose sources lose access: those of clients, of metrics addresses, and of the
+    /// members for which `leaves` returns true, unless a rule in the cluster file admits the same
+    /// source. A leaving member's rule is returned as a client rule, since its machine may still
+    /// run clients.
     pub fn shut_out(&self, leaves: impl Fn(MemberId) -> bool) -> BTreeSet<Rule> {
         let leaving = self.listed.iter().filter(|(id, rule)| leaves(*id) && !self.keeps(*rule));
         let leaving = leaving.map(|(_, rule)| Rule::Client(rule.source()));
@@ -175,14 +182,17 @@ impl FirewallPlan {
         others.chain(leaving).filter(|rule| !is_admitted(rule)).collect()
     }
 
-    /// Whether only an address of a member's machine, or a missing proof, keeps the rule.
+    /// Whether the rule is no longer wanted, and stays only because a member's machine still has
+    /// its address, or because a node's connections are not verified.
     pub(super) fn is_left_over(&self, rule: Rule) -> bool {
         self.present.contains(&rule) && self.keeps(rule) && !self.wanted(|_| false).contains(&rule)
     }
 
     /// Whether a rule is kept only until all connections are known to work.
-    pub(super) fn awaits_proof(&self) -> bool {
-        self.present.iter().any(|rule| self.is_left_over(*rule) && !self.held.contains(rule))
+    pub(super) fn awaits_verification(&self) -> bool {
+        self.present
+            .iter()
+            .any(|rule| self.is_left_over(*rule) && !self.machine_rules.contains(rule))
     }
 }
 
@@ -190,7 +200,7 @@ impl FirewallPlan {
 #[derive(Clone, Copy, Debug)]
 pub struct NodeFirewall<'a> {
     plan: &'a FirewallPlan,
-    needs: &'a Needs,
+    needs: &'a NodeNeeds,
     pub firewall: &'a Firewall,
 }
 
@@ -201,30 +211,32 @@ impl<'a> NodeFirewall<'a> {
 
     fn present(self) -> impl Iterator<Item = (&'a str, Rule)> {
         let firewall = self.firewall;
-        firewall.rules().flat_map(move |rule| firewall.places_of(rule).map(move |at| (at, rule)))
+        firewall
+            .rules()
+            .flat_map(move |rule| firewall.rule_sets_with(rule).map(move |set| (set, rule)))
     }
 
     /// The rules that the node needs now.
-    pub(super) fn required(self) -> Placed<'a> {
-        let placed = |rule| {
-            let places = self.firewall.places_for(rule, self.needs.client_address);
-            places.into_iter().map(move |place| (place, rule))
+    pub(super) fn required(self) -> LocatedRules<'a> {
+        let located = |rule| {
+            let rule_sets = self.firewall.rule_sets_needing(rule, self.needs.client_address);
+            rule_sets.into_iter().map(move |rule_set| (rule_set, rule))
         };
-        self.wanted(|_| false).into_iter().flat_map(placed).collect()
+        self.wanted(|_| false).into_iter().flat_map(located).collect()
     }
 
     /// The rules that the node needs now, and lacks.
-    pub fn missing(self) -> Placed<'a> {
+    pub fn missing(self) -> LocatedRules<'a> {
         let present: BTreeSet<_> = self.present().collect();
-        self.required().into_iter().filter(|placed| !present.contains(placed)).collect()
+        self.required().into_iter().filter(|located| !present.contains(located)).collect()
     }
 
     /// The rules that the node has or gets, and no longer needs after the entries for which
     /// `is_gone` holds have left or moved.
-    pub fn stale(self, is_gone: impl Fn(MemberId) -> bool) -> Placed<'a> {
+    pub fn stale(self, is_gone: impl Fn(MemberId) -> bool) -> LocatedRules<'a> {
         let wanted = self.wanted(is_gone);
-        let is_stale = |(place, rule): &(&str, Rule)| {
-            !self.firewall.is_in_use(place) || !wanted.contains(rule) && !self.plan.keeps(*rule)
+        let is_stale = |(rule_set, rule): &(&str, Rule)| {
+            !self.firewall.is_in_use(rule_set) || !wanted.contains(rule) && !self.plan.keeps(*rule)
         };
         self.present().chain(self.missing()).filter(is_stale).collect()
     }
@@ -234,17 +246,17 @@ impl<'a> NodeFirewall<'a> {
         !self.wanted(is_gone).contains(&rule) && !self.plan.keeps(rule)
     }
 
-    /// The rules that stay, although the node would not get them.
-    pub(super) fn tolerated(self) -> Placed<'a> {
+    /// The existing rules that are neither required nor removed.
+    pub(super) fn tolerated(self) -> LocatedRules<'a> {
         let decided = [self.required(), self.stale(|_| false)].concat();
-        self.present().filter(|placed| !decided.contains(placed)).collect()
+        self.present().filter(|located| !decided.contains(located)).collect()
     }
 
     /// The rules that the node needs, but that would not admit their source.
-    pub(super) fn conflicts(self, own: Address) -> Vec<(Rule, Conflict<'a>)> {
+    pub(super) fn conflicts(self, address: Address) -> Vec<(Rule, Conflict<'a>)> {
         // A node reaches itself through the loopback device.
         let is_open =
-            |rule: &Rule| *rule == member_rule(own.ip()) || self.needs.passed.contains(rule);
+            |rule: &Rule| *rule == member_rule(address.ip()) || self.needs.passed.contains(rule);
         let rules = self.wanted(|_| false).into_iter().filter(|rule| !is_open(rule));
         let conflict =
             |rule| Some((rule, self.firewall.conflict(rule, self.needs.client_address)?));
@@ -252,7 +264,7 @@ impl<'a> NodeFirewall<'a> {
     }
 }
 
-impl Needs {
+impl NodeNeeds {
     fn new(member: &Member, node: &SurveyedNode, surveys: &Surveys) -> Self {
         let client_address = node.inputs.client_address.map(Address::ip);
         let mut needs = Self { client_address, ..Self::default() };
@@ -266,7 +278,7 @@ impl Needs {
                 !firewall.is_stopped && facts.peer_ports.get(&address) == Some(&PortState::Open);
             needs.passed.extend(passed.then_some(rule));
             // A source that the administrator's own rules admit needs none of quorate's.
-            if !passed || firewall.places_of(rule).next().is_some() {
+            if !passed || firewall.rule_sets_with(rule).next().is_some() {
                 needs.sources.insert(rule);
             }
         }
@@ -293,8 +305,8 @@ fn client_rules(
     policy.clients.iter().copied().map(Rule::Client).chain(metrics).collect()
 }
 
-/// Whether a member gets another address. No connection can show beforehand that the administrator's
-/// rules admit it, because the machine still connects from its old one.
+/// Whether a member gets another address. No connection can show beforehand that the
+/// administrator's rules admit it, because the machine still connects from its old one.
 fn has_move(cluster: &Cluster, surveys: &Surveys, listed: &[KnownMember]) -> bool {
     cluster.members.iter().any(|member| {
         let existing = surveys.get(&member.name).and_then(|node| node.inputs.existing.as_ref());
@@ -305,8 +317,8 @@ fn has_move(cluster: &Cluster, surveys: &Surveys, listed: &[KnownMember]) -> boo
     })
 }
 
-/// Whether a node gets rules although the file has no `[firewall]`. A member whose firewall was
-/// opened by hand gets none, until a peer has seen it block.
+/// Whether a node gets rules although the cluster file has no `[firewall]`. A member whose firewall
+/// was opened by hand gets none, unless a peer's connection to it is blocked.
 fn needs_rules(cluster: &Cluster, member: &Member, node: &SurveyedNode, surveys: &Surveys) -> bool {
     let Some(firewall) = &node.facts.firewall else { return false };
     let peers = surveys.iter().filter(|(name, _)| **name != member.name);
@@ -320,6 +332,7 @@ fn needs_rules(cluster: &Cluster, member: &Member, node: &SurveyedNode, surveys:
         sources.any(|source| cluster.members.iter().all(|other| other.address.ip() != *source));
     firewall.has_rules()
         || is_new && (firewall.is_stopped || has_other_source)
-        // Not every running member tests its connections.
+        // A missing test result counts as blocked only for a new node, because not every running
+        // member tests its connections.
         || ports.any(|port| port.map_or(is_new, |state| is_blocked(*state)))
 }

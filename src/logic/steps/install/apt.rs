@@ -52,7 +52,8 @@ pub(super) fn retry_function(lock_message: &str) -> ScriptBuilder {
     lock_variables(lock_message).include(include_str!("apt/retry.sh"))
 }
 
-/// Removes the messages about a lock that `script` has waited out, as they do not explain its failure.
+/// Removes apt's messages about a lock from the output of a failed `script`, if it ended before the
+/// lock timeout. The lock was released then, so it did not cause the failure.
 pub fn drop_outlasted_locks(script: &Script, took: Duration, output: &mut Vec<String>) {
     if script.text.contains(LOCK_MESSAGE) && took.as_secs() < LOCK_TIMEOUT_SECS {
         output.retain(|line| !line.contains(LOCK_MESSAGE));
@@ -79,8 +80,8 @@ pub(super) fn repair_dpkg() -> Task {
 
 pub(crate) fn update_lists() -> Task {
     let probe = include_str!("apt/probe_lists.sh");
-    // apt-get update does not wait for the lock of its lists. A source that no longer works does no
-    // harm if the list with etcd has arrived.
+    // `apt-get update` does not wait for the lock on its lists, hence the retry. A broken source is
+    // ignored as long as apt knows the etcd package afterward.
     let change = retry_function(LOCK_MESSAGE)
         .line("retry apt-get update -q || apt-cache show etcd-server >/dev/null 2>&1 || exit 100");
     Task::new(

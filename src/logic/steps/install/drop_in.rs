@@ -1,5 +1,5 @@
-//! A drop-in for the package's unit: etcd comes back after a power cut, even if the machine gets its
-//! address late.
+//! A drop-in for the package's unit: etcd comes back after a power cut, even if the machine gets
+//! its address late.
 //!
 //! Without its address, etcd exits with 1, and Debian's unit does not retry
 //! (`Restart=on-abnormal`). So the drop-in waits for the address. A start timeout counts as

@@ -1,8 +1,8 @@
 //! Helps a node that cannot reach its mirror by copying from a peer, the donor: either etcd's
 //! packages, or an apt configuration file that is identical on all other nodes.
 //!
-//! [`query_script`] returns a read-only script for the donor, whose output is parsed into a [`PeerCopy`].
-//! Only packages whose SHA-256 is in the donor's apt lists are copied.
+//! [`query_script`] returns a read-only script for the donor, whose output is parsed into a
+//! [`PeerCopy`]. Only packages whose SHA-256 is in the donor's apt lists are copied.
 
 mod tasks;
 
@@ -61,7 +61,8 @@ pub struct Deb {
     pub content: LocalFile,
 }
 
-/// Includes pipexec, which etcd depends on only in Debian 11.
+/// Lists etcd's packages on the donor. That includes pipexec, which etcd depends on only in Debian
+/// 11.
 const LIST_PACKAGES: &str = include_str!("peer_copy/list_packages.sh");
 
 /// Returns a read-only script that checks whether a peer has the missing item.
@@ -76,8 +77,8 @@ pub fn query_script(missing: &MissingItem) -> Script {
     }
 }
 
-/// Parses the output of [`query_script`] into the copy and, for a file, its content in base64. Returns
-/// `None` if the output is incomplete or invalid.
+/// Parses the output of [`query_script`] into the copy and, for a file, its content in base64.
+/// Returns `None` if the output is incomplete or invalid.
 pub fn parse_offer(
     missing: &MissingItem,
     from: &MemberName,

@@ -85,7 +85,8 @@ fn url(etcd: &Etcd, version: EtcdVersion) -> Option<String> {
     }
 }
 
-/// The release that a node gets, if it does not have it yet. A member goes up one minor version at most.
+/// The release that the node needs and does not have yet. An existing member is upgraded by at most
+/// one minor version at a time.
 pub(in crate::logic::steps) fn missing_release(
     cluster: &Cluster,
     facts: &Facts,
@@ -126,7 +127,7 @@ pub fn trial_download(
     inputs: &NodeInputs,
 ) -> Option<Script> {
     let version =
-        missing_release(cluster, facts, inputs).filter(|v| facts.own_release() != Some(*v))?;
+        missing_release(cluster, facts, inputs).filter(|v| facts.foreign_release() != Some(*v))?;
     let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
     let text = scripts::trial(&url(&inputs.etcd, version)?, version, check_archive);
     let variables =
@@ -154,10 +155,11 @@ pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
     tasks
 }
 
-/// Unpacks a release without using it yet. The one that the node already runs is copied instead.
+/// Unpacks a release without activating it. If someone else's etcd on the node already runs that
+/// version, its binaries are copied instead.
 pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
     if let Some(process) =
-        node.facts.process.as_ref().filter(|_| node.facts.own_release() == Some(version))
+        node.facts.process.as_ref().filter(|_| node.facts.foreign_release() == Some(version))
     {
         return vec![Task {
             change: scripts::copy_programs(process, version),

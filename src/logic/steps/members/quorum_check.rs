@@ -22,7 +22,7 @@ use crate::{
 pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> String {
     let etcdctl =
         match inputs.assignment.as_ref().filter(|assignment| assignment.kind.stages_files()) {
-            // The link to the current release changes during a switch.
+            // Use the versioned path, because this change may repoint the link `/opt/etcd/current`.
             Some(_) => layout::program_path(inputs.release(cluster, facts), "etcdctl"),
             None => tarball::program(cluster, facts, inputs, "etcdctl"),
         };

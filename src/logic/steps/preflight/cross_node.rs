@@ -30,8 +30,8 @@ pub fn check_across_nodes(
     found
 }
 
-/// Forgets the connections to nodes that this computer has not reached either. Those machines may be
-/// off, so their silence is no evidence of a firewall.
+/// Discards the peer port tests toward nodes that this computer could not reach either. Those
+/// machines may be off, so a failed connection is no evidence of a firewall.
 pub fn forget_unreached_peers(cluster: &Cluster, nodes: &mut BTreeMap<MemberName, SurveyedNode>) {
     let unreached = cluster.members.iter().filter(|member| !nodes.contains_key(&member.name));
     let unreached: Vec<_> = unreached.map(|member| member.address.ip()).collect();
@@ -143,7 +143,7 @@ fn check_reboots(
     cluster: &Cluster,
     nodes: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Option<Diagnosis> {
-    // With one or two members, another time would not help.
+    // A cluster of one or two members loses its quorum at any reboot, so staggering would not help.
     let tolerated = Some(fault_tolerance(cluster.members.len())).filter(|count| *count > 0)?;
     let mut by_time: BTreeMap<&str, Vec<&MemberName>> = BTreeMap::new();
     for (name, node) in nodes {

@@ -30,7 +30,7 @@ pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Diagnosis> {
         check_unit(node),
         check_localhost(node),
     ];
-    // Holds and `/usr/bin/etcd` do not affect an upstream release.
+    // Packages on hold (`apt-mark hold`) and `/usr/bin/etcd` do not affect an upstream release.
     let package = node.release().is_none().then(|| [check_holds(node), check_executable(node)]);
     let found = found.into_iter().chain(package.into_iter().flatten());
     found.flatten().chain(check_overrides(node)).collect()
@@ -89,7 +89,8 @@ fn check_executable(node: &NodeContext<'_>) -> Option<Diagnosis> {
 
 /// Reports only the overrides that differ from the planned value.
 fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Diagnosis> + 'a {
-    let (member, mut wanted) = (node.member, env_file::settings(node.cluster, node.member));
+    let member = node.member;
+    let mut wanted = env_file::settings(node.cluster, node.member);
     if let Some(address) = node.inputs.client_address {
         for (key, value) in &mut wanted {
             client_address::apply(address, key, value);

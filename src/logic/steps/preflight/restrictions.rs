@@ -28,9 +28,12 @@ fn check_etc(node: &NodeContext<'_>) -> Option<Diagnosis> {
 }
 
 fn check_packages(node: &NodeContext<'_>) -> Option<Diagnosis> {
-    let (facts, obstacles) = (node.facts, &node.facts.obstacles);
-    let reason = obstacles.restrictions.packages;
-    let reason = reason.filter(|_| !obstacles.lacks_apt && obstacles.read_only.is_none())?;
+    let facts = node.facts;
+    let obstacles = &node.facts.obstacles;
+    if obstacles.lacks_apt || obstacles.read_only.is_some() {
+        return None;
+    }
+    let reason = obstacles.restrictions.packages?;
     let key = match (facts.package.is_some(), installs_release(node)) {
         (true, true) => "packages-blocked/removal",
         (false, false) if node.release().is_none() => "packages-blocked",

@@ -96,7 +96,8 @@ fn a_public_address_behind_nat_is_sent_to_ssh_host() {
     let cluster = lab();
     let facts = Facts { addresses: vec!["10.0.0.1".parse().unwrap()], ..Facts::default() };
     let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
-    let (member, inputs) = (&cluster.members[0], &NodeInputs::default());
+    let member = &cluster.members[0];
+    let inputs = &NodeInputs::default();
     let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts, inputs };
     let remedy = check_address(&node).unwrap().finding().remedy;
     assert!(remedy.contains("behind NAT goes in ssh_host"), "{remedy}");
@@ -162,7 +163,7 @@ fn the_clusters_own_data_and_ports_do_not_conflict() {
 fn a_members_own_settings_are_not_in_the_way() {
     let cluster = lab();
     let first = cluster.members.first().unwrap();
-    let Data::Member(own, id) = own_data() else { panic!("known data") };
+    let Data::Member(member_id, id) = own_data() else { panic!("known data") };
     let findings_for = |role: Role, change: &dyn Fn(&mut Facts)| {
         let previous = Member { name: "old".parse().unwrap(), ..first.clone() };
         let roles = [(first.name.clone(), role)].into();
@@ -175,7 +176,7 @@ fn a_members_own_settings_are_not_in_the_way() {
             change(f);
         })
     };
-    assert_eq!(findings_for(Role::Member(own), &|_| ()), []);
+    assert_eq!(findings_for(Role::Member(member_id), &|_| ()), []);
     let in_the_way = [("file-in-the-way".to_owned(), Severity::Stop)];
     assert_eq!(findings_for(Role::NonMember, &|_| ()), in_the_way);
     // A changed data directory has its own finding, and is no reason to move settings aside.

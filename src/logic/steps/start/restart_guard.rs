@@ -18,7 +18,8 @@ pub const TIMEOUT: Duration = Duration::from_secs(2 * HEALTH_TIMEOUT_SECS + 120)
 
 /// How long etcd may take to stop before it is killed.
 const STOP_TIMEOUT_SECS: u64 = 20;
-/// Shorter, because an etcd that has lost its address waits for responses that never arrive.
+/// The stop timeout for an etcd that has lost its address or its peers. It would wait for responses
+/// that never arrive.
 const SHORT_STOP_TIMEOUT_SECS: u64 = 3;
 
 /// Defines `await_exit`, which waits for `$MainPID` to exit after systemd was told to stop it.
@@ -28,7 +29,8 @@ pub(crate) fn await_exit(facts: &Facts) -> ScriptBuilder {
     kill_after(if facts.is_stranded() { SHORT_STOP_TIMEOUT_SECS } else { STOP_TIMEOUT_SECS })
 }
 
-/// Like [`await_exit`], while all members stop. A leader would spend seconds looking for a successor.
+/// Like [`await_exit`], with a short timeout, for when all members stop at once. The leader would
+/// spend seconds trying to transfer its leadership.
 pub(crate) fn await_exit_without_peers() -> ScriptBuilder {
     kill_after(SHORT_STOP_TIMEOUT_SECS)
 }
@@ -45,7 +47,8 @@ fn endpoints(node: &NodeContext<'_>) -> String {
     // Members that are about to move are still at their old addresses.
     let known = node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
     let known = known.flat_map(|member| {
-        // The member list may have a client address, which this node need not reach.
+        // A listed client URL may be on a network that this node cannot reach, so also try the
+        // client port at the member's peer address.
         let address = member.peer_urls.iter().find_map(|url| Address::in_url(url));
         let address = address.filter(|_| !node.facts.is_foreign() && !member.name.is_empty());
         member.client_urls.iter().cloned().chain(address.map(Address::client_url))

@@ -39,7 +39,7 @@ impl<'a> Comparison<'a> {
     }
 
     pub fn includes(&self, name: &MemberName) -> bool {
-        self.hashes.iter().any(|(own, _)| *own == name)
+        self.hashes.iter().any(|(member, _)| *member == name)
     }
 
     /// The members whose hash differs from one that a quorum shares.
@@ -87,8 +87,8 @@ impl<'a> Comparison<'a> {
         let finding =
             if nodes.is_empty() { finding } else { finding.with_fix(Fix::MoveAside { nodes }) };
         let finding = self.newer_data(cluster).unwrap_or(finding);
-        let line = |(name, own): &(&MemberName, DataHash)| {
-            format!("{name}: hash {} at revision {}", own.hash, own.revision)
+        let line = |(name, data): &(&MemberName, DataHash)| {
+            format!("{name}: hash {} at revision {}", data.hash, data.revision)
         };
         Some(Diagnosis { evidence: self.hashes.iter().map(line).collect(), ..finding })
     }

@@ -157,7 +157,8 @@ pub fn has_slow_disk(node: &NodeState) -> bool {
 
 /// Reports all slow disks in one finding, because practice machines share a disk.
 fn slow_disks(state: &RunState, measurements: &Measurements) -> Option<Diagnosis> {
-    // etcd's sync times include any wait for a CPU, so a finding about the machine knows better.
+    // etcd's fsync times include any wait for a CPU, so a CPU-starved node is not reported as
+    // having a slow disk.
     let explained = strain::machine_findings(&inspected_members(state, measurements));
     let is_starved =
         |name| explained.iter().any(|f| f.id() == "starved-cpu" && f.node.as_ref() == Some(name));

@@ -1,4 +1,5 @@
-//! Notices a JSON gateway that lends a role to its clients. See [`gateway_user`].
+//! Detects a JSON gateway whose etcd user has a role, which all its clients can then use. See
+//! [`gateway_user`].
 
 use std::{collections::BTreeMap, fmt::Display};
 
@@ -17,11 +18,11 @@ use crate::{
 
 /// Reports the gateways' users that have a role, while authentication is on.
 pub fn finding<'a>(cluster: &Cluster, nodes: impl Iterator<Item = &'a Facts>) -> Option<Diagnosis> {
-    let lends = |facts: &&Facts| {
-        facts.process.as_ref().is_some_and(gateway_user::is_lent)
+    let shares_user = |facts: &&Facts| {
+        facts.process.as_ref().is_some_and(gateway_user::is_shared_with_clients)
             && facts.running.as_ref().is_some_and(|etcd| etcd.access != Access::Open)
     };
-    let nodes: Vec<_> = nodes.filter(lends).collect();
+    let nodes: Vec<_> = nodes.filter(shares_user).collect();
     let users = || nodes.iter().flat_map(|facts| &facts.gateway_users);
     let with_roles = users().filter_map(|GatewayUser { name, roles }| {
         Some((name.as_str(), roles.as_ref().ok().filter(|roles| !roles.is_empty())?))

@@ -1,4 +1,4 @@
-//! Notices a history of revisions that only grows.
+//! Detects a cluster that never compacts its history, so that its database only grows.
 
 use super::measurement::Measurement;
 use crate::logic::{
@@ -10,7 +10,8 @@ use crate::logic::{
 /// means hours in every version, while etcd 3.2 rejects `1h`.
 pub const AUTO_COMPACTION: (&str, &str) = ("auto-compaction-retention", "1");
 
-/// Kubernetes compacts every five minutes, usually long before this revision.
+/// From this revision on, a history that was never compacted is reported. Kubernetes compacts every
+/// five minutes, usually long before that.
 const LONG_HISTORY: u64 = 10_000;
 
 /// The revisions that a member reports in its metrics.
@@ -36,7 +37,7 @@ pub fn never_compacted<'a>(
     measurements: impl Iterator<Item = &'a Measurement>,
     mut nodes: impl Iterator<Item = &'a Facts>,
 ) -> Option<Diagnosis> {
-    let revisions: Vec<_> = measurements.filter_map(|own| own.revisions).collect();
+    let revisions: Vec<_> = measurements.filter_map(|measured| measured.revisions).collect();
     let revision = revisions.iter().map(|revisions| revisions.current).max()?;
     let will_compact = nodes.any(|facts| {
         let process = facts.process.as_ref();

@@ -25,7 +25,7 @@ use crate::{
 
 /// Members that start within this time were all down at once.
 const SAME_START_MS: i64 = 2000;
-/// An older restart is no longer news.
+/// A simultaneous restart is reported for this long.
 const RECENT_MS: i64 = 24 * 3_600_000;
 /// The Raft term after a new cluster's first election.
 const FIRST_TERM: u64 = 2;
@@ -49,7 +49,8 @@ pub struct Measurement {
 }
 
 impl Measurement {
-    /// Takes a later measurement. A failed test write sends one too, and has not tried the paths.
+    /// Replaces this measurement with a later one, but keeps the known path faults. The measurement
+    /// after a failed test write has not tested the paths.
     pub fn replace(&mut self, later: Self) {
         let mut path_faults = std::mem::take(&mut self.path_faults);
         path_faults.extend(later.path_faults);
@@ -101,8 +102,8 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
         .iter()
         .filter(|seen| started.intent == Intent::Check && seen.is_learner())
         .map(|seen| found("learner", Some(&seen.node), &[("name", &started.cluster)]));
-    let loops = measurements.iter().filter_map(|(name, own)| {
-        Some(found("restart-loop", Some(name), &[("count", &own.recent_restarts?)]))
+    let loops = measurements.iter().filter_map(|(name, measured)| {
+        Some(found("restart-loop", Some(name), &[("count", &measured.recent_restarts?)]))
     });
     let stall = stall::finding(&started.cluster, &members);
     let inspected = inspected_members(state, measurements);
@@ -117,13 +118,13 @@ pub(super) fn inspected_members<'a>(
     measurements: &'a Measurements,
 ) -> Vec<InspectedMember<'a>> {
     let inspected = state.nodes.iter().filter_map(|node| {
-        let own = measurements.get(&node.plan.name)?;
+        let measured = measurements.get(&node.plan.name)?;
         Some(InspectedMember {
             name: &node.plan.name,
             ip: node.plan.address.ip(),
             id: node.member.as_ref().map(|seen| seen.id),
-            node: own.strain.as_ref()?,
-            metrics: own.strain_metrics.as_ref(),
+            node: measured.strain.as_ref()?,
+            metrics: measured.strain_metrics.as_ref(),
         })
     });
     inspected.collect()
@@ -136,11 +137,13 @@ fn check_data(
     measurements: &Measurements,
     is_complete: bool,
 ) -> Option<Diagnosis> {
-    let hashes = measurements.values().filter_map(|own| own.peer_hash.as_ref());
+    let hashes = measurements.values().filter_map(|measured| measured.peer_hash.as_ref());
     let hashes = hashes.filter(|(name, _)| members.iter().any(|seen| seen.node == *name));
     let size = members.iter().map(|seen| seen.knows.len()).max()?;
-    let comparison = Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size)
-        .with_positions(measurements.iter().filter_map(|(name, own)| Some((name, own.position?))));
+    let positions =
+        measurements.iter().filter_map(|(name, measured)| Some((name, measured.position?)));
+    let comparison =
+        Comparison::new(hashes.map(|(name, hash)| (name, *hash)), size).with_positions(positions);
     comparison.finding(cluster).or_else(|| {
         // Most releases before 3.4 have no hash on their peer port.
         let missing = members.iter().filter(|seen| {

@@ -18,7 +18,8 @@ pub enum PathFault {
     Timeout(u16),
     /// Small packets get through, large ones do not.
     LargePackets(u16),
-    /// The connection failed with another error of the operating system, such as "no route to host".
+    /// The connection failed with another error of the operating system, such as "no route to
+    /// host".
     Unopened(u16, String),
     /// Any other error, as a lowercase clause.
     Other(String),
@@ -65,7 +66,8 @@ pub(super) fn check_paths(state: &RunState, measurements: &Measurements) -> Vec<
     let up = |name: &MemberName| state.node(name).is_some_and(|node| node.member.is_some());
     let paths: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
     let fault = |path: &PathSeen| {
-        let measured = measurements.get(&path.from).and_then(|own| own.path_faults.get(&path.to));
+        let measured =
+            measurements.get(&path.from).and_then(|source| source.path_faults.get(&path.to));
         // A node that lost its connection in the middle of its check has sent no measurement.
         let message = path.fault.clone()?;
         Some(measured.cloned().unwrap_or(PathFault::Other(message)))
@@ -95,7 +97,7 @@ pub(super) fn check_paths(state: &RunState, measurements: &Measurements) -> Vec<
     found
 }
 
-/// Whether the member that answers on `name` neither reaches another member, nor is reached by one.
+/// Whether every tested connection to and from the member `name` has failed.
 pub(super) fn is_isolated(state: &RunState, name: &MemberName) -> bool {
     let paths = || state.nodes.iter().flat_map(|node| &node.paths);
     let all_fail = |end: fn(&PathSeen) -> &MemberName| {

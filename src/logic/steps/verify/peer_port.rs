@@ -11,8 +11,8 @@ use crate::{
     },
 };
 
-/// Reports members of quorate's that restrict nothing on their peer port. `have_name` says whether
-/// all their certificates have [`PEER_NAME`].
+/// Reports that the members set up by quorate accept any certificate of their CA on the peer port.
+/// `have_name` returns whether all their certificates have [`PEER_NAME`].
 pub fn open<'a>(
     cluster: &Cluster,
     etcd: &Etcd,
@@ -23,7 +23,7 @@ pub fn open<'a>(
     let members = members.filter_map(|facts| Some((facts.process.as_ref()?, facts.installed?)));
     let members: Vec<_> = members.collect();
     let oldest = members.iter().map(|(_, version)| *version).min()?;
-    // etcd refuses to start with both flags.
+    // Suggest nothing if either flag is set, because etcd refuses to start with both.
     let is_set = |flag: &&str| {
         etcd.settings.contains_key(*flag)
             || members.iter().any(|(process, _)| process.setting(&variable(flag)).is_some())

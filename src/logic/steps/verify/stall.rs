@@ -10,7 +10,7 @@ use crate::{
     logic::findings::{Diagnosis, found},
 };
 
-/// How far a member has come in the Raft log, and in its store.
+/// A member's Raft log index and store revision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Position {
     pub index: u64,
@@ -36,7 +36,7 @@ pub enum Stall {
 impl Stall {
     pub const ALL: [Self; 2] = [Self::LogBehindDatabase, Self::Unexplained];
 
-    /// Explains two requests that timed out, from the member's position before each.
+    /// Finds the cause of two requests that timed out, from the member's position before each.
     pub fn explain(first: Option<Position>, second: Option<Position>) -> Self {
         // Each revision takes an entry, so a log that is shorter did not produce this database.
         let has_skipped = first.zip(second).is_some_and(|(first, second)| {

@@ -1,8 +1,9 @@
 //! Tells a machine that is too slow for etcd from a network that is.
 //!
-//! etcd's own signs mislead. A member without CPU time logs slow disk syncs, and its peers log
-//! network timeouts (measured with 3.4 and 3.6). So the kernel says what etcd has waited for, and
-//! the network is named only between two machines that show no strain.
+//! etcd's own log is misleading. A member without CPU time logs slow disk syncs, and its peers log
+//! network timeouts (measured with 3.4 and 3.6). So the kernel's pressure stall information (PSI)
+//! decides which resource etcd has waited for. The network is blamed only between two machines that
+//! show no sign of overload.
 
 use std::net::IpAddr;
 
@@ -16,22 +17,26 @@ use crate::{
     },
 };
 
-/// From this percentage of waiting, a lack of CPU time explains the other signs.
+/// From this CPU pressure on, a lack of CPU time explains slow syncs, late heartbeats and timeouts.
 const STARVED_PERCENT: u32 = 20;
-/// From this percentage, it needs no other sign.
+/// From this CPU pressure on, a lack of CPU time is reported even without any other symptom.
 const SEVERELY_STARVED_PERCENT: u32 = 50;
-/// This percentage of five minutes is enough waiting to time out a peer's connection.
+/// This CPU pressure, averaged over five minutes, is enough to time out a peer's connection. So the
+/// network is not blamed for such a machine's timeouts.
 const SUSPECT_PERCENT: u32 = 5;
-/// One second in five minutes, the shortest sync that etcd logs, in hundredths of a percent. The kernel
-/// averages it over 10, 60 and 300 seconds.
+/// The five-minute pressure, in hundredths of a percent, of a single wait of one second. That is
+/// the shortest sync that etcd logs as slow.
 const ONE_SLOW_SYNC: u32 = 33;
-/// etcd's read timeout on a peer connection. A peer that started later than this was just down.
+/// etcd's read timeout on a peer connection. A timeout counts only if the peer had been running for
+/// longer than this; otherwise, the peer was simply down.
 const PEER_TIMEOUT_SECS: u64 = 5;
-/// Above the distance between continents, and about TCP's shortest retransmission timeout.
+/// A slower round trip points to a network problem: this is above the usual latency between
+/// continents, and about TCP's shortest retransmission timeout. It is a bucket bound of etcd's
+/// histogram.
 const SLOW_ROUND_TRIP_SECS: f64 = 0.2048;
-/// etcd measures two round trips to each peer every 30 s.
+/// Fewer samples are not judged. etcd measures two round trips to each peer every 30 s.
 const MIN_ROUND_TRIPS: f64 = 6.0;
-/// The first bucket above the second from which etcd logs a sync as slow.
+/// etcd logs a sync as slow from 1 s on. This is the next bucket bound of its histogram.
 const SLOW_SYNC_SECS: f64 = 1.024;
 const MAX_QUOTED_CHARS: usize = 200;
 
@@ -53,7 +58,7 @@ pub struct StrainMetrics {
 impl StrainMetrics {
     pub fn parse(metrics: &str) -> Self {
         const ROUND_TRIPS: &str = "etcd_network_peer_round_trip_time_seconds";
-        // Each peer's histogram is a scan of these lines.
+        // Extract these lines once, because they are scanned again for each peer's histogram.
         let round_trips: String =
             metrics.split_inclusive('\n').filter(|line| line.starts_with(ROUND_TRIPS)).collect();
         let counts = round_trips.lines().filter_map(|line| line.strip_prefix(ROUND_TRIPS));
@@ -79,8 +84,8 @@ impl StrainMetrics {
         }
     }
 
-    /// Whether the node's recent log is worth a login. The counters never go down, so one incident
-    /// counts for an hour.
+    /// Whether the metrics justify an SSH login to read the node's recent log. The counters never
+    /// go down, so one incident per hour of uptime is tolerated.
     pub fn show_strain(&self, now_unix: u64) -> bool {
         let hours = self.started_unix.map(|started| now_unix.saturating_sub(started) / 3600);
         !self.slow_peers.is_empty() || hours.is_some_and(|hours| self.incidents > hours)
@@ -108,7 +113,7 @@ impl Pressure {
     }
 }
 
-/// The last five minutes of the etcd on one node.
+/// The signs of overload that the kernel and etcd's log on one node show for the last five minutes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeStrain {
     uptime_secs: u64,
@@ -174,8 +179,9 @@ pub struct InspectedMember<'a> {
 }
 
 impl InspectedMember<'_> {
-    /// The last sign that this member's messages were slow to reach `peer`, while that one ran.
-    fn complaint_about(&self, peer: &Self) -> Option<String> {
+    /// The latest evidence that this member's messages were slow to reach `peer` while `peer` was
+    /// running.
+    fn slow_path_evidence(&self, peer: &Self) -> Option<String> {
         let host = if peer.ip.is_ipv6() { format!("[{}]", peer.ip) } else { peer.ip.to_string() };
         let destinations =
             [format!("->{host}:"), format!("dial tcp {host}:"), format!("//{host}:")];
@@ -184,7 +190,7 @@ impl InspectedMember<'_> {
                 && destinations.iter().any(|destination| line.contains(destination))
         });
         let is_far =
-            self.metrics.zip(peer.id).is_some_and(|(own, id)| own.slow_peers.contains(&id));
+            self.metrics.zip(peer.id).is_some_and(|(metrics, id)| metrics.slow_peers.contains(&id));
         timeout.map(|(_, line)| quote(self.name, line)).or_else(|| {
             is_far.then(|| {
                 format!("{}: most round trips to {} take over 200 ms", self.name, peer.name)
@@ -195,8 +201,8 @@ impl InspectedMember<'_> {
     fn machine_finding(&self, all: &[Self]) -> Option<Diagnosis> {
         let Self { name, node, .. } = *self;
         let stall = node.last_stall().map(|line| quote(name, line));
-        let complaint = || all.iter().find_map(|peer| peer.complaint_about(self));
-        let sign = stall.clone().or_else(complaint);
+        let peer_evidence = || all.iter().find_map(|peer| peer.slow_path_evidence(self));
+        let sign = stall.clone().or_else(peer_evidence);
         let starved = node.cpu.filter(|cpu| {
             cpu.avg10 / 100 >= SEVERELY_STARVED_PERCENT
                 || sign.is_some() && cpu.highest_percent() >= STARVED_PERCENT
@@ -224,13 +230,16 @@ pub fn machine_findings(members: &[InspectedMember<'_>]) -> Vec<Diagnosis> {
     members.iter().filter_map(|member| member.machine_finding(members)).collect()
 }
 
-/// Names the members that answer and show no strain, but had trouble reaching each other.
+/// Reports the members that respond and show no overload, but had trouble reaching each other.
 pub fn network_finding(members: &[InspectedMember<'_>]) -> Option<Diagnosis> {
     let calm: Vec<_> = members.iter().filter(|m| m.id.is_some() && m.node.is_calm()).collect();
-    let (mut pairs, mut evidence) = (Vec::new(), Vec::new());
+    let mut pairs = Vec::new();
+    let mut evidence = Vec::new();
     for (index, one) in calm.iter().enumerate() {
         for other in calm.iter().skip(index + 1) {
-            if let Some(line) = one.complaint_about(other).or_else(|| other.complaint_about(one)) {
+            if let Some(line) =
+                one.slow_path_evidence(other).or_else(|| other.slow_path_evidence(one))
+            {
                 pairs.push([one.name, other.name]);
                 evidence.push(line);
             }

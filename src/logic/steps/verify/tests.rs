@@ -377,9 +377,9 @@ fn a_member_that_is_cut_off_is_one_problem() {
 #[test]
 fn a_failed_write_keeps_the_faults_of_the_members_paths() {
     let faults = [("n2".parse().unwrap(), PathFault::Timeout(2380))];
-    let mut own =
+    let mut measured =
         measurement::Measurement { path_faults: faults.clone().into(), ..Default::default() };
     let failure = Some(measurement::FailedRequest::Other("timed out".to_owned()));
-    own.replace(measurement::Measurement { failure: failure.clone(), ..Default::default() });
-    assert_eq!((own.path_faults, own.failure), (faults.into(), failure));
+    measured.replace(measurement::Measurement { failure: failure.clone(), ..Default::default() });
+    assert_eq!((measured.path_faults, measured.failure), (faults.into(), failure));
 }

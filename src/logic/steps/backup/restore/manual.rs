@@ -30,7 +30,7 @@ fn user_task(name: &str, title: &str, probe: impl Into<String>, command: String)
     task(name, title, probe, Script::new(format!("{command}\n"))).with_command(command)
 }
 
-/// Replaces [`super::stage`].
+/// The manual version of [`super::stage`].
 pub fn stage(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Snapshot) -> Vec<Task> {
     let file = Script::builder()
         .include(shell::for_member(node, FAILURE))
@@ -71,7 +71,8 @@ fn restore_command(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Sn
     let has_etcdutl = version.is_some_and(|version| version >= EtcdVersion::new(3, 5, 0));
     let tool = if has_etcdutl { "etcdutl" } else { "etcdctl" };
     // A release may be unpacked, but not in use yet.
-    let tool = node.release().map_or(tool.to_owned(), |own| layout::program_path(Some(own), tool));
+    let tool =
+        node.release().map_or(tool.to_owned(), |release| layout::program_path(Some(release), tool));
     let api = if version < Some(EtcdVersion::new(3, 4, 0)) { "ETCDCTL_API=3 " } else { "" };
     let bump = if version.is_some_and(EtcdVersion::can_bump_revision) {
         let revisions = record.revision.saturating_sub(snapshot.content.revision);
@@ -90,9 +91,10 @@ fn restore_command(node: &NodeContext<'_>, record: &RestoreRecord, snapshot: &Sn
     )
 }
 
-/// Replaces `exchange`, the task from [`super::replace_data`].
+/// The manual version of `exchange`, the task from [`super::replace_data`].
 pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord, exchange: Task) -> Vec<Task> {
-    let (data, staged) = (quoted_data_dir(node.cluster), staged_dir(node.cluster));
+    let data = quoted_data_dir(node.cluster);
+    let staged = staged_dir(node.cluster);
     let staged = quote(&staged);
     let is_aside = Script::builder()
         .line(format!("[ -e {data}/member ] || exit 0"))
@@ -105,8 +107,8 @@ pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord, exchange: Ta
     let exchange = Task { probe: is_in_place.build(), ..exchange };
     let write_record = record.write_function().line("set -e").line("record_restore").build();
     let remove_staged = Script::new(format!("rm -r {staged}\n"));
-    let (stop, move_aside) =
-        ("systemctl stop etcd".to_owned(), data_dir::move_aside_command(node.cluster));
+    let stop = "systemctl stop etcd".to_owned();
+    let move_aside = data_dir::move_aside_command(node.cluster);
     vec![
         user_task(task_name::STOPPED, "Stop etcd", include_str!("probe_stopped.sh"), stop),
         user_task(task_name::OLD_DATA, "Move the old data aside", is_aside, move_aside),

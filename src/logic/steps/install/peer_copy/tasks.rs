@@ -21,8 +21,8 @@ pub(super) const CACHE: &str = "/var/cache/apt/archives";
 /// Long enough to transfer packages over a slow connection.
 const TRANSFER_TIMEOUT: Duration = Duration::from_mins(20);
 
-/// Prints the donor's packages, one after the other, as base64: from apt's cache, or downloaded into
-/// a temporary folder.
+/// Prints the donor's packages, one after the other, as base64: from apt's cache, or downloaded
+/// into a temporary folder.
 pub fn send_packages(debs: &[Deb], to: &MemberName) -> Task {
     let mut change = Script::builder().include(include_str!("send_packages.sh"));
     for Deb { package, version, content } in debs {

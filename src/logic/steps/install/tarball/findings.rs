@@ -36,9 +36,10 @@ fn check_archive(
     let Some(arch) = architecture(facts) else {
         return Some(found("no-release-for-machine", Some(name), &[("arch", &facts.arch)]));
     };
-    // etcd's `checkSupportArch` makes it exit. A node's own programs may have been built without that.
+    // Before 3.5, upstream's etcd exits on these architectures (`checkSupportArch`). Binaries that
+    // the node already runs may have been built without that check.
     let is_refused = version.minor < 5 && matches!(arch, "arm64" | "s390x");
-    if is_refused && facts.own_release() != Some(version) {
+    if is_refused && facts.foreign_release() != Some(version) {
         return Some(found(
             "release-too-old",
             Some(name),
@@ -60,7 +61,7 @@ fn check_archive(
         ));
     }
     match &files.etcd.source {
-        _ if facts.own_release() == Some(version) => None,
+        _ if facts.foreign_release() == Some(version) => None,
         Source::Folder(folder) if !files.archives.contains_key(arch) => {
             let file = archive_name(version, arch);
             let values: [(&str, &dyn std::fmt::Display); 2] =
@@ -76,7 +77,9 @@ fn check_archive(
                     let relayed = found("release-relayed", Some(name), &[("version", &version)]);
                     return Some(Diagnosis { evidence: vec![error.to_owned()], ..relayed });
                 }
-                Some(Err(own)) => finding.evidence.push(format!("on this computer: {own}")),
+                Some(Err(local_error)) => {
+                    finding.evidence.push(format!("on this computer: {local_error}"));
+                }
                 None => {}
             }
             Some(finding)

@@ -35,7 +35,8 @@ const VERIFY: &str = include_str!("scripts/verify.sh");
 const MOVE_INTO_PLACE: &str = include_str!("scripts/move_into_place.sh");
 
 /// Checks that the node can download the checksums and, with `check_archive`, a valid archive.
-/// Downloads are deleted immediately. A timeout of the archive is inconclusive and counts as success.
+/// Downloads are deleted immediately. A timeout of the archive is inconclusive and counts as
+/// success.
 pub(super) fn trial(url: &str, version: EtcdVersion, check_archive: bool) -> String {
     let archive = Script::builder().line(r#"fetch "$url" "$file""#).include(VERIFY);
     Script::builder()
@@ -49,8 +50,8 @@ pub(super) fn trial(url: &str, version: EtcdVersion, check_archive: bool) -> Str
         .into()
 }
 
-/// Downloads the archive, verifies and unpacks it. The downloader can resume, reports its progress on
-/// fd 3, and stops at 1 GB.
+/// Downloads the archive, verifies and unpacks it. The downloader can resume, reports its progress
+/// on fd 3, and stops at 1 GB.
 pub(super) fn install_from_url(url: &str, version: EtcdVersion) -> String {
     let download = prelude(version).var("source", url).include(SOURCE).include(REFUSE);
     let download = download.include(include_str!("scripts/download.sh"));
@@ -63,7 +64,8 @@ pub(super) fn install_from_upload(file: &str, digest: &Digest, version: EtcdVers
     variables.include(REFUSE).include(VERIFY).include(MOVE_INTO_PLACE).into()
 }
 
-/// Makes a release of the programs that `process` runs from.
+/// Copies the binaries that `process` runs from into a release directory, instead of downloading
+/// them.
 pub(super) fn copy_programs(process: &Process, version: EtcdVersion) -> Script {
     let variables = prelude(version).var("file", &process.executable).include(REFUSE);
     variables.include(include_str!("scripts/copy_programs.sh")).include(MOVE_INTO_PLACE).build()

@@ -14,8 +14,9 @@ use crate::{
     },
 };
 
-/// etcd has no capabilities, and can write only to its data. `ProtectHome`, `PrivateTmp` and the like
-/// would add little to that, and made `up` 0.1 to 0.2 s slower on five machines.
+/// The unit file. It drops all capabilities, and lets etcd write only to its data directory.
+/// `ProtectHome`, `PrivateTmp` and the like would add little to that, and made `up` 0.1 to 0.2 s
+/// slower on five machines.
 pub(crate) fn content(cluster: &Cluster) -> String {
     let data = cluster.data_dir.display();
     // systemd creates the default directory for etcd. A custom one is only made writable.

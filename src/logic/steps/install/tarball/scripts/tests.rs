@@ -122,7 +122,8 @@ fn a_release_is_installed_atomically() {
 
 #[test]
 fn only_an_old_apt_falls_back_to_curl_after_a_denial() {
-    let (dir, archive) = (tempfile::tempdir().unwrap(), fake_archive("etcd Version: 3.6.17"));
+    let dir = tempfile::tempdir().unwrap();
+    let archive = fake_archive("etcd Version: 3.6.17");
     fs::write(dir.path().join("SHA256SUMS"), format!("{}  {}\n", Digest::of(&archive), name()))
         .unwrap();
     fs::write(dir.path().join(name()), archive).unwrap();
@@ -152,7 +153,8 @@ fn without_apt_curl_or_wget_downloads_and_a_node_with_neither_says_so() {
         ("curl", "/none", Some("SHA256SUMS: 404")),
         ("curl|wget", "", Some("neither curl nor wget is installed")),
     ] {
-        let (dir, url) = (tempfile::tempdir().unwrap(), url(&(source.clone() + folder), VERSION));
+        let dir = tempfile::tempdir().unwrap();
+        let url = url(&(source.clone() + folder), VERSION);
         let mocks = format!("command() {{ case $2 in {missing}|restorecon) false ;; esac; }}\n");
         for script in [trial(&url, VERSION, true), install_from_url(&url, VERSION)] {
             let script = mocks.clone() + &script.replace("/usr/lib/apt/", "/nonexistent/");
