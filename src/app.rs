@@ -32,6 +32,7 @@ pub mod plan;
 pub mod recordings;
 pub mod releases;
 pub mod report_file;
+pub mod run;
 pub mod shell;
 pub mod status;
 pub mod submissions;

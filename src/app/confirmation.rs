@@ -1,10 +1,15 @@
-//! The word that a user types before a change: `go`, or for a dangerous one, the cluster's name.
+//! Which plans need which confirmation, and its wording, for every front end.
+//!
+//! The user types `go`, or before a dangerous change, the cluster's name.
 
-use crate::cluster::ClusterName;
+use crate::{
+    cluster::ClusterName,
+    logic::{run_view::RunView, steps::OperationKind},
+};
 
 /// What the user is asked to agree to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Confirmation {
+pub enum Confirmation {
     /// A plan without a special danger.
     Plan,
     NewCa,
@@ -17,6 +22,15 @@ pub(crate) enum Confirmation {
     },
 }
 
+/// The words of a [`Confirmation`].
+pub struct Question {
+    pub title: &'static str,
+    /// What the user agrees to.
+    pub warning: String,
+    /// The answer "yes", as a lower-case verb.
+    pub action: &'static str,
+}
+
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConfirmationError {
     #[error("{answer:?} is not {}; {}", asked.word(name), asked.unchanged())]
@@ -26,6 +40,77 @@ pub(crate) enum ConfirmationError {
 }
 
 impl Confirmation {
+    /// What the plan in `view` needs before it starts.
+    pub fn for_plan(view: &RunView) -> Option<Self> {
+        if view.is_restore() {
+            return Some(Self::Restore);
+        }
+        if view.tls_cost().is_some() {
+            return Some(Self::EnableTls);
+        }
+        // A move to TLS that only has to be settled was confirmed when it began.
+        if view.operation_kind() == OperationKind::EnableTls {
+            return None;
+        }
+        let changes_ca = view.findings.iter().any(|finding| finding.id == "clients-need-new-ca");
+        Some(if changes_ca { Self::NewCa } else { Self::Plan })
+    }
+
+    /// Whether only the cluster's name confirms it.
+    pub fn is_dangerous(self) -> bool {
+        self != Self::Plan
+    }
+
+    pub fn question(self, name: &str) -> Question {
+        let (title, warning, action) = match self {
+            Self::Plan => (
+                "Change these machines now?",
+                &*format!("To see every command: quorate plan {name}"),
+                "start",
+            ),
+            Self::NewCa => (
+                "Change the cluster's CA?",
+                "Clients will be locked out, unless they trust the new CA and have certificates \
+                 from it.",
+                "change the CA",
+            ),
+            Self::Restore => (
+                "Replace all data?",
+                "Any current data is renamed, with the date added.",
+                "restore",
+            ),
+            Self::EnableTls => (
+                "Move the cluster to TLS?",
+                "All members stop. Afterwards, clients need the new URLs, the CA and a certificate.",
+                "move to TLS",
+            ),
+            Self::Disposable => (
+                "Use them for a course?",
+                "A course can destroy all data on these machines.",
+                "confirm",
+            ),
+            Self::Reset { nodes } => (
+                "Reset the cluster?",
+                &*format!(
+                    "This stops etcd on all {nodes} nodes of {name}, and moves its data and files \
+                     aside."
+                ),
+                "reset",
+            ),
+        };
+        Question { title, warning: warning.to_owned(), action }
+    }
+
+    /// The question as plain lines. The answer follows on the last one.
+    pub fn prompt(self, name: &ClusterName) -> String {
+        let Question { title, warning, action } = self.question(name.as_str());
+        if self.is_dangerous() {
+            format!("{title}\n{warning}\n{} ", instruction(name.as_str()))
+        } else {
+            format!("Nothing has been changed yet. {warning}\nType go to {action}: ")
+        }
+    }
+
     /// Checks the answer that was `given` in advance, or else the one that `ask` returns for the
     /// question. `ask` returns `None` if nobody can be asked.
     pub(crate) fn require(
@@ -34,7 +119,7 @@ impl Confirmation {
         given: Option<&str>,
         ask: impl FnOnce(&str) -> Option<String>,
     ) -> Result<(), ConfirmationError> {
-        match given.map(str::to_owned).or_else(|| ask(&self.question(name))) {
+        match given.map(str::to_owned).or_else(|| ask(&self.prompt(name))) {
             Some(answer) if is_match(&answer, self.word(name)) => Ok(()),
             Some(answer) => {
                 Err(ConfirmationError::WrongAnswer { asked: self, name: name.clone(), answer })
@@ -44,32 +129,7 @@ impl Confirmation {
     }
 
     fn word(self, name: &ClusterName) -> &str {
-        if self == Self::Plan { "go" } else { name.as_str() }
-    }
-
-    fn question(self, name: &ClusterName) -> String {
-        let lead = match self {
-            Self::Plan => {
-                return format!(
-                    "Nothing has been changed yet. To see every command: quorate plan {name}\nType go to start: "
-                );
-            }
-            Self::NewCa => {
-                "Nothing has been changed yet. Clients without the new CA will be locked out. To \
-                 change the CA"
-            }
-            Self::Restore => "Nothing has been changed yet. To replace all data",
-            Self::EnableTls => "No machine has been changed yet. To begin",
-            Self::Disposable => &format!(
-                "The cluster file says that the machines of {name} are disposable. A course runs its \
-                 scripts on them as root, and destroys their data.\nTo allow that"
-            ),
-            Self::Reset { nodes } => &format!(
-                "This stops etcd on all {nodes} nodes of {name}, and moves its data and files aside.\n\
-                 To confirm"
-            ),
-        };
-        format!("{lead}, type the cluster's name: ")
+        if self.is_dangerous() { name.as_str() } else { "go" }
     }
 
     /// `enable-tls` may have written certificates on this computer by then.
@@ -94,6 +154,11 @@ impl Confirmation {
         };
         format!("{}: there is no terminal to ask whether to start; {advice}", self.unchanged())
     }
+}
+
+/// The last line of a question that only `word` confirms.
+pub fn instruction(word: &str) -> String {
+    format!("To confirm, type {word}:")
 }
 
 /// Whether the user has typed `word`. Spaces around it do not matter, but its case does.

@@ -1,6 +1,4 @@
-//! Keeps the screen's edits to local files in memory, until their plan is started or saved.
-
-pub mod start_gate;
+//! Keeps edits to the cluster file and its certificates in memory, until their plan is started or saved.
 
 use std::{
     fs,
@@ -16,7 +14,7 @@ use super::{
         renewal::{self, Renewal, RenewalError, RenewedFiles},
     },
     cluster_file::{self, LoadedCluster},
-    launch::{needed_certificates, open_renewed_vault},
+    launch::{LaunchError, needed_certificates, open_renewed_vault},
     releases::missing_archive,
     user_files::read_text,
 };
@@ -135,8 +133,13 @@ impl PendingEdits {
         *self.lock() = Edits::default();
     }
 
-    /// Writes all edits, or none.
-    pub(crate) fn write(&self) -> Result<()> {
+    pub(crate) fn is_empty(&self) -> bool {
+        let edits = self.lock();
+        edits.text.is_none() && edits.renewals.is_empty()
+    }
+
+    /// Writes all edits, or none. Returns the paths of the new certificates and keys.
+    pub(crate) fn write(&self) -> Result<Vec<PathBuf>> {
         let mut edits = self.lock();
         let mut renewed = Vec::new();
         if let Err(error) = self.write_files(&edits, &mut renewed) {
@@ -144,7 +147,7 @@ impl PendingEdits {
             return Err(error);
         }
         *edits = Edits::default();
-        Ok(())
+        Ok(renewed.into_iter().flat_map(|files| files.written).collect())
     }
 
     /// The cluster file comes last: after a crash, it names no member that lacks a certificate.
@@ -154,7 +157,7 @@ impl PendingEdits {
             return Err(EditError::ChangedAfterPlan(file.clone()).into());
         }
         for renewal in &edits.renewals {
-            renewed.push(renewal.write().failed_to("write the certificates")?);
+            renewed.push(renewal.write().map_err(LaunchError::Renewal)?);
         }
         let Some(text) = &edits.text else { return Ok(()) };
         fs::metadata(file)

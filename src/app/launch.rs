@@ -1,9 +1,9 @@
-//! Prepares a run: its certificates, its configuration, its lock on this computer, and its log.
+//! Prepares a run: its certificates and its configuration.
 
 use std::{path::Path, sync::Arc};
 
 use super::{
-    Exit, FailedTo, Result, applications, artifacts,
+    Exit, Result, applications, artifacts,
     certificates::renewal::{self, Renewal, RenewalError},
     cluster_file::LoadedCluster,
     course, disposable, enable_tls, lock_file,
@@ -17,12 +17,7 @@ use crate::{
     runtime::{
         backup,
         engine::{RunConfig, Vault, VaultError, config::ReviewedPlan},
-        history::{
-            known,
-            lock::{self, LockError, RunLock},
-            paths::{STATE_DIR_ENV, state_dir},
-            run_log::RunLog,
-        },
+        history::lock::LockError,
     },
 };
 
@@ -135,22 +130,6 @@ pub(crate) fn set_start_time(config: &mut RunConfig, now: jiff::Timestamp) {
     config.started_at = utc_time(now, TimeStyle::Rfc3339);
     config.started_unix = now.as_second();
     config.nonce = format!("{:x}", now.as_nanosecond());
-}
-
-/// Records the cluster as known, and locks it if the run makes changes.
-pub(crate) fn claim_cluster(loaded: &LoadedCluster, config: &RunConfig) -> Result<Option<RunLock>> {
-    let name = &loaded.cluster.name;
-    let state_path = state_dir().map(|dir| dir.display().to_string()).unwrap_or_default();
-    known::remember(name, &loaded.file).failed_to(format!(
-        "save the cluster in {state_path}; use {STATE_DIR_ENV} to choose another folder"
-    ))?;
-    // Read-only runs need no lock.
-    let run_lock = config.is_mutating().then(|| lock::acquire(name)).transpose();
-    Ok(run_lock.map_err(LaunchError::Locked)?)
-}
-
-pub(crate) fn create_log(config: &RunConfig) -> Result<RunLog> {
-    RunLog::create(&config.cluster.name, &config.started_at).failed_to("create the log")
 }
 
 /// The certificates that the run needs and the folder lacks, so far only in memory.

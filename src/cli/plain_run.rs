@@ -1,5 +1,4 @@
-//! Carries out a run without the screen: connects it to the log, signals, standard output and the
-//! user's answers.
+//! Shows a run without the screen: connects it to signals, standard output and the user's answer.
 
 use std::{
     io::{self, IsTerminal, Write},
@@ -24,18 +23,17 @@ use super::{
 use crate::{
     app::{
         self, Exit,
-        certificates::renewal::Renewal,
         cluster_file::LoadedCluster,
-        confirmation::{Confirmation, ConfirmationError},
+        confirmation::ConfirmationError,
         connector::ssh_connector,
-        launch::{
-            claim_cluster, create_log, needed_certificates, open_renewed_vault, write_renewals,
-        },
+        edits::PendingEdits,
+        run::{Claim, Run},
     },
-    event::{Ended, RunEvent},
-    logic::{run_view::operation::TLS_COST, steps::OperationKind},
+    cluster::ClusterName,
+    event::Ended,
+    logic::run_view::RunView,
     pki::gitignore,
-    runtime::engine::{self, RunCommand, RunConfig, connector::ssh::SshConnector},
+    runtime::engine::{RunCommand, RunConfig, connector::ssh::SshConnector},
     ui::plain::{Reporter, ask},
 };
 
@@ -88,8 +86,7 @@ pub(crate) fn plain_connector(
     ssh_connector(loaded, global.prompter(), accept_new)
 }
 
-/// Executes a run. Forwards events to the log and the reporter, and signals and user input to the
-/// engine.
+/// Executes a run. Passes its records to the reporter, and signals and the user's answer to the run.
 pub(crate) fn run_engine<W: Write>(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
@@ -97,106 +94,60 @@ pub(crate) fn run_engine<W: Write>(
     connector: Arc<SshConnector>,
     reporter: &mut Reporter<W>,
 ) -> Result<Ended> {
-    let _lock = claim_cluster(loaded, &config)?;
-    let mut log = create_log(&config)?;
-    let mut renewals = Vec::from_iter(needed_certificates(loaded, &config)?);
-    if !renewals.is_empty() {
-        config.vault = open_renewed_vault(loaded, &renewals)?;
-    }
-    let operation = config.request.operation.kind();
-    let must_ask = config.is_mutating() && !config.approved;
-    // A new CA is written only once the nodes have shown that they need one, and before any has it.
-    let enables_tls = operation == OperationKind::EnableTls;
-    config.approved &= !enables_tls || renewals.is_empty();
-    if config.approved {
-        write_renewals(&renewals)?;
-    }
-    let is_waiting = config.is_mutating() && !config.approved;
-    // A move to TLS that only has to be settled was confirmed when it began.
-    let mut asked = match operation {
-        OperationKind::Restore => Some(Confirmation::Restore),
-        OperationKind::EnableTls => None,
-        _ => Some(Confirmation::Plan),
-    };
-    let run = engine::start(config, connector).wrap_err("failed to start")?;
-    forward_signals(run.commands.clone())?;
-    let mut ended = Ended::Incomplete;
+    let edits = PendingEdits::new(&loaded.file);
+    edits.add_certificates(loaded, &mut config)?;
+    let claim = Claim::new(loaded, &config, None)?;
+    let (run, records) = Run::start(config, connector, edits, claim)?;
+    forward_signals(run.commands())?;
     // On an error, stop the run between two changes, and report the error once it has ended.
     let mut first_error: Result<()> = Ok(());
-    for event in &run.events {
-        let mut result = log
-            .write(&event)
-            .wrap_err_with(|| format!("failed to write {}", log.path().display()))
-            .and(reporter.report(&event).wrap_err("failed to write to standard output"));
-        match &event.event {
-            RunEvent::Found { finding }
-                if finding.id == "clients-need-new-ca" && asked == Some(Confirmation::Plan) =>
-            {
-                asked = Some(Confirmation::NewCa);
-            }
-            RunEvent::Found { finding } if finding.id == TLS_COST => {
-                asked = Some(Confirmation::EnableTls);
-                // The clients can be prepared with these files, even if the user stops here.
-                result =
-                    result.and(write_first_certificates(global, &std::mem::take(&mut renewals)));
-            }
-            RunEvent::Ready if is_waiting && result.is_ok() && first_error.is_ok() => {
-                let renewals = std::mem::take(&mut renewals);
-                match asked.filter(|_| must_ask) {
-                    Some(asked) => {
-                        result = confirm_start(global, loaded, asked, renewals, &run.commands);
-                    }
-                    // The send fails if the run has already ended.
-                    None => drop(run.commands.send(RunCommand::Go)),
-                }
-            }
-            RunEvent::RunEnded { ended: outcome } => {
-                ended = *outcome;
-                break;
-            }
-            _ => {}
+    for record in records {
+        let reported = reporter.report(&record).wrap_err("failed to write to standard output");
+        if first_error.is_err() {
+            continue;
         }
-        if result.is_err() && first_error.is_ok() {
-            // The send fails if the run has already ended.
-            let _ = run.commands.send(RunCommand::Stop { at_once: false });
-            first_error = result;
+        first_error = reported;
+        if first_error.is_ok() && run.waits_after(&record) {
+            first_error = answer_plan(global, &loaded.cluster.name, &run, reporter.state());
+        }
+        if first_error.is_err() {
+            run.send(RunCommand::Stop { at_once: false });
         }
     }
-    run.join();
+    let finished = run.finish();
     ask::restore_echo();
-    first_error.map(|()| ended)
+    let finished = finished?;
+    first_error?;
+    finished.write_failure.map_or(Ok(finished.ended), |error| Err(error.into()))
 }
 
-fn write_first_certificates(global: &GlobalArgs, renewals: &[Renewal]) -> Result<()> {
-    for renewal in renewals {
-        let written = renewal.write().wrap_err("failed to write the certificates")?.written;
-        let paths: Vec<_> = written.iter().map(|path| path.display().to_string()).collect();
-        let (paths, advice) = (paths.join("\n"), gitignore::ADVICE);
-        print_note(global, &format!("Created a CA and its certificates:\n{paths}\n{advice}"))?;
+/// Starts the plan in `view`, after the confirmation that it needs.
+fn answer_plan(global: &GlobalArgs, name: &ClusterName, run: &Run, view: &RunView) -> Result<()> {
+    // The clients can be prepared with the first certificates, even if the user stops here.
+    if view.tls_cost().is_some() {
+        let Some(written) = run.write_pending_files() else { return Ok(()) };
+        if !written.is_empty() {
+            let paths: Vec<_> = written.iter().map(|path| path.display().to_string()).collect();
+            let paths = paths.join("\n");
+            let advice = gitignore::ADVICE;
+            print_note(global, &format!("Created a CA and its certificates:\n{paths}\n{advice}"))?;
+        }
     }
-    Ok(())
-}
-
-/// Asks for confirmation on a separate thread, so that Ctrl-C still stops the run. The `renewals`
-/// are written once the user agrees.
-fn confirm_start(
-    global: &GlobalArgs,
-    loaded: &LoadedCluster,
-    asked: Confirmation,
-    renewals: Vec<Renewal>,
-    commands: &Sender<RunCommand>,
-) -> Result<()> {
-    let (name, commands) = (loaded.cluster.name.clone(), commands.clone());
+    let Some(asked) = run.confirmation(view) else {
+        run.send(RunCommand::Go);
+        return Ok(());
+    };
+    let name = name.clone();
     if global.json || !io::stdin().is_terminal() {
         return Err(app::Error::from(ConfirmationError::NoTerminal { asked, name }).into());
     }
+    // A separate thread, so that Ctrl-C still stops the run.
+    let commands = run.commands();
     thread::Builder::new().name("go".to_owned()).spawn(move || {
-        let mut go = asked.require(&name, None, ask::line).is_ok();
-        if go && let Err(error) = write_renewals(&renewals) {
-            let _ = writeln!(io::stderr(), "quorate: {error}");
-            go = false;
-        }
-        let command = if go { RunCommand::Go } else { RunCommand::Stop { at_once: false } };
+        let command = match asked.require(&name, None, ask::line) {
+            Ok(()) => RunCommand::Go,
+            Err(_) => RunCommand::Stop { at_once: false },
+        };
         // The send fails if the run has already ended.
         let _ = commands.send(command);
     })?;

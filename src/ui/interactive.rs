@@ -10,15 +10,7 @@ pub(crate) mod replay;
 mod services;
 pub(crate) mod wizard;
 
-use std::{
-    io,
-    ops::ControlFlow,
-    sync::{
-        Arc,
-        mpsc::{Receiver, channel},
-    },
-    thread::{self, JoinHandle},
-};
+use std::{ops::ControlFlow, sync::Arc};
 
 use openssl::x509::X509;
 
@@ -26,23 +18,24 @@ pub(crate) use self::next_run::NextAction;
 use self::{next_run::NextRun, reload::reload, services::RunServices};
 use crate::{
     app::{
-        Error, Exit, FailedTo, Result,
+        Exit, FailedTo, Result,
         certificates::new_ca,
         cluster_file::LoadedCluster,
         connector::{network, ssh_connector},
         disposable,
-        edits::{PendingEdits, start_gate},
-        launch::{claim_cluster, create_log, set_course, set_start_time},
+        edits::PendingEdits,
+        launch::{set_course, set_start_time},
+        run::{Claim, Run},
     },
-    event::{Ended, Intent, RunEvent},
+    event::Intent,
     logic::{
-        record::{Entry, Record},
+        record::Entry,
         run_view::cluster::ClusterState,
     },
     pki::{Authority, describe::issuer},
     runtime::{
-        engine::{self, Run, RunCommand, RunConfig, connector::ssh::SshConnector},
-        history::{lock::RunLock, run_log::RunLog, runs},
+        engine::{RunCommand, RunConfig, connector::ssh::SshConnector},
+        history::{run_log::RunLog, runs},
         ssh::{network::Network, ssh_config},
     },
     ui::{
@@ -83,7 +76,9 @@ pub(crate) fn run_loop(
     mut preface: Vec<Entry>,
 ) -> Result<NextAction> {
     let mut config = RunConfig { keep_open: true, ..first.clone() };
-    let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::new(&loaded.file));
+    let mut loaded = loaded.clone();
+    let mut log = None;
+    let edits = PendingEdits::new(&loaded.file);
     edits.add_certificates(&loaded, &mut config)?;
     let mut next = NextRun::new(first.intent, first.approved, Arc::clone(&first.request));
     let mut last_seen = None;
@@ -149,12 +144,11 @@ fn run_once(
 ) -> Result<terminal::Outcome> {
     let now = jiff::Timestamp::now();
     set_start_time(&mut config, now);
-    let lock = claim_cluster(loaded, &config)?;
-    let log = shared_log.take().map_or_else(|| create_log(&config), Ok)?.with_preface(preface);
+    let claim = Claim::new(loaded, &config, shared_log.take())?.with_preface(preface);
     let has_exercises = config.practice && config.intent != Intent::Reset;
     let earlier_runs = has_exercises.then(|| {
         let started = config.start_event("");
-        let earlier = runs::newest_first(log.path());
+        let earlier = runs::newest_first(claim.log_path());
         runs::continued_lab(earlier.filter(|run| run.has_same_cluster(&started)))
     });
     let earlier_runs = earlier_runs.unwrap_or_default();
@@ -175,17 +169,16 @@ fn run_once(
     let first = vault.node_files().values().next();
     let signer = first.and_then(|files| X509::from_pem(files.cert.as_bytes()).ok());
     let signer = signer.map(|certificate| issuer(&certificate));
-    let log_path = log.path().to_owned();
+    let log_path = claim.log_path().to_owned();
     let mut services =
         RunServices::new(loaded, vault, Arc::clone(&connector), log_path, edits.clone());
-    let (intent, is_approved) = (config.intent, config.approved);
-    let (request, course) = (Arc::clone(&config.request), config.course.unwrap_or_default());
-    let run = engine::start(config, connector).failed_to("start")?;
+    let RunConfig { intent, approved: is_approved, .. } = config;
+    let request = Arc::clone(&config.request);
+    let course = config.course.unwrap_or_default();
+    let (run, events) = Run::start(config, connector, edits.clone(), claim)?;
     if has_exercises {
-        services.enable_exercises(run.commands.clone());
+        services.enable_exercises(run.commands());
     }
-    let commands = start_gate::spawn(run.commands.clone(), edits.clone())?;
-    let (events, log_thread) = spawn_log_writer(run, log, lock)?;
     let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok()
         || new_ca::is_needed(loaded);
     let zone = jiff::tz::TimeZone::system();
@@ -211,7 +204,7 @@ fn run_once(
     model.run.earlier = last_seen.cloned();
     let backend = terminal::RunBackend {
         events,
-        commands: commands.clone(),
+        commands: run.commands(),
         questions,
         services: Some(Arc::new(services)),
     };
@@ -221,42 +214,9 @@ fn run_once(
         if !matches!(outcome.exit, screen::Exit::Back | screen::Exit::Check) {
             terminal.release()?;
         }
-        // The user left, so begin no new change. The send fails if the run has ended.
-        let _ =
-            commands.send(RunCommand::Stop { at_once: outcome.exit == screen::Exit::Terminated });
+        // The user left, so begin no new change.
+        run.send(RunCommand::Stop { at_once: outcome.exit == screen::Exit::Terminated });
     }
-    let _ = commands.send(RunCommand::Leave);
-    drop(commands);
-    match log_thread.join() {
-        Ok(log) => *shared_log = Some(log?),
-        Err(_) => return Err(Error::other("internal error in the log; please report it")),
-    }
+    *shared_log = run.finish()?.log;
     Ok(outcome)
-}
-
-/// Writes every event to the log, even after the screen is closed, and passes it on to the screen.
-/// Releases the cluster's `lock` once the run cannot continue, because the screen may stay open.
-fn spawn_log_writer(
-    run: Run,
-    mut log: RunLog,
-    mut lock: Option<RunLock>,
-) -> io::Result<(Receiver<Record>, JoinHandle<Result<RunLog>>)> {
-    let (events, receiver) = channel();
-    let log_thread = thread::Builder::new().name("log".to_owned()).spawn(move || {
-        let mut written = Ok(());
-        for record in &run.events {
-            if written.is_ok() {
-                written = log.write(&record);
-            }
-            if matches!(record.event, RunEvent::Judged { ended } if ended != Ended::Incomplete) {
-                drop(lock.take());
-            }
-            // The send fails once the screen is closed.
-            let _ = events.send(record);
-        }
-        run.join();
-        written.failed_to(format!("write {}", log.path().display()))?;
-        Ok(log)
-    })?;
-    Ok((receiver, log_thread))
 }

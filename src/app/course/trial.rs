@@ -103,14 +103,17 @@ pub(crate) fn run(
     report: &mut dyn FnMut(Outcome),
 ) -> Result<()> {
     let mut carry_out = |work: Work| in_background(lab.cluster()?, course, work, stop, report);
-    let mut is_intact = carry_out(Box::new(move |trial| trial.set_up_cluster(has_predictions)))?;
+    let set_up = |has_predictions| -> Work {
+        Box::new(move |trial| trial.set_up_cluster(has_predictions).map(|()| true))
+    };
+    let mut is_intact = carry_out(set_up(has_predictions))?;
     for exercise in exercises {
         if stop.load(Ordering::SeqCst) {
             break;
         }
         if !is_intact {
             lab.replace_machines()?;
-            carry_out(Box::new(|trial| trial.set_up_cluster(false)))?;
+            carry_out(set_up(false))?;
         }
         is_intact = carry_out(Box::new(move |trial| Ok(trial.test_exercise(exercise))))?;
     }

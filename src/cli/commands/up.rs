@@ -135,10 +135,13 @@ fn confirm_disposable(
     }
     let can_ask = !global.json && !global.yes && io::stdin().is_terminal();
     let addresses: Vec<_> =
-        loaded.cluster.members.iter().map(|own| own.address.to_string()).collect();
-    let ask = |question: &str| {
-        can_ask.then(|| ask::line(&format!("Machines: {}\n{question}", addresses.join(", "))))?
-    };
+        loaded.cluster.members.iter().map(|member| member.address.to_string()).collect();
+    let machines = format!(
+        "The cluster file says that these machines are disposable: {}\n\
+         A course runs its scripts on them as root.",
+        addresses.join(", ")
+    );
+    let ask = |question: &str| can_ask.then(|| ask::line(&format!("{machines}\n{question}")))?;
     Confirmation::Disposable.require(&loaded.cluster.name, given, ask).map_err(app::Error::from)?;
     Ok(disposable::confirm(loaded)?)
 }

@@ -16,6 +16,7 @@ use crate::{
         launch::run_config,
         recordings,
         report_file::{self, SavedReport},
+        run::Run,
     },
     base::{parallel::in_parallel, sanitize},
     event::Intent,
@@ -26,7 +27,7 @@ use crate::{
     },
     runtime::{
         engine::{
-            self, RunCommand, Vault,
+            RunCommand, Vault,
             connector::ssh::{SilentConnector, SshConnector},
             status::StatusReader,
         },
@@ -92,10 +93,11 @@ impl RunServices {
     /// Runs a check that is neither shown nor logged, and never prompts.
     fn check_repair(&self) -> Result<Outlook> {
         let config = run_config(&self.loaded, Intent::Check)?;
-        let run = engine::start(config, Arc::new(self.connector.non_interactive()))?;
+        let connector = Arc::new(self.connector.non_interactive());
+        let (run, records) = Run::start_unlogged(&self.loaded, config, connector)?;
         let mut view = RunView::default();
-        run.events.iter().for_each(|record| view.apply(&record));
-        run.join();
+        records.iter().for_each(|record| view.apply(&record));
+        run.finish()?;
         Ok(Outlook::of(&view))
     }
 
@@ -233,17 +235,17 @@ impl Services for RunServices {
 }
 
 fn run_exercise(machines: &PracticeMachines, job: &ExerciseJob) -> ExerciseReport {
-    let (ExerciseJob::SetUp(own)
-    | ExerciseJob::Check(own, _)
-    | ExerciseJob::Grade(own)
-    | ExerciseJob::CleanUp(own)) = job;
-    let attempt = Attempt { exercise: own.exercise, record: &own.record };
+    let (ExerciseJob::SetUp(current)
+    | ExerciseJob::Check(current, _)
+    | ExerciseJob::Grade(current)
+    | ExerciseJob::CleanUp(current)) = job;
+    let attempt = Attempt { exercise: current.exercise, record: &current.record };
     let describe = |error: ExerciseError| error.to_string();
     match job {
         ExerciseJob::SetUp(_) => ExerciseReport::SetUp(machines.set_up(attempt).map_err(describe)),
         ExerciseJob::Check(_, node) => {
             let progress = machines.check(attempt, node);
-            ExerciseReport::Checked { exercise: own.exercise, node: node.clone(), progress }
+            ExerciseReport::Checked { exercise: current.exercise, node: node.clone(), progress }
         }
         ExerciseJob::Grade(_) => ExerciseReport::Graded(machines.grade(attempt).map_err(describe)),
         ExerciseJob::CleanUp(_) => {

@@ -14,7 +14,7 @@ use super::{
     live::exercise::exam::ExamChoice,
 };
 use crate::{
-    app::confirmation,
+    app::confirmation::{self, Confirmation},
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
     logic::training::exercise::Exercise,
@@ -60,16 +60,10 @@ pub enum DialogKind {
     },
     /// Confirms undoing the whole run.
     UndoAll,
-    /// Confirms replacing all data with a snapshot.
-    Restore,
-    /// Confirms a new CA, which locks out the clients that do not have it.
-    ChangeCa,
-    /// Confirms the move to TLS, which locks out the clients without it.
-    EnableTls,
+    /// A dangerous change that plain output asks about in the same words.
+    Confirm(Confirmation),
     /// Confirms resetting the practice machines.
     StartOver,
-    /// Confirms that a course may break the cluster's machines.
-    Disposable,
     /// Asks for the name that new practice machines are built for.
     Student,
     /// Asks for a bookmark's name.
@@ -184,28 +178,13 @@ impl Dialog {
     }
 
     /// The user confirms by typing the cluster's name.
-    pub fn restore(name: String) -> Self {
-        Self::Input { kind: DialogKind::Restore, name, input: TextInput::default() }
+    pub fn confirm(asked: Confirmation, name: String) -> Self {
+        Self::Input { kind: DialogKind::Confirm(asked), name, input: TextInput::default() }
     }
 
     /// The user confirms by typing the cluster's name.
     pub fn start_over(name: String) -> Self {
         Self::Input { kind: DialogKind::StartOver, name, input: TextInput::default() }
-    }
-
-    /// The user confirms by typing the cluster's name.
-    pub fn change_ca(name: String) -> Self {
-        Self::Input { kind: DialogKind::ChangeCa, name, input: TextInput::default() }
-    }
-
-    /// The user confirms by typing the cluster's name.
-    pub fn enable_tls(name: String) -> Self {
-        Self::Input { kind: DialogKind::EnableTls, name, input: TextInput::default() }
-    }
-
-    /// The user confirms by typing the cluster's name.
-    pub fn disposable(name: String) -> Self {
-        Self::Input { kind: DialogKind::Disposable, name, input: TextInput::default() }
     }
 
     pub fn bookmark() -> Self {
@@ -258,11 +237,8 @@ impl Dialog {
                 kind:
                     DialogKind::LoseQuorum { .. }
                     | DialogKind::UndoAll
-                    | DialogKind::Restore
-                    | DialogKind::ChangeCa
-                    | DialogKind::EnableTls
+                    | DialogKind::Confirm(_)
                     | DialogKind::StartOver
-                    | DialogKind::Disposable
                     | DialogKind::Student
                     | DialogKind::Bookmark,
                 ..
@@ -340,11 +316,10 @@ impl Dialog {
                 // Hide the hint for Enter while the input is empty.
                 _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
                 Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
-                Self::Input { kind: DialogKind::Restore, .. } => "restore",
-                Self::Input { kind: DialogKind::ChangeCa, .. } => "change the CA",
-                Self::Input { kind: DialogKind::EnableTls, .. } => "move to TLS",
+                Self::Input { kind: DialogKind::Confirm(asked), name, .. } => {
+                    asked.question(name).action
+                }
                 Self::Input { kind: DialogKind::StartOver, .. } => "start over",
-                Self::Input { kind: DialogKind::Disposable, .. } => "confirm",
                 Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
                 Self::Input { kind: DialogKind::Bookmark, .. } => "save",
                 Self::Prompt(_) if self.takes_text() => "continue",
@@ -480,11 +455,11 @@ fn confirm_name(
             vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
         }
         DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
-        DialogKind::Restore | DialogKind::ChangeCa | DialogKind::EnableTls => {
+        DialogKind::Confirm(Confirmation::Disposable) => forward_answer(model, kind, Choice::Submit),
+        DialogKind::Confirm(_) => {
             forward_answer(model, kind, Choice::StartRun)
         }
         DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
-        DialogKind::Disposable => forward_answer(model, kind, Choice::Submit),
         _ => Vec::new(),
     }
 }

@@ -4,92 +4,112 @@ use std::sync::Arc;
 
 use super::{Trial, Verdict};
 use crate::{
-    app::{Error, Result, launch::configure},
-    event::{Ended, RunEvent, Step},
+    app::{Error, FailedTo, Result, launch::configure, run::Run},
+    event::{Ended, Finding, Step},
     logic::{
         run_view::RunView,
         steps::Request,
         training::predictions::{Question, Source, script},
     },
-    runtime::engine::{self, Node, RunCommand},
+    runtime::engine::{Node, NodeError, RunCommand},
 };
+
+/// Why a run has not brought the cluster into the requested state.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum RunError {
+    #[error(transparent)]
+    NotStarted(#[from] Error),
+    /// The run's last finding.
+    #[error("{}", .0.says)]
+    Found(Box<Finding>),
+    #[error("the run did not finish")]
+    Unfinished,
+}
+
+/// Why a prediction's script gives no answer.
+#[derive(Debug, thiserror::Error)]
+enum PredictionError {
+    #[error("there is no script to run")]
+    NoScript,
+    #[error("the script fails {0}")]
+    Failed(NodeError),
+    #[error("the script prints {answer:?}; its first line has to be one of {answers:?}")]
+    UnknownAnswer { answer: String, answers: Vec<String> },
+    #[error("the script prints only the answer; add a line of evidence")]
+    NoEvidence,
+}
 
 impl Trial {
     /// Sets up the cluster. With `has_predictions`, pauses after each step for its prediction.
-    pub(super) fn set_up_cluster(&self, has_predictions: bool) -> Result<bool> {
+    pub(super) fn set_up_cluster(&self, has_predictions: bool) -> Result<()> {
         let has_script = |step: &Step| {
-            let question = self.course.prediction(*step, 0).filter(|_| has_predictions);
+            let question = self.course.prediction(*step, 0);
             question.is_some_and(|question| matches!(question.source, Source::Script(_)))
         };
-        let pauses: Vec<_> = Step::BOOTSTRAP.into_iter().filter(has_script).collect();
-        let result = self.run(Request::default(), &pauses);
-        result.map_err(|reason| Error::other(format!("failed to set up a cluster: {reason}")))?;
-        Ok(true)
+        let steps = Step::BOOTSTRAP.into_iter();
+        let pauses: Vec<_> = steps.filter(|step| has_predictions && has_script(step)).collect();
+        self.run(Request::default(), &pauses).failed_to("set up a cluster")
     }
 
-    /// Carries out `request`, and tests the prediction of each step in `pauses`. The error is the
-    /// run's last finding.
-    pub(super) fn run(&self, request: Request, mut pauses: &[Step]) -> Result<(), String> {
-        let (_, config) = configure(self.loaded.clone(), request).map_err(|e| e.to_string())?;
-        let run =
-            engine::start(config, Arc::clone(&self.connector) as _).map_err(|e| e.to_string())?;
+    /// Carries out `request`, and tests the prediction of each step in `pauses`.
+    pub(super) fn run(&self, request: Request, mut pauses: &[Step]) -> Result<(), RunError> {
+        let (loaded, config) = configure(self.loaded.clone(), request)?;
+        let (run, records) = Run::start_unlogged(&loaded, config, Arc::clone(&self.connector) as _)?;
         let nodes: Vec<_> =
-            self.loaded.cluster.members.iter().map(|own| own.name.clone()).collect();
+            self.loaded.cluster.members.iter().map(|member| member.name.clone()).collect();
         let mut view = RunView::default();
-        for record in &run.events {
+        for record in records {
             view.apply(&record);
             let is_done =
                 |step: &&Step| view.went && view.nodes.iter().all(|node| node.is_past(**step));
             if let Some(step) = pauses.first().filter(is_done) {
                 self.test_prediction(*step);
                 pauses.split_off_first();
-            } else if record.event != RunEvent::Ready {
+            } else if !run.waits_after(&record) {
                 continue;
             }
             let until = |step: &Step| RunCommand::RunUntil { nodes: nodes.clone(), step: *step };
-            // The send fails if the run has already ended.
-            let _ = run.commands.send(pauses.first().map_or(RunCommand::Go, until));
+            run.send(pauses.first().map_or(RunCommand::Go, until));
         }
-        run.join();
-        match (view.ended, view.findings.last()) {
-            (Some(Ended::Well | Ended::WithFindings), _) => Ok(()),
-            (_, Some(finding)) => Err(finding.says.clone()),
-            (_, None) => Err("the run did not finish".to_owned()),
+        match (run.finish()?.ended, view.findings.pop()) {
+            (Ended::Well | Ended::WithFindings, _) => Ok(()),
+            (_, Some(finding)) => Err(RunError::Found(Box::new(finding))),
+            (_, None) => Err(RunError::Unfinished),
         }
     }
 
     fn test_prediction(&self, step: Step) {
         let mut questions = self.course.predictions.iter().enumerate();
-        let Some((index, question)) = questions.find(|(_, own)| own.before == step) else { return };
+        let Some((index, question)) = questions.find(|(_, question)| question.before == step) else {
+            return;
+        };
         let verdict = match self.observe(question) {
             Ok(answer) => {
                 Verdict::Passed(format!("after {}, the script answers {answer:?}", step.id()))
             }
             Err(problem) => Verdict::Failed(
-                self.course.locate_in_prediction(index, "source.script").error(problem),
+                self.course.locate_in_prediction(index, "source.script").error(problem.to_string()),
             ),
         };
         self.report("predictions", verdict);
     }
 
-    fn observe(&self, question: &Question) -> Result<String, String> {
+    fn observe(&self, question: &Question) -> Result<String, PredictionError> {
         let members = &self.loaded.cluster.members;
         let (Source::Script(text), Some(member)) = (&question.source, members.first()) else {
-            return Err("there is no script to run".to_owned());
+            return Err(PredictionError::NoScript);
         };
         let output = Node::connect(&*self.connector, member)
             .and_then(|mut node| node.run(&script(text, members.len())))
-            .map_err(|error| format!("the script fails {error}"))?;
+            .map_err(PredictionError::Failed)?;
         let mut lines = output.trim().lines();
-        match (lines.next().unwrap_or_default(), lines.next()) {
-            (answer, _) if !question.answers.iter().any(|own| own == answer) => Err(format!(
-                "the script prints {answer:?}; its first line has to be one of {:?}",
-                question.answers
-            )),
-            (_, None) => {
-                Err("the script prints only the answer; add a line of evidence".to_owned())
-            }
-            (answer, Some(_)) => Ok(answer.to_owned()),
+        let answer = lines.next().unwrap_or_default().to_owned();
+        if !question.answers.contains(&answer) {
+            return Err(PredictionError::UnknownAnswer { answer, answers: question.answers.clone() });
         }
+        if lines.next().is_none() {
+            return Err(PredictionError::NoEvidence);
+        }
+        Ok(answer)
     }
 }

@@ -3,6 +3,7 @@
 
 use ratatui::buffer::Buffer;
 
+use crate::app::confirmation::Confirmation;
 use crate::ui::screen::{
     Choice, Context, Dialog, DialogKind, Effect, Exit, Page, StepStatus,
     input::{key_hints::KeyHint, keymap::Command},
@@ -26,14 +27,14 @@ impl Page for Disposable {
             && let Some(spec) = &cx.spec
         {
             let name = spec.cluster.name.to_string();
-            cx.dialogs.push_front(Dialog::disposable(name));
+            cx.dialogs.push_front(Dialog::confirm(Confirmation::Disposable, name));
             return Vec::new();
         }
         vec![Effect::Exit(Exit::Quit)]
     }
 
     fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
-        let is_confirmed = kind == DialogKind::Disposable && choice == Choice::Submit;
+        let is_confirmed = kind == DialogKind::Confirm(Confirmation::Disposable) && choice == Choice::Submit;
         Vec::from_iter(is_confirmed.then_some(Effect::Exit(Exit::Rerun)))
     }
 

@@ -6,6 +6,7 @@ use ratatui::buffer::Buffer;
 
 use super::PageId;
 use crate::{
+    app::confirmation::Confirmation,
     event::{Intent, Severity},
     logic::{
         findings::{Tag, has_tag},
@@ -280,14 +281,8 @@ impl Page for Review {
 /// The dialog that asks for the cluster's name, if the plan discards data or locks clients out.
 fn name_confirmation(cx: &Context) -> Option<Dialog> {
     let name = cx.run.started.as_ref()?.cluster.to_string();
-    if cx.request.operation.snapshot().is_some() {
-        return Some(Dialog::restore(name));
-    }
-    if cx.run.tls_cost().is_some() {
-        return Some(Dialog::enable_tls(name));
-    }
-    let changes_ca = cx.run.findings.iter().any(|finding| finding.id == "clients-need-new-ca");
-    changes_ca.then(|| Dialog::change_ca(name))
+    let asked = Confirmation::for_plan(&cx.run)?;
+    asked.is_dangerous().then(|| Dialog::confirm(asked, name))
 }
 
 /// Returns to the wizard with its answers intact, or quits if there is no wizard.

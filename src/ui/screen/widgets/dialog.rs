@@ -9,8 +9,10 @@ use ratatui::{
 
 use super::{field, header::cells, panel::Panel, row_writer::RowWriter, text, theme::Theme};
 use crate::{
+    app::confirmation::{Confirmation, Question, instruction},
     cluster::MemberName,
     event::{Remedy, words::list},
+    logic::steps::install::peer_copy,
     runtime::ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt},
     ui::screen::{Dialog, DialogKind, Model, input::mouse::Target},
 };
@@ -141,30 +143,20 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 "This stops etcd on all machines, and renames its data, settings and certificates. \
                  The packages stay. You then return to the review."
                     .to_owned(),
-                format!("To confirm, type {name}:"),
+                instruction(name),
             ],
         ),
-        Dialog::Input { kind: DialogKind::ChangeCa, name, .. } => change_ca_text(name),
-        Dialog::Input { kind: DialogKind::EnableTls, name, .. } => enable_tls_text(name),
-        Dialog::Input { kind: DialogKind::Restore, name, .. } => (
-            "Replace all data?",
-            ["Any current data is renamed, with the date added.".to_owned()]
-                .into_iter()
-                .chain(model.run.restore_cost().into_iter().flat_map(|loss| loss.evidence.clone()))
-                .chain([format!("To confirm, type {name}:")])
-                .collect(),
-        ),
+        Dialog::Input { kind: DialogKind::Confirm(asked), name, .. } => confirmation_text(model, *asked, name),
         Dialog::Input { kind: DialogKind::StartOver, name, .. } => (
             "Start the lab over?",
             vec![
                 "This removes etcd from all machines, and renames its data, settings and \
                  certificates. A new report begins, so save this one first."
                     .to_owned(),
-                format!("To confirm, type {name}:"),
+                instruction(name),
             ],
         ),
-        Dialog::Input { kind: DialogKind::Disposable, name, .. } => disposable_text(name),
-        Dialog::Choose { kind: DialogKind::Disposable | DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore | DialogKind::ChangeCa | DialogKind::EnableTls | DialogKind::StartOver, .. }
+        Dialog::Choose { kind: DialogKind::Confirm(_) | DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::StartOver, .. }
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }
@@ -180,9 +172,13 @@ fn install_text(packages: &str) -> (&'static str, Vec<String>) {
     ("Build practice machines?", [machines.to_owned()].into_iter().chain(tools).collect())
 }
 
-fn disposable_text(name: &str) -> (&'static str, Vec<String>) {
-    let warning = "A course can destroy all data on these machines.".to_owned();
-    ("Use them for a course?", vec![warning, format!("To confirm, type {name}:")])
+fn confirmation_text(model: &Model, asked: Confirmation, name: &str) -> (&'static str, Vec<String>) {
+    let Question { title, warning, .. } = asked.question(name);
+    let mut paragraphs = vec![warning];
+    // The dialog covers the plan, which has the writes that a restore loses.
+    paragraphs.extend(model.run.restore_cost().into_iter().flat_map(|loss| loss.evidence.clone()));
+    paragraphs.push(instruction(name));
+    (title, paragraphs)
 }
 
 fn student_text() -> (&'static str, Vec<String>) {
@@ -214,18 +210,6 @@ fn lists_text() -> (&'static str, Vec<String>) {
     ("Which list has the members?", vec![advice.to_owned()])
 }
 
-fn change_ca_text(name: &str) -> (&'static str, Vec<String>) {
-    let warning =
-        "Clients will be locked out, unless they trust the new CA and have certificates from it.";
-    ("Change the cluster's CA?", vec![warning.to_owned(), format!("To confirm, type {name}:")])
-}
-
-fn enable_tls_text(name: &str) -> (&'static str, Vec<String>) {
-    let warning =
-        "All members stop. Afterwards, clients need the new URLs, the CA and a certificate.";
-    ("Move the cluster to TLS?", vec![warning.to_owned(), format!("To confirm, type {name}:")])
-}
-
 /// The title and text that preview a file to copy from another node.
 fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>) {
     let Remedy::File { from, path, owner, lines } = remedy else { return ("", Vec::new()) };
@@ -238,7 +222,7 @@ fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>
     if content.len() > MAX_FILE_LINES {
         paragraphs.push(format!("… and {} more lines", content.len() - MAX_FILE_LINES));
     }
-    if lines.iter().any(|line| line.contains("…@")) {
+    if lines.iter().any(|line| peer_copy::has_credentials(line)) {
         paragraphs.push("It also contains a login, which is copied but never shown.".to_owned());
     }
     paragraphs.push(format!("Nothing else changes on {node}."));
@@ -290,7 +274,7 @@ fn lose_quorum_text(dialog: &Dialog) -> (&'static str, Vec<String>) {
             "No write will succeed until one is back. Local reads still work, from each member's own \
              copy. No data is lost, and a timer restarts each member."
                 .to_owned(),
-            format!("To confirm, type {name}:"),
+            instruction(name),
         ],
     )
 }

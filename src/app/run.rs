@@ -1,0 +1,171 @@
+//! One run, whichever front end shows it.
+//!
+//! A [`Run`] owns the cluster's lock, the log, the files that wait for the user's "go", and the
+//! stop. The screen, the plain lines and the course test only show its records and send answers.
+
+mod claim;
+mod start_gate;
+
+use std::{
+    path::PathBuf,
+    sync::{
+        Arc,
+        mpsc::{Receiver, Sender, channel},
+    },
+    thread::{self, JoinHandle},
+};
+
+pub(crate) use self::claim::Claim;
+use self::start_gate::StartGate;
+use super::{
+    Error, FailedTo, Result, cluster_file::LoadedCluster, confirmation::Confirmation,
+    edits::PendingEdits,
+};
+use crate::{
+    event::{Ended, RunEvent},
+    logic::{record::Record, run_view::RunView, steps::OperationKind},
+    runtime::{
+        engine::{self, Connector, RunCommand, RunConfig},
+        history::run_log::RunLog,
+    },
+};
+
+/// A run in progress.
+pub(crate) struct Run {
+    /// Commands pass the [`StartGate`] on their way to the engine.
+    commands: Sender<RunCommand>,
+    gate: StartGate,
+    /// The user has agreed to the changes in advance, such as with `--yes`.
+    is_approved: bool,
+    waits_at_plan: bool,
+    write_failures: Receiver<Error>,
+    recorder: JoinHandle<Result<(Ended, Option<RunLog>)>>,
+}
+
+/// A run that has ended.
+pub(crate) struct FinishedRun {
+    pub ended: Ended,
+    /// The next run can continue this log.
+    pub log: Option<RunLog>,
+    /// Why the pending files could not be written. The records have it as a finding.
+    pub write_failure: Option<Error>,
+}
+
+impl Run {
+    /// Starts the run, and returns it with its records. The last record is [`RunEvent::RunEnded`].
+    /// The `edits` are written before the first change to a machine.
+    pub(crate) fn start(
+        config: RunConfig,
+        connector: Arc<dyn Connector>,
+        edits: PendingEdits,
+        claim: Claim,
+    ) -> Result<(Self, Receiver<Record>)> {
+        Self::spawn(config, connector, edits, Some(claim))
+    }
+
+    /// Starts a run of quorate's own, which leaves no trace on this computer: no lock and no log.
+    pub(crate) fn start_unlogged(
+        loaded: &LoadedCluster,
+        config: RunConfig,
+        connector: Arc<dyn Connector>,
+    ) -> Result<(Self, Receiver<Record>)> {
+        Self::spawn(config, connector, PendingEdits::new(&loaded.file), None)
+    }
+
+    fn spawn(
+        mut config: RunConfig,
+        connector: Arc<dyn Connector>,
+        edits: PendingEdits,
+        claim: Option<Claim>,
+    ) -> Result<(Self, Receiver<Record>)> {
+        let is_approved = config.approved;
+        // A cluster's first CA is written only once the nodes have shown that they have none.
+        if config.request.operation.kind() == OperationKind::EnableTls && !edits.is_empty() {
+            config.approved = false;
+        }
+        let failure = if config.approved { edits.write().err() } else { None };
+        config.approved &= failure.is_none();
+        let has_started = config.approved;
+        let waits_at_plan = config.is_mutating() && !has_started && failure.is_none();
+
+        let engine = engine::start(config, connector).failed_to("start")?;
+        let (gate, write_failures) = StartGate::new(engine.commands.clone(), edits);
+        if let Some(error) = failure {
+            gate.refuse(error);
+        }
+        let commands = gate.clone().spawn(has_started)?;
+        let (sender, records) = channel();
+        let recorder = thread::Builder::new()
+            .name("log".to_owned())
+            .spawn(move || record(engine, claim, &sender))?;
+        let run = Self { commands, gate, is_approved, waits_at_plan, write_failures, recorder };
+        Ok((run, records))
+    }
+
+    /// For a thread that sends commands, such as the screen's. Sending fails once the run has ended.
+    pub(crate) fn commands(&self) -> Sender<RunCommand> {
+        self.commands.clone()
+    }
+
+    /// Does nothing if the run has ended.
+    pub(crate) fn send(&self, command: RunCommand) {
+        let _ = self.commands.send(command);
+    }
+
+    /// Whether the run has shown its plan with `record`, and now waits for an answer.
+    pub(crate) fn waits_after(&self, record: &Record) -> bool {
+        self.waits_at_plan && record.event == RunEvent::Ready
+    }
+
+    /// What the user has to confirm before the plan in `view` starts, if anything.
+    pub(crate) fn confirmation(&self, view: &RunView) -> Option<Confirmation> {
+        if self.is_approved { None } else { Confirmation::for_plan(view) }
+    }
+
+    /// Writes the pending files before the user has answered, and returns the new certificates'
+    /// paths. If that fails, the run stops, and this returns `None`.
+    pub(crate) fn write_pending_files(&self) -> Option<Vec<PathBuf>> {
+        self.gate.write()
+    }
+
+    /// Ends the run as soon as that is safe, and waits for it.
+    pub(crate) fn finish(self) -> Result<FinishedRun> {
+        self.send(RunCommand::Leave);
+        let recorded = self.recorder.join();
+        let (ended, log) =
+            recorded.map_err(|_| Error::other("internal error in the log; please report it"))??;
+        Ok(FinishedRun { ended, log, write_failure: self.write_failures.try_recv().ok() })
+    }
+}
+
+/// Logs every record, even after the front end has left, and passes it on. If the log cannot be
+/// written, the run stops between two changes.
+fn record(
+    engine: engine::Run,
+    claim: Option<Claim>,
+    front_end: &Sender<Record>,
+) -> Result<(Ended, Option<RunLog>)> {
+    let (mut lock, mut log) = claim.map(|claim| (claim.lock, claim.log)).unzip();
+    let mut logged = Ok(());
+    let mut outcome = Ended::Incomplete;
+    for record in &engine.events {
+        if let Some(log) = &mut log
+            && logged.is_ok()
+            && let Err(error) = log.write(&record)
+        {
+            logged = Err(error).failed_to(format!("write {}", log.path().display()));
+            // The send fails if the run has already ended.
+            let _ = engine.commands.send(RunCommand::Stop { at_once: false });
+        }
+        match record.event {
+            // The run cannot continue, but the screen may stay open for hours.
+            RunEvent::Judged { ended } if ended != Ended::Incomplete => drop(lock.take()),
+            RunEvent::RunEnded { ended } => outcome = ended,
+            _ => {}
+        }
+        // The send fails once the screen is closed.
+        let _ = front_end.send(record);
+    }
+    engine.join();
+    logged.map(|()| (outcome, log))
+}

@@ -1,0 +1,55 @@
+//! What a run takes on this computer before it starts: the cluster's lock, and a log.
+
+use std::path::Path;
+
+use crate::{
+    app::{FailedTo, Result, cluster_file::LoadedCluster, launch::LaunchError},
+    logic::record::Entry,
+    runtime::{
+        engine::RunConfig,
+        history::{
+            known,
+            lock::{self, RunLock},
+            paths::{STATE_DIR_ENV, state_dir},
+            run_log::RunLog,
+        },
+    },
+};
+
+pub(crate) struct Claim {
+    /// `None` for a read-only run.
+    pub(super) lock: Option<RunLock>,
+    pub(super) log: RunLog,
+}
+
+impl Claim {
+    /// Records the cluster as known, and locks it if the run makes changes. The run continues the
+    /// `earlier_log`, or else gets a new one.
+    pub(crate) fn new(
+        loaded: &LoadedCluster,
+        config: &RunConfig,
+        earlier_log: Option<RunLog>,
+    ) -> Result<Self> {
+        let name = &loaded.cluster.name;
+        let state_path = state_dir().map(|dir| dir.display().to_string()).unwrap_or_default();
+        known::remember(name, &loaded.file).failed_to(format!(
+            "save the cluster in {state_path}; use {STATE_DIR_ENV} to choose another folder"
+        ))?;
+        let lock = config.is_mutating().then(|| lock::acquire(name));
+        let lock = lock.transpose().map_err(LaunchError::Locked)?;
+        let log = match earlier_log {
+            Some(log) => log,
+            None => RunLog::create(name, &config.started_at).failed_to("create the log")?,
+        };
+        Ok(Self { lock, log })
+    }
+
+    /// Begins the run's log with what the user did before the run, in the wizard.
+    pub(crate) fn with_preface(self, preface: Vec<Entry>) -> Self {
+        Self { log: self.log.with_preface(preface), ..self }
+    }
+
+    pub(crate) fn log_path(&self) -> &Path {
+        self.log.path()
+    }
+}
