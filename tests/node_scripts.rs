@@ -278,7 +278,7 @@ fn add_independent_scripts(scripts: &mut Scripts, cluster: &Cluster) {
     let member = &cluster.members[0];
     scripts.add("survey", [survey::script(cluster, member), survey::script_alone()]);
     scripts.add("journal", [survey::journal::script("s=1;i=2")]);
-    scripts.add("admission", [survey::admission::script(member)]);
+    scripts.add("firewall_survey", [survey::firewall_survey::script(member)]);
     scripts.add("evidence", [evidence::script(cluster, member, &["an error".to_owned()])]);
     scripts.add("mistakes", common_mistakes::probe(Step::Start));
     scripts.add("query", [compare_nodes::dns_check(), start::await_environment()]);

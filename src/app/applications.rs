@@ -2,9 +2,9 @@
 //! its folder.
 
 mod certificate;
+pub(crate) mod client_status;
 mod hosts;
 mod proof;
-pub(crate) mod standing;
 
 use std::{
     collections::BTreeSet,
@@ -12,7 +12,7 @@ use std::{
     path::{self, Component, Path, PathBuf},
 };
 
-pub(crate) use self::standing::standing;
+pub(crate) use self::client_status::client_statuses;
 use self::{certificate::Certified, proof::Tester};
 use super::{
     Exit, FailedTo, Result,
@@ -24,10 +24,10 @@ use crate::{
     cluster::{EtcdVersion, MemberName},
     logic::{
         connect::{
-            Client, Connection, WayIn,
+            Client, ClientAccess, Connection,
+            follow_up::FollowUp,
             outcome::{Outcome, Proof, Route},
             profile::Api,
-            remark::Remark,
             settings::Settings,
         },
         script::quote,
@@ -141,7 +141,7 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         require_tls(loaded, request.ssh.is_none())?;
     }
     let members = metrics_hosts.unwrap_or_else(|| hosts::for_clients(loaded));
-    let earlier = standing::known(loaded).map_err(ApplicationError::UnreadableList)?;
+    let earlier = client_status::known(loaded).map_err(ApplicationError::UnreadableList)?;
     let before = earlier.iter().find(|earlier| earlier.client == client);
     let folder = choose_folder(&request, &earlier)?;
     let server_name =
@@ -156,7 +156,7 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
     let answers = proof.iter().flat_map(|proof| &proof.answers);
     let version = answers.map(|answer| answer.version).min().or_else(|| last_known_version(loaded));
 
-    let hosts = standing::addresses(&members);
+    let hosts = client_status::addresses(&members);
     let install_dir = request.install_dir.or_else(|| before?.install_dir.clone());
     let settings = Settings {
         client: &client,
@@ -169,7 +169,7 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         install_dir: install_dir.as_deref(),
     };
     let instructions = settings.instructions(&loaded.argument());
-    let Certified { set, certificate, way_in, mut remarks } = certified.unwrap_or_default();
+    let Certified { set, certificate, way_in, mut follow_ups } = certified.unwrap_or_default();
     let set = settings.files().into_iter().fold(set, |set, (name, text)| set.with(name, text));
     let files = write(&folder, set)?;
 
@@ -178,9 +178,9 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         folder,
         install_dir,
         expires_unix: certificate.as_ref().map(|certificate| certificate.end_unix),
-        way_in: WayIn { hosts, ..way_in },
+        way_in: ClientAccess { hosts, ..way_in },
     };
-    remarks.extend(port_remarks(loaded, &connection, before, proof.as_ref()));
+    follow_ups.extend(port_remarks(loaded, &connection, before, proof.as_ref()));
     let unrecorded = connections::remember(&loaded.file, &connection).err();
     let retention = loaded.etcd.settings.get(AUTO_COMPACTION.0);
     Ok(Outcome {
@@ -192,7 +192,7 @@ pub(crate) fn connect(loaded: &LoadedCluster, mut request: Request<'_>) -> Resul
         version,
         compacts: retention.is_some_and(|retention| retention != "0"),
         earlier,
-        remarks,
+        follow_ups,
         unrecorded: unrecorded.map(|error| error.to_string()),
         instructions,
         cluster: loaded.argument(),
@@ -217,22 +217,22 @@ fn port_remarks(
     connection: &Connection,
     before: Option<&Connection>,
     proof: Option<&Proof>,
-) -> Vec<Remark> {
+) -> Vec<FollowUp> {
     let (client, is_keyless) = (&connection.client, connection.expires_unix.is_none());
-    let mut remarks = Vec::new();
+    let mut follow_ups = Vec::new();
     if client.api() == Api::Metrics && metrics_port(&loaded.etcd).is_none() {
-        remarks.push(Remark::NoMetricsPort { urls: metrics_urls(&loaded.cluster) });
+        follow_ups.push(FollowUp::NoMetricsPort { urls: metrics_urls(&loaded.cluster) });
     }
     if is_keyless && before.is_some_and(|before| before.expires_unix.is_some()) {
-        remarks.push(Remark::UnusedKey);
+        follow_ups.push(FollowUp::UnusedKey);
     }
     let admitted = loaded.firewall.as_ref();
     let admitted = admitted.map(|rules| if is_keyless { &rules.metrics } else { &rules.clients });
     let is_blocked = proof.is_some_and(|proof| proof.route == Route::Ssh);
     if admitted.map_or(is_blocked, BTreeSet::is_empty) {
-        remarks.push(Remark::NotAdmitted { is_certain: is_blocked && admitted.is_some() });
+        follow_ups.push(FollowUp::NotAdmitted { is_certain: is_blocked && admitted.is_some() });
     }
-    remarks
+    follow_ups
 }
 
 /// Stops watching a client's certificate. No file is deleted.

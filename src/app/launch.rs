@@ -60,7 +60,7 @@ pub(crate) fn open_renewed_vault(
         renewed.map_or_else(|| files::read_pem(path), |content| Ok(content.to_vec()))
     };
     // `status` reports a list that cannot be read. It must not keep anyone from repairing the cluster.
-    let applications = applications::standing::with_files(loaded, &read).unwrap_or_default();
+    let applications = applications::client_status::with_files(loaded, &read).unwrap_or_default();
     let vault = Vault::open_with(&loaded.spec, listing, &read);
     let vault = vault.map(|vault| vault.with_applications(applications));
     let explain = |error| match error {

@@ -104,14 +104,14 @@ pub(crate) fn query(
         backups = backups::status(loaded, &ssh);
     }
     if !is_switched_off {
-        warnings.extend(backups.unseen_warnings(&loaded.argument()));
+        warnings.extend(backups.unreachable_warnings(&loaded.argument()));
     }
     let now = jiff::Timestamp::now();
     let now_unix = now.as_second();
     let certificate_warning = expiry_warning(loaded, now).map(|(_, message)| message);
     warnings.splice(..0, status.findings(&loaded.cluster.name));
     // `client_expiry` reports a list that cannot be read.
-    let applications = applications::standing(loaded).unwrap_or_default();
+    let applications = applications::client_statuses(loaded).unwrap_or_default();
     let has_file_cas = status.members.iter().any(|member| member.response.is_ok());
     warnings.extend(applications.iter().filter_map(|known| known.finding(has_file_cas)));
     warnings.extend(client_expiry::warnings(loaded, now_unix, certificate_warning.is_some()));

@@ -2,11 +2,11 @@
 //!
 //! All applications share one mechanism. What differs is in [`profile`], and in the templates.
 
+pub mod client_status;
+pub mod follow_up;
 pub mod outcome;
 pub mod profile;
-pub mod remark;
 pub mod settings;
-pub mod standing;
 
 use std::{
     collections::BTreeSet,
@@ -49,13 +49,13 @@ pub struct Connection {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_unix: Option<i64>,
     #[serde(flatten)]
-    pub way_in: WayIn,
+    pub way_in: ClientAccess,
 }
 
 /// The addresses and CAs in a client's files. An empty field means unknown, because older records
 /// lack all of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WayIn {
+pub struct ClientAccess {
     /// The `host:port` of each member in its settings.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub hosts: BTreeSet<String>,

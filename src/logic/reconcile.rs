@@ -44,7 +44,7 @@ use crate::{
     cluster::{Address, Cluster, ClusterId, Digest, MemberName, firewall::FirewallPolicy},
     event::observation::KnownMember,
     logic::{
-        connect::standing::Standing,
+        connect::client_status::ClientStatus,
         plan::{self, Observed, Plan, Rules, Situation},
         record::change::Difference,
         steps::{
@@ -80,7 +80,7 @@ impl KnownCluster {
 pub struct Inputs<'a> {
     pub cluster: &'a Cluster,
     pub firewall: Option<&'a FirewallPolicy>,
-    pub applications: &'a [Standing],
+    pub applications: &'a [ClientStatus],
     pub request: &'a Request,
     pub known: Option<&'a KnownCluster>,
     /// Whether the cluster has a `cluster.lock` at all. A practice cluster has none. It also has
@@ -114,7 +114,7 @@ pub struct Assessment {
     /// `None`: no node belongs to the file's cluster.
     pub existing: Option<Arc<ExistingCluster>>,
     pub firewalls: Arc<FirewallPlan>,
-    pub applications: Vec<Standing>,
+    pub applications: Vec<ClientStatus>,
     pub observed: Observed,
     pub request: plan::ResolvedRequest,
     pub rules: Rules,

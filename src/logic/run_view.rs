@@ -10,15 +10,15 @@ pub mod guidance;
 pub mod history;
 pub mod lab_work;
 mod legacy;
+mod member_tracker;
 pub mod operation;
 pub mod predictions;
-mod sightings;
 #[cfg(test)]
 mod tests;
 
 use std::{collections::BTreeMap, ops::Deref};
 
-pub use self::sightings::FRESH_MS;
+pub use self::member_tracker::FRESH_MS;
 use self::{
     activity::Activities,
     by_hand::WorkByHand,
@@ -27,8 +27,8 @@ use self::{
     credits::Credits,
     guidance::Guidance,
     history::History,
+    member_tracker::MemberTracker,
     predictions::Predictions,
-    sightings::MemberTracker,
 };
 use crate::{
     cluster::{EtcdVersion, MemberName},
@@ -295,7 +295,7 @@ impl RunView {
 
     /// Applies a status poll that arrives during a run. Unlike [`Self::set_status`], it updates
     /// only the cluster's state, not `status`, `was_unhealthy` or the history.
-    pub fn set_sightings(&mut self, ms: u64, status: &Status) {
+    pub fn apply_poll_during_run(&mut self, ms: u64, status: &Status) {
         self.tracker.set_status(ms, status);
     }
 

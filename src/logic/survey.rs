@@ -1,10 +1,10 @@
 //! The read-only script that collects a node's current state.
 
-pub mod admission;
 mod data_dir;
 pub mod endpoint;
 pub mod facts;
 pub mod firewall;
+pub mod firewall_survey;
 pub mod gateway_user;
 pub mod inspect;
 pub mod interface;

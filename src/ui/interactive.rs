@@ -28,10 +28,7 @@ use crate::{
         run::{Claim, Run},
     },
     event::Intent,
-    logic::{
-        record::Entry,
-        run_view::cluster::ClusterState,
-    },
+    logic::{record::Entry, run_view::cluster::ClusterState},
     pki::{Authority, describe::issuer},
     runtime::{
         engine::{RunCommand, RunConfig, connector::ssh::SshConnector},

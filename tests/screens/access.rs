@@ -42,16 +42,16 @@ fn new_key() -> LoginResult {
     }
 }
 
-fn saw(model: &mut Model, last: u8, fingerprint: &str, standing: HostKeyStatus) {
+fn saw(model: &mut Model, last: u8, fingerprint: &str, status: HostKeyStatus) {
     let user = ("ops".to_owned(), UserSource::Config("/home/ops/.ssh/config".into()));
-    saw_as(model, last, fingerprint, standing, user);
+    saw_as(model, last, fingerprint, status, user);
 }
 
 fn saw_as(
     model: &mut Model,
     last: u8,
     fingerprint: &str,
-    standing: HostKeyStatus,
+    status: HostKeyStatus,
     user: (String, UserSource),
 ) {
     let address: Option<IpAddr> = format!("198.18.30.{last}").parse().ok();
@@ -62,7 +62,7 @@ fn saw_as(
             address,
             key_type: "ssh-ed25519".to_owned(),
             fingerprint: fingerprint.to_owned(),
-            status: standing,
+            status,
             user: Some(user),
         }),
     );

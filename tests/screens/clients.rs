@@ -7,7 +7,7 @@ use quorate::{
     app::{edits::EditJob, new_cluster::SaveError},
     logic::{
         spec::{Application, Spec},
-        survey::{admission::Admission, firewall::Firewall},
+        survey::{firewall::Firewall, firewall_survey::FirewallSurvey},
     },
     ui::screen::{
         Effect, Job, JobResult, MenuItem, Model, Msg, PageId,
@@ -152,7 +152,7 @@ fn spec(text: &str) -> Spec {
 }
 
 fn read_firewalls(model: &mut Model, answer: Result<&str, &str>) {
-    let answer = answer.map(Admission::parse).map_err(str::to_owned);
+    let answer = answer.map(FirewallSurvey::parse).map_err(str::to_owned);
     update(model, Msg::Done(JobResult::FirewallsRead(vec![answer])));
 }
 

@@ -7,7 +7,7 @@ use quorate::{
     cluster::{EtcdVersion, MemberName},
     logic::{
         connect::{
-            Client, Connection, WayIn,
+            Client, ClientAccess, Connection,
             outcome::{
                 Answer, Authentication, Certificate, CertificateChange, Outcome, Proof, Route,
             },
@@ -38,7 +38,7 @@ fn connection(model: &Model, client: Client, days: i64) -> Connection {
         folder,
         install_dir: None,
         expires_unix: Some(started(model) + days * DAY + 3600),
-        way_in: WayIn::default(),
+        way_in: ClientAccess::default(),
     }
 }
 
@@ -104,7 +104,7 @@ pub(super) fn succeed(model: &mut Model, client: &Client) {
             user: None,
         }),
         connection,
-        remarks: Vec::new(),
+        follow_ups: Vec::new(),
         cluster: "icc-etcd".to_owned(),
         written: Vec::new(),
         moved_aside: Vec::new(),

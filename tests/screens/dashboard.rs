@@ -14,7 +14,7 @@ use quorate::{
     ui::screen::{
         Appearance, Effect, Job, JobResult, Model, PageId,
         backups::BackupReport,
-        live::{outlook::Outlook, vitals::MAX_SAMPLES},
+        live::{repair_options::RepairOptions, vitals::MAX_SAMPLES},
         pages::cluster::{ClusterAction, choices},
         status_line,
     },
@@ -23,7 +23,7 @@ use quorate::{
 use self::scene::{LONG, SHORT, Scene};
 use super::{AGREES, draw, key, model_at, snapshot, ui_text};
 
-const CAN_REPAIR: Outlook = Outlook { can_repair: true, needs_restore: false };
+const CAN_REPAIR: RepairOptions = RepairOptions { can_repair: true, needs_restore: false };
 
 fn starts_check(effects: &[Effect]) -> bool {
     effects.iter().any(|effect| matches!(effect, Effect::Job(Job::CheckRepair)))
@@ -59,7 +59,7 @@ fn pages() {
         if let Some(cut_off) = signs.find('w') {
             scene.break_path(0, cut_off);
         }
-        scene.finish(JobResult::RepairChecked(Outlook {
+        scene.finish(JobResult::RepairChecked(RepairOptions {
             can_repair: signs.contains('x'),
             ..CAN_REPAIR
         }));
@@ -238,7 +238,7 @@ fn repair_is_offered_only_if_the_planner_has_a_change() {
     assert!(starts_check(&scene.poll("++++x")));
     assert!(!starts_check(&scene.poll("++++x")), "one check at a time");
     assert_shows(&scene.model, &["Checking whether quorate"], &["Repair"]);
-    scene.finish(JobResult::RepairChecked(Outlook::default()));
+    scene.finish(JobResult::RepairChecked(RepairOptions::default()));
     assert!(!starts_check(&scene.poll("++++x")), "the fault is the same");
     assert_shows(&scene.model, &["no repair for this"], &["Repair"]);
     assert!(starts_check(&scene.poll("+++xx")));

@@ -13,7 +13,7 @@ use quorate::{
     runtime::{engine::etcd::RequestError, ssh::https::TlsFault},
     ui::screen::{
         Artifact, Dialog, Effect, Exit, Job, JobResult, Model, Msg, RunMode,
-        live::outlook::Outlook,
+        live::repair_options::RepairOptions,
         pages::cluster::{ClusterAction, choices},
         update,
     },
@@ -69,8 +69,8 @@ fn report_status(model: &mut Model, down: &[usize]) {
     let status = status(model, down);
     let effects = update(model, Msg::Done(JobResult::Refreshed(Box::new(status))));
     if effects.iter().any(|effect| matches!(effect, Effect::Job(Job::CheckRepair))) {
-        let outlook = Outlook { can_repair: true, needs_restore: false };
-        update(model, Msg::Done(JobResult::RepairChecked(outlook)));
+        let repair_options = RepairOptions { can_repair: true, needs_restore: false };
+        update(model, Msg::Done(JobResult::RepairChecked(repair_options)));
     }
 }
 

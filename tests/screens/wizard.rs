@@ -37,7 +37,7 @@ pub(super) fn welcome() -> Model {
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     model.etcd.propose_token(Some(2026));
     // The user has moved the selection, and returned to the first choice.
-    model.pages.welcome.touched = true;
+    model.pages.welcome.has_user_selection = true;
     let checks = [
         ("root", Verdict::Ok, "sudo asks once, for the machines and their network", ""),
         (
@@ -724,7 +724,7 @@ fn not_yet_leads_back() {
 #[test]
 fn machines_that_exist_are_started_not_built() {
     let [mut model, _] = building();
-    model.pages.building.exist = true;
+    model.pages.building.machines_exist = true;
     let screen = super::ui_text(&model);
     assert!(screen.contains("Starting the machines") && !screen.contains("Building"), "{screen}");
     let mut model = welcome();

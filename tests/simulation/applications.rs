@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use quorate::logic::{
     connect::{
-        Connection, WayIn,
-        standing::{Requirements, Standing},
+        ClientAccess, Connection,
+        client_status::{ClientStatus, Requirements},
     },
     findings::Diagnosis,
     spec::Application,
@@ -100,26 +100,26 @@ fn run(world: &mut World, operator: &mut Operator, all: &[Connection], finishes:
 }
 
 fn judge(operator: &mut Operator, all: &[Connection]) {
-    let WayIn { hosts, trusted_cas, .. } = new_files(operator);
+    let ClientAccess { hosts, trusted_cas, .. } = new_files(operator);
     let (member_cas, client_cas) = (trusted_cas.clone(), trusted_cas);
     let required = Requirements { hosts, member_cas, client_cas, ..Requirements::default() };
     operator.applications =
-        all.iter().map(|known| Standing::new(known, &required, "prod", 0)).collect();
+        all.iter().map(|known| ClientStatus::new(known, &required, "prod", 0)).collect();
 }
 
 fn connect(world: &mut World, operator: &Operator, known: &mut Connection) {
     let new = new_files(operator);
     let trusted_cas = &new.trusted_cas | &known.way_in.trusted_cas;
-    let both = WayIn { trusted_cas, issuer: known.way_in.issuer.clone(), ..new.clone() };
-    let choices = [new, WayIn { keeps_issuer: true, ..both }];
+    let both = ClientAccess { trusted_cas, issuer: known.way_in.issuer.clone(), ..new.clone() };
+    let choices = [new, ClientAccess { keeps_issuer: true, ..both }];
     if let Some(files) = choices.into_iter().find(|files| can_connect(world, operator, files)) {
         known.way_in = files;
     }
     world.record(|| format!("connect: {known:?}"));
 }
 
-fn new_files(operator: &Operator) -> WayIn {
-    WayIn {
+fn new_files(operator: &Operator) -> ClientAccess {
+    ClientAccess {
         hosts: operator.file.iter().map(ToString::to_string).collect(),
         trusted_cas: BTreeSet::from([operator.ca.to_string()]),
         issuer: Some(operator.ca.to_string()),
@@ -128,7 +128,7 @@ fn new_files(operator: &Operator) -> WayIn {
 }
 
 /// Whether every running member would accept a new connection.
-fn can_connect(world: &World, operator: &Operator, files: &WayIn) -> bool {
+fn can_connect(world: &World, operator: &Operator, files: &ClientAccess) -> bool {
     let issuer: u8 = files.issuer.as_ref().unwrap().parse().unwrap();
     members(world, operator).all(|machine| {
         files.trusted_cas.contains(&machine.signed_by.to_string())

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use quorate::{
     cluster::{Cluster, Digest, MemberName},
     logic::{
-        connect::standing::Standing,
+        connect::client_status::ClientStatus,
         findings::Diagnosis,
         plan::{Action, Change, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
         reconcile::{self, Advice, Approval, Assessment, Inputs, KnownCluster, assignments},
@@ -42,7 +42,7 @@ pub(crate) struct Operator {
     /// The CA that signed them.
     pub(crate) ca: u8,
     /// The connected applications, as the folder's files show them.
-    pub(crate) applications: Vec<Standing>,
+    pub(crate) applications: Vec<ClientStatus>,
     /// The place of the wanted release in [`names::RELEASES`].
     pub(crate) release: usize,
     /// `keep` under `[backup]`.

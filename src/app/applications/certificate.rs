@@ -5,16 +5,16 @@
 
 use std::path::Path;
 
-use super::{ApplicationError, Request, proof::Tester, standing};
+use super::{ApplicationError, Request, client_statuses, proof::Tester};
 use crate::{
     app::{Error, FailedTo, Result, cluster_file::LoadedCluster},
     logic::{
         connect::{
-            Connection, WayIn,
+            ClientAccess, Connection,
+            client_status::{ClientStatus, Problem},
+            follow_up::FollowUp,
             outcome::{Certificate, CertificateChange, Proof},
-            remark::Remark,
             settings::CA_FILE,
-            standing::{Problem, Standing},
         },
         spec::Application,
     },
@@ -31,8 +31,8 @@ use crate::{
 pub(super) struct Certified {
     pub set: Set,
     pub certificate: Option<Certificate>,
-    pub way_in: WayIn,
-    pub remarks: Vec<Remark>,
+    pub way_in: ClientAccess,
+    pub follow_ups: Vec<FollowUp>,
 }
 
 /// Writes nothing. `before` is the client's last record.
@@ -44,10 +44,12 @@ pub(super) fn get(
     now_unix: i64,
 ) -> Result<(Certified, Option<Proof>)> {
     let loaded = tester.loaded;
-    let standings = standing(loaded).map_err(ApplicationError::UnreadableList)?;
-    let standing = standings.iter().find(|standing| standing.client == request.client);
-    let needs_new_ca = standing.is_some_and(Standing::needs_new_ca);
-    let is_moving = standing.is_some_and(|standing| standing.problem == Some(Problem::Moving));
+    let statuses = client_statuses(loaded).map_err(ApplicationError::UnreadableList)?;
+    let client_status =
+        statuses.iter().find(|client_status| client_status.client == request.client);
+    let needs_new_ca = client_status.is_some_and(ClientStatus::needs_new_ca);
+    let is_moving =
+        client_status.is_some_and(|client_status| client_status.problem == Some(Problem::Moving));
     let is_own_folder = before.is_some_and(|before| before.folder == folder);
     let attempt = obtain(loaded, request, folder, is_own_folder, now_unix).and_then(|new| {
         let proof = tester.test_certificate(&new.ca, &new.pair)?;
@@ -55,12 +57,12 @@ pub(super) fn get(
     });
     let error = match attempt {
         Ok((new, proof)) => {
-            let remark = match proof {
-                None if needs_new_ca || is_moving => Some(Remark::UntestedNewCa),
-                _ => is_moving.then_some(Remark::LeftOldCa),
+            let follow_up = match proof {
+                None if needs_new_ca || is_moving => Some(FollowUp::UntestedNewCa),
+                _ => is_moving.then_some(FollowUp::LeftOldCa),
             };
             let certified = from_file_ca(loaded, request, new, is_own_folder)?;
-            return Ok((Certified { remarks: Vec::from_iter(remark), ..certified }, proof));
+            return Ok((Certified { follow_ups: Vec::from_iter(follow_up), ..certified }, proof));
         }
         Err(error) => error,
     };
@@ -90,10 +92,10 @@ fn from_file_ca(
 ) -> Result<Certified> {
     let signer = loaded.etcd.client_ca.as_ref().unwrap_or(&loaded.cluster.tls.ca);
     let accepted = files::read(signer).failed_to(format!("read {}", signer.display()))?;
-    let way_in = WayIn {
+    let way_in = ClientAccess {
         trusted_cas: trust::cas(&new.ca),
         issuer: trust::signers(&accepted, &new.pair.cert_pem).pop_first(),
-        ..WayIn::default()
+        ..ClientAccess::default()
     };
     let change = match new.origin {
         Origin::New if !is_own_folder => CertificateChange::Issued,
@@ -103,7 +105,7 @@ fn from_file_ca(
     let (user, end_unix, is_due) = (new.common_name(), new.end_unix, new.is_due);
     let certificate = Some(Certificate { change, end_unix, is_due, user });
     let set = new.into_set(&request.client.file_stem());
-    Ok(Certified { set, certificate, way_in, remarks: Vec::new() })
+    Ok(Certified { set, certificate, way_in, follow_ups: Vec::new() })
 }
 
 /// Keeps the old certificate, and trusts the new CA too. `None` if that is no way in either.
@@ -138,8 +140,8 @@ fn with_both_cas(
             is_due: false,
             user,
         }),
-        way_in: WayIn { trusted_cas, issuer, keeps_issuer: true, ..WayIn::default() },
-        remarks: vec![Remark::TrustsBothCas],
+        way_in: ClientAccess { trusted_cas, issuer, keeps_issuer: true, ..ClientAccess::default() },
+        follow_ups: vec![FollowUp::TrustsBothCas],
     };
     Some((certified, proof))
 }

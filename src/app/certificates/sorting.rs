@@ -59,7 +59,7 @@ impl FolderContents {
         };
         Self {
             counts: sorted.counts(),
-            columns: sorted.judge_with(assignment, inspect),
+            columns: sorted.judge_certificates_with(assignment, inspect),
             csr_keys: Vec::new(),
             problems: sorted.troubles.clone(),
             in_place: sorted.in_place(assignment, folder),

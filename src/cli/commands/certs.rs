@@ -161,7 +161,7 @@ fn print_next_step(target: &Target, loaded: &LoadedCluster) -> io::Result<()> {
 
 /// Names the applications that a new CA would lock out. `status` reports an unreadable list.
 fn print_applications_first(loaded: &LoadedCluster) -> io::Result<()> {
-    let applications = applications::standing(loaded).unwrap_or_default();
+    let applications = applications::client_statuses(loaded).unwrap_or_default();
     applications.iter().filter(|known| known.needs_new_ca()).try_for_each(|known| {
         let (client, command) = (&known.client, known.command());
         writeln!(io::stderr(), "quorate: before `up`, let {client} trust the new CA: {command}")

@@ -4,8 +4,8 @@ use std::{collections::BTreeSet, path::PathBuf};
 
 use super::{
     Client, Connection, Expiry,
+    follow_up::FollowUp,
     profile::{Api, OLDEST_FOR_APISIX, OLDEST_PATRONI_WITH_USERS, needs_new_patroni},
-    remark::Remark,
 };
 use crate::{
     cluster::{EtcdVersion, MemberName, kubeadm},
@@ -90,7 +90,7 @@ pub struct Outcome {
     pub compacts: bool,
     /// The clients that were connected before, this one included.
     pub earlier: Vec<Connection>,
-    pub remarks: Vec<Remark>,
+    pub follow_ups: Vec<FollowUp>,
     /// Why the connection could not be recorded, as a clause.
     pub unrecorded: Option<String>,
     pub instructions: String,
@@ -119,10 +119,10 @@ impl Outcome {
         let problems = self.version_problem().into_iter().chain(self.shared_keys_problem());
         let problems = problems.chain(self.login_problem()).chain(self.gateway_problem());
         let problems = problems.map(|note| (Level::Problem, note));
-        let remarks = self.remarks.iter().map(|r| r.note(&self.connection, &self.cluster));
+        let follow_ups = self.follow_ups.iter().map(|r| r.note(&self.connection, &self.cluster));
         let advice = self.advice().into_iter().map(|note| (Level::Advice, note));
         let notes = [self.certificate_note()].into_iter().chain(done).chain(problems);
-        notes.chain(remarks).chain(advice).collect()
+        notes.chain(follow_ups).chain(advice).collect()
     }
 
     fn client(&self) -> &Client {

@@ -21,13 +21,14 @@ pub struct Firewalls {
     pub with_stale_rules: Vec<NodeIndex>,
     /// For each entry of the member list, the nodes whose rules become stale once that member has
     /// left or moved.
-    pub stale_without: BTreeMap<MemberId, Vec<NodeIndex>>,
+    pub stale_after_removal: BTreeMap<MemberId, Vec<NodeIndex>>,
 }
 
 impl Firewalls {
     /// Updates the forecast for a member that leaves or moves: the rules for its address are stale.
     pub(super) fn release(&mut self, member: MemberId) {
-        self.with_stale_rules.extend(self.stale_without.remove(&member).into_iter().flatten());
+        self.with_stale_rules
+            .extend(self.stale_after_removal.remove(&member).into_iter().flatten());
         self.with_stale_rules.sort_unstable();
         self.with_stale_rules.dedup();
     }

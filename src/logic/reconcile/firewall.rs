@@ -28,12 +28,12 @@ pub(super) fn observe(
         members.map(|(index, _)| index).collect()
     };
     let entries = surveys.values().take(1).flat_map(|node| node.inputs.firewalls.entries());
-    let stale_without =
+    let stale_after_removal =
         entries.map(|id| (id, nodes(&|firewall| !firewall.stale(|other| other == id).is_empty())));
     Firewalls {
         with_missing_rules: nodes(&|firewall| !firewall.missing().is_empty()),
         with_stale_rules: nodes(&|firewall| !firewall.stale(|_| false).is_empty()),
-        stale_without: stale_without.filter(|(_, nodes)| !nodes.is_empty()).collect(),
+        stale_after_removal: stale_after_removal.filter(|(_, nodes)| !nodes.is_empty()).collect(),
     }
 }
 

@@ -200,7 +200,10 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Diagnosis> {
     }
     let peers = blocked.join(", ");
     let unusual = node.facts.routes.iter().find_map(|(peer, route)| {
-        Some((route.dead_end(&peer.to_string())?, format!("ip route get {peer}: {}", route.line)))
+        Some((
+            route.describe_misrouting(&peer.to_string())?,
+            format!("ip route get {peer}: {}", route.line),
+        ))
     });
     let is_dropped = node.facts.peer_ports.values().any(|state| *state == PortState::Timeout);
     let finding = match unusual {

@@ -24,7 +24,7 @@ pub(crate) struct VersionResponse {
 
 impl VersionResponse {
     /// A member learns the cluster version only once a leader has been elected.
-    pub(crate) fn is_decided(&self) -> bool {
+    pub(crate) fn has_cluster_version(&self) -> bool {
         self.cluster != "not_decided"
     }
 }
@@ -294,7 +294,9 @@ mod tests {
         assert_eq!((member.id, member.learner), (MemberId(u64::MAX), true));
         assert_eq!(parse::<HashKvResponse>(r#"{"header":{"revision":7}}"#).revision(), Some(7));
         assert_eq!(parse::<HashKvResponse>("{}").revision(), None);
-        assert!(!parse::<VersionResponse>(r#"{"etcdcluster":"not_decided"}"#).is_decided());
+        assert!(
+            !parse::<VersionResponse>(r#"{"etcdcluster":"not_decided"}"#).has_cluster_version()
+        );
     }
 
     #[test]

@@ -28,7 +28,7 @@ impl Route {
 
     /// Why the route may keep a connection from opening, worded to follow the node's name in a
     /// sentence.
-    pub fn dead_end(&self, peer: &str) -> Option<String> {
+    pub fn describe_misrouting(&self, peer: &str) -> Option<String> {
         let own_device = &self.own_device;
         match self.field("dev") {
             None => Some(format!("has no route to {peer}")),
@@ -66,7 +66,8 @@ mod tests {
             ),
         ] {
             let (_, route) = Route::parse(&format!("10.0.0.2 eth0 {line}")).unwrap();
-            let anomaly = route.dead_end("n2").or(route.other_source([10, 0, 0, 1].into(), "n2"));
+            let anomaly =
+                route.describe_misrouting("n2").or(route.other_source([10, 0, 0, 1].into(), "n2"));
             assert_eq!(anomaly.as_deref(), expected);
         }
     }

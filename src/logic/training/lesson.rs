@@ -114,7 +114,7 @@ pub fn for_change(kind: ChangeKind) -> Vec<Block<'static>> {
 }
 
 /// The full lesson that covers this kind of change, if there is one.
-pub fn behind_change(kind: ChangeKind) -> Option<Lesson<'static>> {
+pub fn lesson_covering_change(kind: ChangeKind) -> Option<Lesson<'static>> {
     match kind {
         ChangeKind::Restore | ChangeKind::FinishRestore | ChangeKind::BackUp => Some(backups()),
         ChangeKind::Remove | ChangeKind::Promote => Some(lesson(Step::Members)),

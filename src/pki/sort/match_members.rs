@@ -141,11 +141,11 @@ impl Sorted {
     /// Inspects each member's certificate. `clock` returns the node's time in Unix seconds.
     #[must_use]
     pub fn judge(&self, serves: &Serves, clock: impl Fn(&MemberName) -> i64) -> Vec<Column> {
-        self.judge_with(serves, |bundle, need| bundle.inspect(need, clock(&need.name)))
+        self.judge_certificates_with(serves, |bundle, need| bundle.inspect(need, clock(&need.name)))
     }
 
     /// Like [`Self::judge`], with the rows that `inspect` returns.
-    pub(crate) fn judge_with(
+    pub(crate) fn judge_certificates_with(
         &self,
         serves: &Serves,
         inspect: impl Fn(&Bundle, &Need) -> Vec<Requirement>,

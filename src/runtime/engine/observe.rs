@@ -54,8 +54,8 @@ pub fn survey(
 
 /// The address that the node's SSH connection comes from, if the node can tell.
 pub fn caller(host: &mut dyn Host) -> Option<std::net::IpAddr> {
-    let output = run_one(host, &survey::admission::caller_script()).ok()?;
-    survey::admission::Admission::parse(&output).caller
+    let output = run_one(host, &survey::firewall_survey::caller_script()).ok()?;
+    survey::firewall_survey::FirewallSurvey::parse(&output).caller
 }
 
 /// Surveys a node that is in no cluster file. The error is a clause.

@@ -31,7 +31,7 @@ use crate::{
         status::{DownCause, MemberStatus, NoAnswerKind, Reach, Readings, Status},
         steps::verify::{
             measurement::is_at_quota,
-            strain::{self, InspectedMember, NodeStrain, StrainMetrics},
+            strain::{self, InspectedMember, NodeOverload, OverloadMetrics},
         },
         survey::{
             journal::{self, JournalTail},
@@ -70,7 +70,7 @@ pub struct StatusReader {
     /// For the members that answered the last poll.
     constants: Mutex<BTreeMap<Address, Constants>>,
     /// From each member's first answer.
-    strain: Mutex<BTreeMap<Address, StrainMetrics>>,
+    strain: Mutex<BTreeMap<Address, OverloadMetrics>>,
     /// The polls since the first, or since one found a stall.
     quiet_polls: AtomicUsize,
 }
@@ -200,7 +200,7 @@ impl StatusReader {
     }
 
     /// The counters of the members that have answered a poll.
-    pub fn strain_metrics(&self) -> BTreeMap<Address, StrainMetrics> {
+    pub fn strain_metrics(&self) -> BTreeMap<Address, OverloadMetrics> {
         self.strain.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
@@ -209,11 +209,11 @@ impl StatusReader {
     pub fn explain_strain(
         self: &Arc<Self>,
         status: &Status,
-        metrics: &BTreeMap<Address, StrainMetrics>,
+        metrics: &BTreeMap<Address, OverloadMetrics>,
         wait: Duration,
     ) -> Vec<Diagnosis> {
         let now_unix = unix_ms().unsigned_abs() / 1000;
-        if !metrics.values().any(|sample| sample.show_strain(now_unix)) && !status.is_slow() {
+        if !metrics.values().any(|sample| sample.show_overload(now_unix)) && !status.is_slow() {
             return Vec::new();
         }
         let may_run = |member: &MemberStatus| {
@@ -222,7 +222,7 @@ impl StatusReader {
         let outputs = self.read_all(status, &strain::script(None), wait, may_run);
         let nodes =
             self.cluster.members.iter().zip(&status.members).filter_map(|(member, polled)| {
-                Some((member, polled, NodeStrain::parse(outputs.get(&member.name)?)?))
+                Some((member, polled, NodeOverload::parse(outputs.get(&member.name)?)?))
             });
         let nodes: Vec<_> = nodes.collect();
         let inspected = nodes.iter().map(|(member, polled, node)| InspectedMember {

@@ -17,7 +17,7 @@ use crate::{
     cluster::{Cluster, Digest, Etcd, Member, MemberName, Secret, etcd::Source},
     event::observation::KnownMember,
     logic::{
-        connect::standing::Standing,
+        connect::client_status::ClientStatus,
         script::{LocalFile, Script},
         spec::{ExtraName, Spec},
         steps::{ClientFiles, NodeFiles, RootUserFiles},
@@ -36,7 +36,7 @@ pub struct Vault {
     /// Keyed by the SHA-256 of the CA bundle, the certificate and the key.
     tls_clients: Mutex<BTreeMap<[String; 3], TlsClient>>,
     pub(super) old_ca: OldCa,
-    applications: Vec<Standing>,
+    applications: Vec<ClientStatus>,
     listing: Listing,
     /// Replaces the listed members once a run has seen them with TLS.
     members_with_tls: OnceLock<Vec<KnownMember>>,
@@ -139,7 +139,7 @@ impl Vault {
 
     /// Adds the connected applications. The members keep the old CAs that those still need.
     #[must_use]
-    pub(crate) fn with_applications(mut self, applications: Vec<Standing>) -> Self {
+    pub(crate) fn with_applications(mut self, applications: Vec<ClientStatus>) -> Self {
         let kept = applications.iter().filter_map(|application| application.kept_ca.as_deref());
         let kept: String = kept.collect::<BTreeSet<_>>().into_iter().collect();
         for files in self.node_files.values_mut() {
@@ -148,7 +148,7 @@ impl Vault {
         Self { applications, ..self }
     }
 
-    pub fn applications(&self) -> &[Standing] {
+    pub fn applications(&self) -> &[ClientStatus] {
         &self.applications
     }
 

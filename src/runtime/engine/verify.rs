@@ -31,7 +31,7 @@ use crate::{
         steps::verify::{
             self, Query,
             measurement::{FailedRequest, Measurement},
-            strain::{self, NodeStrain},
+            strain::{self, NodeOverload},
         },
         survey::response::{self, RangeResponse},
     },
@@ -154,7 +154,7 @@ impl Verifier {
                 let scripts: Vec<_> = scripts.map(|(_, script)| script.text.as_str()).collect();
                 let mut outputs = run_all(node.host.as_mut(), &scripts)?;
                 if self.is_check {
-                    measurement.strain = outputs.pop().and_then(|o| NodeStrain::parse(&o.stdout));
+                    measurement.strain = outputs.pop().and_then(|o| NodeOverload::parse(&o.stdout));
                 }
                 if has_answered {
                     let unit = outputs.pop().map(|answer| answer.stdout).unwrap_or_default();

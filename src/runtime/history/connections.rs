@@ -127,7 +127,7 @@ fn describe(cluster_file: &Path, error: &dyn std::fmt::Display) -> io::Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::logic::{connect::WayIn, spec::Application};
+    use crate::logic::{connect::ClientAccess, spec::Application};
 
     #[test]
     fn a_folder_beside_the_clusters_is_recorded_without_a_path_of_this_computer() {
@@ -140,7 +140,7 @@ mod tests {
             folder: root.join("apps/patroni"),
             install_dir: None,
             expires_unix: None,
-            way_in: WayIn { hosts: ["a:2379".to_owned()].into(), ..WayIn::default() },
+            way_in: ClientAccess { hosts: ["a:2379".to_owned()].into(), ..ClientAccess::default() },
         };
         remember(&root.join(name), &patroni).unwrap();
         let text = fs::read_to_string(path(&root.join(name))).unwrap();

@@ -324,7 +324,7 @@ impl SshRoute<'_> {
         let key_type = key.algorithm().to_string();
         let fingerprint = host_keys::fingerprint(key);
         let address = address.map(|a| a.ip());
-        let report_key = |standing| {
+        let report_key = |status| {
             let key_type = key_type.clone();
             let fingerprint = fingerprint.clone();
             let host = host.clone();
@@ -334,7 +334,7 @@ impl SshRoute<'_> {
                 address,
                 key_type,
                 fingerprint,
-                status: standing,
+                status,
                 user,
             });
         };

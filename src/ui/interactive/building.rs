@@ -97,7 +97,7 @@ fn show_progress(
         offset: model.offset,
         ..Context::default()
     });
-    page.pages.building.exist = machines_exist;
+    page.pages.building.machines_exist = machines_exist;
     let (exit, _) =
         terminal::show_build_progress(terminal, page, work).failed_to("use the terminal")?;
     Ok(match exit {

@@ -23,7 +23,7 @@ use crate::{
     logic::{
         connect::{Client, outcome::Outcome},
         run_view::RunView,
-        survey::admission::{self, Admission},
+        survey::firewall_survey::{self, FirewallSurvey},
     },
     runtime::{
         engine::{
@@ -40,7 +40,7 @@ use crate::{
             Artifact, Job, JobProgress, JobResult, ReplaySource,
             live::{
                 exercise::{ExerciseJob, ExerciseReport},
-                outlook::Outlook,
+                repair_options::RepairOptions,
             },
         },
         terminal::{ReplayOptions, Service, Services, ShellOpener},
@@ -91,21 +91,21 @@ impl RunServices {
     }
 
     /// Runs a check that is neither shown nor logged, and never prompts.
-    fn check_repair(&self) -> Result<Outlook> {
+    fn check_repair(&self) -> Result<RepairOptions> {
         let config = run_config(&self.loaded, Intent::Check)?;
         let connector = Arc::new(self.connector.non_interactive());
         let (run, records) = Run::start_unlogged(&self.loaded, config, connector)?;
         let mut view = RunView::default();
         records.iter().for_each(|record| view.apply(&record));
         run.finish()?;
-        Ok(Outlook::of(&view))
+        Ok(RepairOptions::of(&view))
     }
 
-    fn read_firewalls(&self) -> Vec<Result<Admission, String>> {
+    fn read_firewalls(&self) -> Vec<Result<FirewallSurvey, String>> {
         let status = &self.status;
         let answers = in_parallel(&self.loaded.cluster.members, |member| {
-            let output = status.read(&member.name, &admission::script(member));
-            output.map(|output| Admission::parse(&output)).map_err(|why| sanitize::text(&why))
+            let output = status.read(&member.name, &firewall_survey::script(member));
+            output.map(|output| FirewallSurvey::parse(&output)).map_err(|why| sanitize::text(&why))
         });
         let failed = |_| Err("internal error; please report it".to_owned());
         answers.into_iter().map(|answer| answer.unwrap_or_else(failed)).collect()
@@ -197,7 +197,7 @@ impl Services for RunServices {
             }
             Job::Edit(job) => JobResult::Edit(self.edits.run(job)),
             Job::CheckApplications => {
-                JobResult::ApplicationsChecked(applications::standing(&self.loaded).ok())
+                JobResult::ApplicationsChecked(applications::client_statuses(&self.loaded).ok())
             }
             Job::ReadFirewalls => JobResult::FirewallsRead(self.read_firewalls()),
             Job::ListConnections => JobResult::ConnectionsListed(

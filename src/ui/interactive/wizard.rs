@@ -120,12 +120,12 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
     model.pages.welcome.machines = options.machines.or(named).unwrap_or_default();
     model.pages.welcome.has_token = options.student.is_some() || options.token.is_some();
     // The command line asked for practice, so keep it selected.
-    model.pages.welcome.touched = select_practice;
+    model.pages.welcome.has_user_selection = select_practice;
     if !select_practice {
         // Cluster status is slow to load. List the names now, so that the menu does not default to
         // building machines.
         known_clusters::emit_placeholders(options, &mut |known| {
-            model.pages.welcome.known(&model.cx, known);
+            model.pages.welcome.add_known_cluster(&model.cx, known);
         });
         model.pages.welcome.select_most_urgent(&model.cx);
     }

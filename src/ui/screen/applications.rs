@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Context, Effect, Job, PageId};
-use crate::{event::Finding, logic::connect::standing::Standing};
+use crate::{event::Finding, logic::connect::client_status::ClientStatus};
 
 /// How often the applications are checked again: `quorate connect` in another terminal can change
 /// their files at any time.
@@ -12,7 +12,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 #[derive(Clone, Debug, Default)]
 pub struct State {
     /// `None` until the first check has ended, and if `cluster.clients` cannot be read.
-    standings: Option<Vec<Standing>>,
+    standings: Option<Vec<ClientStatus>>,
     checked_at: Option<Duration>,
 }
 
@@ -29,11 +29,11 @@ pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
     })
 }
 
-pub(crate) fn on_checked(cx: &mut Context, standings: Option<Vec<Standing>>) {
+pub(crate) fn on_checked(cx: &mut Context, standings: Option<Vec<ClientStatus>>) {
     cx.applications.standings = standings;
 }
 
-pub(crate) fn standings(cx: &Context) -> &[Standing] {
+pub(crate) fn standings(cx: &Context) -> &[ClientStatus] {
     cx.applications.standings.as_deref().unwrap_or_default()
 }
 
@@ -55,7 +55,8 @@ pub(crate) fn findings(cx: &Context) -> Vec<Finding> {
 /// The run's findings, without those about applications once [`findings`] has newer ones.
 pub(crate) fn other_findings(cx: &Context) -> Vec<Finding> {
     let is_replaced = |finding: &&Finding| {
-        cx.applications.standings.is_some() && Standing::has_found(&cx.run.diagnosis(finding))
+        cx.applications.standings.is_some()
+            && ClientStatus::is_client_finding(&cx.run.diagnosis(finding))
     };
     cx.run.findings.iter().filter(|finding| !is_replaced(finding)).cloned().collect()
 }

@@ -455,10 +455,10 @@ fn confirm_name(
             vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
         }
         DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
-        DialogKind::Confirm(Confirmation::Disposable) => forward_answer(model, kind, Choice::Submit),
-        DialogKind::Confirm(_) => {
-            forward_answer(model, kind, Choice::StartRun)
+        DialogKind::Confirm(Confirmation::Disposable) => {
+            forward_answer(model, kind, Choice::Submit)
         }
+        DialogKind::Confirm(_) => forward_answer(model, kind, Choice::StartRun),
         DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
         _ => Vec::new(),
     }

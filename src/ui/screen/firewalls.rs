@@ -6,8 +6,8 @@ use crate::{
     cluster::firewall::FirewallPolicy,
     event::words::list,
     logic::survey::{
-        admission::Admission,
         firewall::{Firewall, Rule},
+        firewall_survey::FirewallSurvey,
     },
 };
 
@@ -18,11 +18,11 @@ pub enum State {
     /// No node has answered. The reason is a clause.
     Unknown(String),
     /// The nodes that have answered.
-    Known { nodes: Vec<Admission>, is_complete: bool },
+    Known { nodes: Vec<FirewallSurvey>, is_complete: bool },
 }
 
 impl State {
-    pub(crate) fn new(answers: Vec<Result<Admission, String>>) -> Self {
+    pub(crate) fn new(answers: Vec<Result<FirewallSurvey, String>>) -> Self {
         let error = answers.iter().find_map(|answer| answer.as_ref().err().cloned());
         let nodes: Vec<_> = answers.into_iter().flatten().collect();
         match error {
@@ -31,7 +31,7 @@ impl State {
         }
     }
 
-    fn nodes(&self) -> &[Admission] {
+    fn nodes(&self) -> &[FirewallSurvey] {
         if let Self::Known { nodes, .. } = self { nodes } else { &[] }
     }
 
@@ -45,7 +45,7 @@ impl State {
     }
 
     /// Whether every node has answered, and none has a firewall.
-    pub(crate) fn are_absent(&self) -> bool {
+    pub(crate) fn has_no_firewalls(&self) -> bool {
         matches!(self, Self::Known { is_complete: true, .. }) && self.tools().is_none()
     }
 

@@ -8,7 +8,7 @@ use super::{
     importing::{ImportJob, ImportReport},
     live::{
         exercise::{ExerciseJob, ExerciseReport},
-        outlook::Outlook,
+        repair_options::RepairOptions,
     },
 };
 use crate::{
@@ -22,10 +22,10 @@ use crate::{
     },
     cluster::{Address, Cluster, MemberName},
     logic::{
-        connect::{Client, Connection, outcome::Outcome, standing::Standing},
+        connect::{Client, Connection, client_status::ClientStatus, outcome::Outcome},
         script::Script,
         status::Status,
-        survey::{admission::Admission, journal::JournalTail},
+        survey::{firewall_survey::FirewallSurvey, journal::JournalTail},
     },
     runtime::practice::Check,
 };
@@ -148,15 +148,15 @@ pub enum JobResult {
     },
     /// The script's output. The error is a lower-case clause.
     Observed(Result<String, String>),
-    RepairChecked(Outlook),
+    RepairChecked(RepairOptions),
     Backup(Box<BackupReport>),
     Edit(EditReport),
     /// One entry per member. The errors are lower-case clauses.
-    FirewallsRead(Vec<Result<Admission, String>>),
+    FirewallsRead(Vec<Result<FirewallSurvey, String>>),
     /// The error is a lower-case clause.
     ConnectionsListed(Result<Vec<Connection>, String>),
     /// `None` if `cluster.clients` cannot be read.
-    ApplicationsChecked(Option<Vec<Standing>>),
+    ApplicationsChecked(Option<Vec<ClientStatus>>),
     /// The error is a lower-case clause, and can have more lines.
     Connected(Result<Box<Outcome>, String>),
     /// The path of the saved report.

@@ -3,7 +3,7 @@
 
 pub mod exercise;
 pub mod journal;
-pub mod outlook;
+pub mod repair_options;
 pub mod repair_shell;
 pub mod vitals;
 
@@ -55,7 +55,7 @@ pub struct State {
     pub shell: Option<RepairShell>,
     pub vitals: vitals::Vitals,
     journal: journal::State,
-    outlook: outlook::State,
+    repair_options: repair_options::State,
 }
 
 impl State {
@@ -79,7 +79,7 @@ impl State {
 
     /// Whether the lab's cluster is stopped for an exam, or has not been checked since. This run's
     /// view of the cluster is then out of date.
-    pub fn is_set_aside(&self) -> bool {
+    pub fn is_set_aside_for_exam(&self) -> bool {
         self.exam().is_some() || self.awaits_check
     }
 
@@ -101,7 +101,8 @@ impl State {
 
 /// Whether the current page shows the status.
 fn is_visible(cx: &Context) -> bool {
-    let has_source = (cx.capabilities.refresh || cx.live.is_recorded) && !cx.live.is_set_aside();
+    let has_source =
+        (cx.capabilities.refresh || cx.live.is_recorded) && !cx.live.is_set_aside_for_exam();
     let pages = [
         PageId::Cluster,
         PageId::Changes,
@@ -170,7 +171,7 @@ fn time_until_poll(cx: &Context) -> Duration {
 
 pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
     cx.live.poll_pending = false;
-    if is_drilling(cx) && cx.page == PageId::Drill || cx.live.is_set_aside() {
+    if is_drilling(cx) && cx.page == PageId::Drill || cx.live.is_set_aside_for_exam() {
         return Vec::new();
     }
     if cx.live.hides_cause() {
@@ -179,7 +180,7 @@ pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
     if cx.running() {
         if cx.run.guidance.pause().is_some() {
             let ms = cx.clock_ms();
-            cx.run.set_sightings(ms, &status);
+            cx.run.apply_poll_during_run(ms, &status);
         }
         return Vec::new();
     }
@@ -198,7 +199,7 @@ pub(crate) fn on_status(cx: &mut Context, mut status: Status) -> Vec<Effect> {
     cx.run.set_status(ms, status);
     let exercise =
         (health != Health::Unknown).then(|| exercise::on_poll(cx, health == Health::Healthy));
-    let check = outlook::on_poll(cx, is_first_poll);
+    let check = repair_options::on_poll(cx, is_first_poll);
     record.into_iter().chain(exercise.into_iter().flatten()).chain(check).collect()
 }
 
@@ -214,7 +215,7 @@ pub(crate) fn follow_recording(cx: &mut Context) {
 
 /// Whether the planner has a change for the fault that the polls show.
 pub fn can_repair(cx: &Context) -> bool {
-    outlook::current(cx).is_some_and(|outlook| outlook.can_repair)
+    repair_options::current(cx).is_some_and(|repair_options| repair_options.can_repair)
 }
 
 /// `None` during an election, and if it is not known.

@@ -78,7 +78,7 @@ pub(crate) trait Page {
 
     /// Whether Enter would change a machine or a certificate without showing a plan or dialog
     /// first. If so, a mouse click cannot act as Enter, except on practice machines.
-    fn enter_commits(&self, _: &Context) -> bool {
+    fn enter_changes_machines(&self, _: &Context) -> bool {
         false
     }
 

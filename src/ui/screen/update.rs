@@ -144,7 +144,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
 
 fn on_job_progress(Model { cx, pages, .. }: &mut Model, progress: JobProgress) -> Vec<Effect> {
     match progress {
-        JobProgress::ClusterFound(known) => pages.welcome.known(cx, known),
+        JobProgress::ClusterFound(known) => pages.welcome.add_known_cluster(cx, known),
         JobProgress::RouteResolved { name, route } => {
             return nodes::on_route_resolved(cx, name, route);
         }
@@ -161,7 +161,9 @@ fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Ef
         JobResult::Observed(output) => {
             return predictions::on_script_ended(cx, &output).into_iter().collect();
         }
-        JobResult::RepairChecked(outlook) => pages.cluster.on_repair_checked(cx, outlook),
+        JobResult::RepairChecked(repair_options) => {
+            pages.cluster.on_repair_checked(cx, repair_options)
+        }
         JobResult::Exercise(report) => return live::exercise::on_report(cx, report),
         JobResult::Backup(report) => return pages.backups.on_report(cx, *report),
         JobResult::Edit(report) => return pages.edit.on_report(cx, report),

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::logic::steps::verify::strain::StrainMetrics;
+use quorate::logic::steps::verify::strain::OverloadMetrics;
 
 use crate::machines::support::{
     client,
@@ -66,7 +66,7 @@ fn clear_incidents(lab: &Lab) {
     wait_until("no member has counted an incident", || {
         let now = jiff::Timestamp::now().as_second().unsigned_abs();
         let has_incident =
-            |node| StrainMetrics::parse(&client::metrics(lab, node)).show_strain(now);
+            |node| OverloadMetrics::parse(&client::metrics(lab, node)).show_overload(now);
         let strained: Vec<_> = lab.nodes().into_iter().filter(|node| has_incident(node)).collect();
         if !strained.is_empty() {
             println!("{strained:?} have counted an incident, so all members restart");

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use quorate::{
     logic::{
         connect::{
-            Connection, WayIn,
-            standing::{Requirements, Standing},
+            ClientAccess, Connection,
+            client_status::{ClientStatus, Requirements},
         },
         record::Record,
         spec::Application,
@@ -24,19 +24,21 @@ use super::{
 use crate::{draw, snapshot};
 
 /// An application whose files have `ca` and `host`, where the cluster file has `new` and `a`.
-fn standing(kind: Application, ca: &str, host: &str) -> Standing {
+fn client_status(kind: Application, ca: &str, host: &str) -> ClientStatus {
     let set = |item: &str| BTreeSet::from([item.to_owned()]);
-    let way_in = WayIn { hosts: set(host), trusted_cas: set(ca), ..WayIn::default() };
+    let way_in = ClientAccess { hosts: set(host), trusted_cas: set(ca), ..ClientAccess::default() };
     let (client, folder) = (kind.into(), "app".into());
     let known = Connection { client, folder, install_dir: None, expires_unix: Some(1), way_in };
     let required =
         Requirements { hosts: set("a"), member_cas: set("new"), ..Requirements::default() };
-    Standing::new(&known, &required, "pg", 0)
+    ClientStatus::new(&known, &required, "pg", 0)
 }
 
 fn with_patroni(scene: &mut Scene, ca: &str, host: &str) {
-    let all =
-        vec![standing(Application::Patroni, ca, host), standing(Application::Etcdctl, "new", "a")];
+    let all = vec![
+        client_status(Application::Patroni, ca, host),
+        client_status(Application::Etcdctl, "new", "a"),
+    ];
     scene.finish(JobResult::ApplicationsChecked(Some(all)));
 }
 
@@ -63,7 +65,7 @@ fn applications_get_one_row_and_a_problem_gets_its_command() {
 #[test]
 fn the_runs_warning_about_an_application_goes_once_that_is_connected_again() {
     let mut scene = Scene::new(3, SHORT);
-    let problem = standing(Application::Patroni, "old", "a").finding(true).expect("a problem");
+    let problem = client_status(Application::Patroni, "old", "a").finding(true).expect("a problem");
     scene.model.run.apply(&Record::new(0, problem));
     let checks = |scene: &mut Scene| {
         scene.wait(1).iter().any(|effect| matches!(effect, Effect::Job(Job::CheckApplications)))

@@ -5,7 +5,7 @@ use quorate::{
     logic::spec::Application,
     ui::screen::{
         Effect, Exit, JobResult, Msg, PageId, RunMode,
-        live::outlook::Outlook,
+        live::repair_options::RepairOptions,
         pages::cluster::{ClusterAction, choices},
         update,
     },
@@ -33,7 +33,7 @@ fn press(scene: &mut Scene, key: KeyCode) -> Vec<Effect> {
 fn enter_starts_nothing_once_its_entry_is_gone() {
     let mut scene = for_patroni();
     scene.poll("++t");
-    scene.finish(JobResult::RepairChecked(Outlook::default()));
+    scene.finish(JobResult::RepairChecked(RepairOptions::default()));
     scene.poll("++t");
     assert_shows(&scene.model, &["The menu has changed.", "Shell"], &["▸ Shell", "Connect"]);
     assert!(press(&mut scene, KeyCode::Enter).is_empty());

@@ -54,7 +54,8 @@ impl Trial {
     /// Carries out `request`, and tests the prediction of each step in `pauses`.
     pub(super) fn run(&self, request: Request, mut pauses: &[Step]) -> Result<(), RunError> {
         let (loaded, config) = configure(self.loaded.clone(), request)?;
-        let (run, records) = Run::start_unlogged(&loaded, config, Arc::clone(&self.connector) as _)?;
+        let (run, records) =
+            Run::start_unlogged(&loaded, config, Arc::clone(&self.connector) as _)?;
         let nodes: Vec<_> =
             self.loaded.cluster.members.iter().map(|member| member.name.clone()).collect();
         let mut view = RunView::default();
@@ -80,7 +81,8 @@ impl Trial {
 
     fn test_prediction(&self, step: Step) {
         let mut questions = self.course.predictions.iter().enumerate();
-        let Some((index, question)) = questions.find(|(_, question)| question.before == step) else {
+        let Some((index, question)) = questions.find(|(_, question)| question.before == step)
+        else {
             return;
         };
         let verdict = match self.observe(question) {
@@ -105,7 +107,10 @@ impl Trial {
         let mut lines = output.trim().lines();
         let answer = lines.next().unwrap_or_default().to_owned();
         if !question.answers.contains(&answer) {
-            return Err(PredictionError::UnknownAnswer { answer, answers: question.answers.clone() });
+            return Err(PredictionError::UnknownAnswer {
+                answer,
+                answers: question.answers.clone(),
+            });
         }
         if lines.next().is_none() {
             return Err(PredictionError::NoEvidence);

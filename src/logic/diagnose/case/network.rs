@@ -100,7 +100,7 @@ impl<'a> Case<'a> {
             let is_closed = self.evidence.get(&from.name)?.unreached.contains_key(&to.address.ip());
             let route = route(from, to)?;
             if is_closed {
-                route.dead_end(name)
+                route.describe_misrouting(name)
             } else {
                 route.other_source(from.address.ip(), name)
             }

@@ -29,7 +29,7 @@ fn fields(world: &mut World) -> Fields {
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file kept_trust keeps_old_ca
         has_member_list target_version downgrade corrupt access lacking_root_user space unmounted restore
         unrecorded_restore serving_old_data; nodes reports firewalls);
-    add!(fields, firewalls, Firewalls: with_missing_rules with_stale_rules stale_without);
+    add!(fields, firewalls, Firewalls: with_missing_rules with_stale_rules stale_after_removal);
     if let Some(lock) = lock {
         add!(fields, lock, Lock: index members);
     }
@@ -138,7 +138,7 @@ fn cases() -> Vec<Case> {
         case("Observed.lacking_root_user", |w| drifts(w, task_name::ROOT_USER_CERT), [0]),
         case("Observed.space", |w| w.etcd(2).is_full = true, Space::StaleAlarm),
         case("Observed.space", |w| (w.etcd(2).is_full, w.etcd(2).db_bytes) = (true, 2 << 30), Space::Full),
-        case("Firewalls.stale_without", leaving_member, BTreeMap::from([(serving(|_| ()).list()[4].id, [0, 1, 2, 3])])),
+        case("Firewalls.stale_after_removal", leaving_member, BTreeMap::from([(serving(|_| ()).list()[4].id, [0, 1, 2, 3])])),
         case("Firewalls.with_missing_rules", |w| turn_on(w, &[1], &[]), [0, 1, 2, 3, 4]),
         case("Firewalls.with_stale_rules", stale_client, [0, 1, 2, 3, 4]),
         case("Observed.unmounted", |w| w.unmount(2), Some(1)),

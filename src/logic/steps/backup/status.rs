@@ -185,7 +185,7 @@ impl BackupStatus {
 
     /// A warning for each reason why nodes could not be asked about their schedule. `cluster` is
     /// the cluster's argument in a command.
-    pub fn unseen_warnings(&self, cluster: &str) -> Vec<Diagnosis> {
+    pub fn unreachable_warnings(&self, cluster: &str) -> Vec<Diagnosis> {
         let mut reasons: Vec<(&String, Vec<&MemberName>)> = Vec::new();
         for (node, reason) in &self.unreachable {
             match reasons.iter_mut().find(|(known, _)| *known == reason) {

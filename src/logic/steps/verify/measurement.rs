@@ -7,7 +7,7 @@ use super::{
     data::Comparison,
     history::Revisions,
     stall::{self, Position},
-    strain::{self, InspectedMember, NodeStrain, StrainMetrics},
+    strain::{self, InspectedMember, NodeOverload, OverloadMetrics},
 };
 use crate::{
     base::units::age,
@@ -36,8 +36,8 @@ pub struct Measurement {
     pub quota_bytes: Option<u64>,
     pub revisions: Option<Revisions>,
     pub position: Option<Position>,
-    pub strain: Option<NodeStrain>,
-    pub strain_metrics: Option<StrainMetrics>,
+    pub strain: Option<NodeOverload>,
+    pub strain_metrics: Option<OverloadMetrics>,
     /// When etcd started, in Unix milliseconds on this computer.
     pub started_ms: Option<i64>,
     /// The number of automatic restarts, if etcd is in a restart loop.

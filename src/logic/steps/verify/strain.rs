@@ -40,14 +40,14 @@ const MIN_ROUND_TRIPS: f64 = 6.0;
 const SLOW_SYNC_SECS: f64 = 1.024;
 const MAX_QUOTED_CHARS: usize = 200;
 
-/// Returns the script whose output [`NodeStrain::parse`] reads.
+/// Returns the script whose output [`NodeOverload::parse`] reads.
 pub fn script(active_pid: Option<u32>) -> Script {
     Script::builder().args(active_pid).include(include_str!("strain.sh")).build()
 }
 
 /// What a member's metrics have counted since etcd started.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StrainMetrics {
+pub struct OverloadMetrics {
     /// Late heartbeats, slow syncs and reads, and changes of leader.
     incidents: u64,
     started_unix: Option<u64>,
@@ -55,7 +55,7 @@ pub struct StrainMetrics {
     slow_peers: Vec<MemberId>,
 }
 
-impl StrainMetrics {
+impl OverloadMetrics {
     pub fn parse(metrics: &str) -> Self {
         const ROUND_TRIPS: &str = "etcd_network_peer_round_trip_time_seconds";
         // Extract these lines once, because they are scanned again for each peer's histogram.
@@ -86,7 +86,7 @@ impl StrainMetrics {
 
     /// Whether the metrics justify an SSH login to read the node's recent log. The counters never
     /// go down, so one incident per hour of uptime is tolerated.
-    pub fn show_strain(&self, now_unix: u64) -> bool {
+    pub fn show_overload(&self, now_unix: u64) -> bool {
         let hours = self.started_unix.map(|started| now_unix.saturating_sub(started) / 3600);
         !self.slow_peers.is_empty() || hours.is_some_and(|hours| self.incidents > hours)
     }
@@ -115,7 +115,7 @@ impl Pressure {
 
 /// The signs of overload that the kernel and etcd's log on one node show for the last five minutes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeStrain {
+pub struct NodeOverload {
     uptime_secs: u64,
     /// `None` on a kernel without pressure stall information, as is RHEL's by default.
     cpu: Option<Pressure>,
@@ -126,7 +126,7 @@ pub struct NodeStrain {
     timeouts: Vec<(u64, String)>,
 }
 
-impl NodeStrain {
+impl NodeOverload {
     /// Returns `None` if etcd does not run on the node.
     pub fn parse(output: &str) -> Option<Self> {
         let values = |key| output.lines().filter_map(move |line| line.strip_prefix(key));
@@ -174,8 +174,8 @@ pub struct InspectedMember<'a> {
     pub ip: IpAddr,
     /// `None` if the member has not answered.
     pub id: Option<MemberId>,
-    pub node: &'a NodeStrain,
-    pub metrics: Option<&'a StrainMetrics>,
+    pub node: &'a NodeOverload,
+    pub metrics: Option<&'a OverloadMetrics>,
 }
 
 impl InspectedMember<'_> {

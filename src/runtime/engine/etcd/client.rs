@@ -20,7 +20,7 @@ use crate::{
         steps::verify::{
             self, Query,
             stall::{Position, Stall},
-            strain::StrainMetrics,
+            strain::OverloadMetrics,
         },
         survey::{
             Facts,
@@ -203,7 +203,7 @@ pub(crate) struct Metrics {
     /// The maximum database size.
     pub(crate) quota_bytes: Option<u64>,
     pub(crate) revisions: Option<verify::history::Revisions>,
-    pub(crate) strain: StrainMetrics,
+    pub(crate) strain: OverloadMetrics,
 }
 
 /// A member's self-reported state.
@@ -538,6 +538,6 @@ fn read_metrics(connection: &mut EtcdConnection<'_>) -> Metrics {
         fsync: verify::fsync_p99(&text),
         quota_bytes: verify::quota(&text),
         revisions: verify::history::Revisions::from_metrics(&text),
-        strain: StrainMetrics::parse(&text),
+        strain: OverloadMetrics::parse(&text),
     }
 }

@@ -60,7 +60,7 @@ impl<'h> EtcdConnection<'h> {
     /// Whether the member has ever had a leader. Fails only if no HTTP response arrives.
     pub(super) fn has_seen_leader(&mut self) -> Result<bool, RequestError> {
         let response = self.0.send(&get("/version"))?;
-        Ok(parse::<VersionResponse>(&response).is_ok_and(|version| version.is_decided()))
+        Ok(parse::<VersionResponse>(&response).is_ok_and(|version| version.has_cluster_version()))
     }
 }
 

@@ -41,7 +41,7 @@ impl Default for State {
 }
 
 /// A node on which the survey has found a firewall.
-pub(crate) struct FilteredNode<'a> {
+pub(crate) struct FirewalledNode<'a> {
     pub(crate) name: MemberName,
     pub(crate) firewall: &'a Firewall,
     /// This computer's address as the node sees it. `None` behind a jump host, where the node sees
@@ -49,7 +49,7 @@ pub(crate) struct FilteredNode<'a> {
     own_address: Option<IpAddr>,
 }
 
-pub(crate) fn filtered_nodes(cx: &Context) -> Vec<FilteredNode<'_>> {
+pub(crate) fn firewalled_nodes(cx: &Context) -> Vec<FirewalledNode<'_>> {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default().into_iter();
     let filtered = members.filter_map(|(name, address)| {
         let LoginResult::LoggedIn { facts, caller, .. } = cx.nodes.logins.get(&address)? else {
@@ -58,14 +58,14 @@ pub(crate) fn filtered_nodes(cx: &Context) -> Vec<FilteredNode<'_>> {
         let is_direct = cx.nodes.routes.get(&name).is_none_or(|route| route.via.is_empty());
         let firewall = facts.as_ref()?.firewall.as_ref()?;
         let own_address = if is_direct { *caller } else { None };
-        Some(FilteredNode { name, firewall, own_address })
+        Some(FirewalledNode { name, firewall, own_address })
     });
     filtered.collect()
 }
 
 /// The addresses under which the nodes with a firewall see this computer.
 pub(crate) fn own_addresses(cx: &Context) -> BTreeSet<IpAddr> {
-    filtered_nodes(cx).iter().filter_map(|node| node.own_address).collect()
+    firewalled_nodes(cx).iter().filter_map(|node| node.own_address).collect()
 }
 
 /// Whether the wizard shows the Clients page: if a node has a firewall, or if the page has an
@@ -74,7 +74,7 @@ pub(crate) fn is_asked(cx: &Context) -> bool {
     let State { form, admits_this_computer } = &cx.clients;
     *admits_this_computer
         || !form.text(ADDRESSES_FIELD).is_empty()
-        || !filtered_nodes(cx).is_empty()
+        || !firewalled_nodes(cx).is_empty()
 }
 
 /// The name of the application that the cluster is for, or "your application" if it is unknown.

@@ -102,7 +102,7 @@ pub fn offered(cx: &Context) -> impl Iterator<Item = &'static Exercise> + use<> 
     let version = cx.version();
     // An exam removes etcd from its nodes, so the version can be unknown. That must not hide any
     // exercise.
-    let is_unknown = cx.live.is_set_aside() && version.is_none();
+    let is_unknown = cx.live.is_set_aside_for_exam() && version.is_none();
     let nodes = cx.run.nodes.len();
     cx.course.exercises.iter().filter(move |exercise| {
         let has_nodes = !exercise.is_exam() || exercise.node_count() <= nodes;

@@ -19,7 +19,7 @@ use crate::{
         backups::{self, BackupJob, BackupReport},
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command, mouse},
-        live::outlook,
+        live::repair_options,
         widgets::{self, layout::Parts, row_writer::RowWriter, theme::Theme},
     },
 };
@@ -61,7 +61,7 @@ fn entries(cx: &Context) -> &[BackupEntry] {
 /// down.
 fn needs_restore(cx: &Context) -> bool {
     let cluster = cx.cluster();
-    outlook::current(cx).is_some_and(|outlook| outlook.needs_restore)
+    repair_options::current(cx).is_some_and(|repair_options| repair_options.needs_restore)
         || cluster.health != ClusterHealth::Healthy && cx.run.fixes().contains(&Fix::Restore)
         || cluster.health == ClusterHealth::NoQuorum && cluster.up() == 0
 }
@@ -177,7 +177,7 @@ impl Page for Backups {
         self.job.is_none() && mouse::select(&mut self.selected, entry.cloned())
     }
 
-    fn enter_commits(&self, _: &Context) -> bool {
+    fn enter_changes_machines(&self, _: &Context) -> bool {
         self.selected.is_some() && self.action == BackupAction::Rehearse
     }
 
@@ -200,7 +200,7 @@ impl Page for Backups {
     }
 
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-        let lesson = widgets::lesson::for_reader(cx, lesson::backups());
+        let lesson = widgets::lesson::adapt_to_user(cx, lesson::backups());
         if cx.overlay == Some(Overlay::Why) {
             return widgets::lesson::sections(&lesson, theme, writer, true);
         }

@@ -25,7 +25,7 @@ pub struct Building {
     /// Which of the five example members are up.
     pub members_up: [bool; 5],
     /// The machines exist, and only have to be started.
-    pub exist: bool,
+    pub machines_exist: bool,
 }
 
 impl Default for Building {
@@ -36,7 +36,7 @@ impl Default for Building {
             started_at: None,
             ended: None,
             members_up: [true; 5],
-            exist: false,
+            machines_exist: false,
         }
     }
 }
@@ -122,7 +122,7 @@ impl Page for Building {
         match &self.ended {
             Some(Ok(())) => "Ready. Press Enter when you are.",
             Some(Err(_)) => "Nothing half-built is left behind.",
-            None if self.exist => "Starting the machines. Play while you wait; q cancels.",
+            None if self.machines_exist => "Starting the machines. Play while you wait; q cancels.",
             None => "Building the machines. Play while you wait; q cancels.",
         }
         .to_owned()

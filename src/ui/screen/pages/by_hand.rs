@@ -575,7 +575,7 @@ impl Page for ByHand {
         Vec::new()
     }
 
-    fn enter_commits(&self, _: &Context) -> bool {
+    fn enter_changes_machines(&self, _: &Context) -> bool {
         true
     }
 

@@ -145,7 +145,7 @@ impl Page for Certificates {
         was_selected
     }
 
-    fn enter_commits(&self, cx: &Context) -> bool {
+    fn enter_changes_machines(&self, cx: &Context) -> bool {
         matches!(current_focus(cx), Focus::Row(_) | Focus::Choice(Choice::Request))
     }
 

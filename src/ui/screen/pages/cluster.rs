@@ -28,7 +28,7 @@ use crate::{
         live::{
             self, Status,
             exercise::{self, help},
-            outlook::{self, Outlook},
+            repair_options::{self, RepairOptions},
         },
         operations::COMPACT,
         predictions::Topic,
@@ -126,9 +126,9 @@ impl Cluster {
     }
 
     /// Stores the result of the background check of whether quorate can repair the fault.
-    pub(crate) fn on_repair_checked(&mut self, cx: &mut Context, result: Outlook) {
+    pub(crate) fn on_repair_checked(&mut self, cx: &mut Context, result: RepairOptions) {
         let had_selection = self.selected(cx).is_some();
-        outlook::on_checked(cx, result);
+        repair_options::on_checked(cx, result);
         if !had_selection {
             self.select_remedy(cx);
         }
@@ -294,9 +294,9 @@ impl Page for Cluster {
         mouse::select(&mut self.choice, choices(cx).get(index).copied()) && !was_in_table
     }
 
-    fn enter_commits(&self, cx: &Context) -> bool {
+    fn enter_changes_machines(&self, cx: &Context) -> bool {
         if shows_failure(cx) {
-            return self.failure.enter_commits(cx);
+            return self.failure.enter_changes_machines(cx);
         }
         self.selected(cx) == Some(ClusterAction::Renew)
     }

@@ -186,7 +186,7 @@ impl Page for Connect {
         self.naming.is_none() && self.busy_with.is_none() && mouse::select(&mut self.choice, index)
     }
 
-    fn enter_commits(&self, _: &Context) -> bool {
+    fn enter_changes_machines(&self, _: &Context) -> bool {
         true
     }
 

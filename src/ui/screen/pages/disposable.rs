@@ -34,7 +34,8 @@ impl Page for Disposable {
     }
 
     fn on_answer(&mut self, _: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
-        let is_confirmed = kind == DialogKind::Confirm(Confirmation::Disposable) && choice == Choice::Submit;
+        let is_confirmed =
+            kind == DialogKind::Confirm(Confirmation::Disposable) && choice == Choice::Submit;
         Vec::from_iter(is_confirmed.then_some(Effect::Exit(Exit::Rerun)))
     }
 

@@ -206,7 +206,7 @@ impl Page for Drill {
         was_selected
     }
 
-    fn enter_commits(&self, cx: &Context) -> bool {
+    fn enter_changes_machines(&self, cx: &Context) -> bool {
         self.selected(cx) != Some(DrillAction::Leave)
     }
 

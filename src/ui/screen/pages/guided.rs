@@ -328,7 +328,7 @@ impl Page for Guided {
         mouse::select(&mut self.choice, index)
     }
 
-    fn enter_commits(&self, cx: &Context) -> bool {
+    fn enter_changes_machines(&self, cx: &Context) -> bool {
         let choice = self.choices(cx).into_iter().nth(self.choice);
         !matches!(choice, None | Some(GuidedChoice::Next(_) | GuidedChoice::Preview(_)))
     }

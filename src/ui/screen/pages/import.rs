@@ -247,7 +247,7 @@ impl Page for Import {
         false
     }
 
-    fn enter_commits(&self, _: &Context) -> bool {
+    fn enter_changes_machines(&self, _: &Context) -> bool {
         matches!(self.stage, Stage::Found { copy_keys: true, .. })
     }
 

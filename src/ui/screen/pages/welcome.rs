@@ -34,7 +34,7 @@ pub struct Welcome {
     /// How many practice machines the command line or the course asks for; 0 if neither does.
     pub machines: usize,
     /// Whether the user has moved the selection, which turns off automatic selection.
-    pub touched: bool,
+    pub has_user_selection: bool,
     /// The command line has set the practice cluster's token, so no name is asked for.
     pub has_token: bool,
 }
@@ -90,7 +90,7 @@ impl Welcome {
     }
 
     /// Adds or updates a cluster: the worst first, then the newest. Keeps the user's selection.
-    pub fn known(&mut self, cx: &Context, cluster: ClusterSummary) {
+    pub fn add_known_cluster(&mut self, cx: &Context, cluster: ClusterSummary) {
         let before = self.selected(cx);
         let list = &mut self.known;
         list.retain(|known| known.name != cluster.name);
@@ -99,7 +99,7 @@ impl Welcome {
             Reverse((known.verdict, known.unfinished, known.timestamp.clone()))
         });
         match before {
-            Some(before) if self.touched => self.select(cx, &before),
+            Some(before) if self.has_user_selection => self.select(cx, &before),
             _ => self.select_most_urgent(cx),
         }
     }
@@ -163,7 +163,7 @@ impl Page for Welcome {
         let last = self.choices(cx).len().saturating_sub(1);
         let index = self.choice;
         self.practice_pending = false;
-        self.touched |= matches!(command, Command::Up | Command::Down | Command::Enter);
+        self.has_user_selection |= matches!(command, Command::Up | Command::Down | Command::Enter);
         match command {
             Command::Up => self.choice = index.saturating_sub(1),
             Command::Down => self.choice = (index + 1).min(last),
@@ -189,7 +189,7 @@ impl Page for Welcome {
     }
 
     fn select(&mut self, _: &mut Context, index: usize) -> bool {
-        (self.touched, self.practice_pending) = (true, false);
+        (self.has_user_selection, self.practice_pending) = (true, false);
         mouse::select(&mut self.choice, index)
     }
 

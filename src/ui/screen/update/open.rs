@@ -14,7 +14,7 @@ pub(super) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
     let id = match destination {
         // The Cluster page would advise repairs for a cluster that is stopped on purpose.
         Destination::Page(PageId::Cluster) | Destination::BackTo { page: PageId::Cluster, .. }
-            if cx.live.is_set_aside() =>
+            if cx.live.is_set_aside_for_exam() =>
         {
             PageId::Exercises
         }

@@ -172,7 +172,11 @@ fn install_text(packages: &str) -> (&'static str, Vec<String>) {
     ("Build practice machines?", [machines.to_owned()].into_iter().chain(tools).collect())
 }
 
-fn confirmation_text(model: &Model, asked: Confirmation, name: &str) -> (&'static str, Vec<String>) {
+fn confirmation_text(
+    model: &Model,
+    asked: Confirmation,
+    name: &str,
+) -> (&'static str, Vec<String>) {
     let Question { title, warning, .. } = asked.question(name);
     let mut paragraphs = vec![warning];
     // The dialog covers the plan, which has the writes that a restore loses.

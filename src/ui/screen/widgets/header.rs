@@ -32,7 +32,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     // The step that fails a check would give the fault of an exercise away.
     let is_running_steps = health::checked_at(model).is_none()
         && !model.live.hides_cause()
-        && !model.live.is_set_aside();
+        && !model.live.is_set_aside_for_exam();
     if !is_about_cluster(model) || is_running_steps {
         let width = usize::from(parts.breadcrumbs.width).saturating_sub(1);
         RowWriter::new(parts.breadcrumbs, buf).put(1, breadcrumbs(model, theme, width));
@@ -88,7 +88,7 @@ fn state(model: &Model, theme: &Theme) -> Line<'static> {
     if model.run.started.is_none() || model.run.wizard.is_some() {
         return theme.muted(NO_CHANGES).into();
     }
-    if model.live.is_set_aside() {
+    if model.live.is_set_aside_for_exam() {
         return theme.badge("EXAM", theme.busy).into();
     }
     let (label, role) = badge(model, theme);

@@ -10,7 +10,7 @@ use crate::{
         training::{
             change_lesson::{change_lesson, tls_move_lesson},
             exercise::Repair,
-            lesson::{Block, Lesson, backups, behind_change, lesson_for},
+            lesson::{Block, Lesson, backups, lesson_covering_change, lesson_for},
         },
     },
     ui::screen::{Context, Overlay, live::repair_shell},
@@ -19,7 +19,7 @@ use crate::{
 /// The lesson for `step`. Its sections about the course's lab are left out for an operator, who
 /// does not follow that lab.
 pub(crate) fn of(cx: &Context, step: Step) -> Lesson<'static> {
-    let mut lesson = for_reader(cx, lesson_for(step, cx.run.installs_release));
+    let mut lesson = adapt_to_user(cx, lesson_for(step, cx.run.installs_release));
     // These notes are about the files that a course puts into /root.
     if !cx.practice() && matches!(step, Step::Certificates | Step::Configure) {
         lesson.by_hand.clear();
@@ -36,7 +36,7 @@ pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
     // A pause before a whole change is reported as `Step::Members`. That step's lesson is about the
     // member list, so use the lesson for the kind of change instead.
     let general = || kind.filter(|_| step == Step::Members).map(change_lesson);
-    let change = kind.and_then(behind_change).or_else(general);
+    let change = kind.and_then(lesson_covering_change).or_else(general);
     let of_run = match cx.run.operation_kind() {
         _ if is_rebuild(cx) => Some(backups()),
         OperationKind::EnableTls => change.or_else(|| Some(tls_move_lesson())),
@@ -48,7 +48,7 @@ pub(crate) fn current(cx: &Context, step: Step) -> Lesson<'static> {
         None if step == Step::Verify => None,
         None => of_run,
     };
-    lesson.map_or_else(|| of(cx, step), |lesson| for_reader(cx, lesson))
+    lesson.map_or_else(|| of(cx, step), |lesson| adapt_to_user(cx, lesson))
 }
 
 pub(crate) fn is_rebuild(cx: &Context) -> bool {
@@ -57,7 +57,7 @@ pub(crate) fn is_rebuild(cx: &Context) -> bool {
 
 /// Removes the lesson's course sections unless these are practice machines, and its commands while
 /// they are hidden.
-pub(crate) fn for_reader(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
+pub(crate) fn adapt_to_user(cx: &Context, mut lesson: Lesson<'static>) -> Lesson<'static> {
     if !cx.practice() {
         (lesson.lab, lesson.rationale, lesson.question) = Default::default();
     }

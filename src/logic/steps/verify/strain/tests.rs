@@ -12,8 +12,8 @@ const TIMEOUT_TO_N2: &str = "log 20 failed to read 4f21a9efa6dd48ec on stream Me
 /// The IDs of the findings for two members, with n1's metrics.
 fn diagnose(outputs: [&str; 2], metrics: &str) -> Vec<String> {
     let names: [MemberName; 2] = ["n1", "n2"].map(|name| name.parse().unwrap());
-    let nodes = outputs.map(|output| NodeStrain::parse(output).unwrap());
-    let metrics = StrainMetrics::parse(metrics);
+    let nodes = outputs.map(|output| NodeOverload::parse(output).unwrap());
+    let metrics = OverloadMetrics::parse(metrics);
     let members = [1_u8, 2].map(|n| InspectedMember {
         name: &names[usize::from(n) - 1],
         ip: [10, 0, 0, n].into(),
@@ -45,7 +45,7 @@ fn the_kernel_decides_what_the_log_lines_mean() {
     for (first, second, expected) in cases {
         assert_eq!(diagnose([first, &second], ""), expected, "{first}---\n{second}");
     }
-    assert_eq!(NodeStrain::parse(""), None);
+    assert_eq!(NodeOverload::parse(""), None);
 }
 
 #[test]
@@ -58,16 +58,16 @@ fn a_network_is_slow_if_most_round_trips_are() {
         )
     };
     assert_eq!(diagnose([CALM, CALM], &metrics(4)), ["slow-network"]);
-    assert!(StrainMetrics::parse(&metrics(4)).show_strain(0));
+    assert!(OverloadMetrics::parse(&metrics(4)).show_overload(0));
     assert_eq!(diagnose([CALM, CALM], &metrics(5)), [""; 0]);
-    assert!(!StrainMetrics::parse(&metrics(5)).show_strain(0));
+    assert!(!OverloadMetrics::parse(&metrics(5)).show_overload(0));
 }
 
 #[test]
 fn old_incidents_cost_no_login() {
-    let metrics = StrainMetrics::parse(
+    let metrics = OverloadMetrics::parse(
         "etcd_server_leader_changes_seen_total 3\nprocess_start_time_seconds 1.0e+03\n",
     );
-    assert!(metrics.show_strain(1000 + 7199));
-    assert!(!metrics.show_strain(1000 + 7200));
+    assert!(metrics.show_overload(1000 + 7199));
+    assert!(!metrics.show_overload(1000 + 7200));
 }

@@ -52,7 +52,7 @@ pub fn activity(cx: &Context) -> Option<&'static str> {
 }
 
 /// Why the exam has not passed when it was last handed in.
-pub fn objection(cx: &Context) -> Option<String> {
+pub fn rejection_reason(cx: &Context) -> Option<String> {
     let attempt = cx.live.exam().filter(|attempt| attempt.phase == Phase::Running)?;
     let grade = attempt.grade.as_ref()?;
     let goal = &attempt.exercise.steps.get(grade.passed)?.goal;

@@ -30,7 +30,8 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
         let mut writer = panel.emphasis(Emphasis::Failed).fill(theme, &mut writer, 0);
         return error.lines().for_each(|line| writer.wrapped("", "  ", line, theme.plain));
     }
-    let title = format!("{} the machines", if page.exist { "Starting" } else { "Building" });
+    let title =
+        format!("{} the machines", if page.machines_exist { "Starting" } else { "Building" });
     let panel = Panel::new(title)
         .summary(page.time_left(cx).map(|left| estimate(left.as_secs())).unwrap_or_default());
     let mut progress = panel.active(page.ended.is_none()).around(theme, &mut writer, 2);

@@ -79,7 +79,7 @@ fn warning(text: &str, theme: &Theme, width: usize) -> Vec<Line<'static>> {
 fn task(exercise: &Exercise, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     let Some(exam) = &exercise.exam else { return Vec::new() };
     let mut lines =
-        exam::objection(cx).map(|text| warning(&text, theme, width)).unwrap_or_default();
+        exam::rejection_reason(cx).map(|text| warning(&text, theme, width)).unwrap_or_default();
     let nodes = cx.run.nodes.iter().take(exam.members).map(|node| &node.plan);
     let nodes: Vec<_> = nodes.map(|node| format!("{} {}", node.name, node.address)).collect();
     let nodes = text::wrap(&nodes.join(", "), width, "", "").into_iter();

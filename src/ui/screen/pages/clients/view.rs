@@ -83,7 +83,7 @@ fn draw_rules(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         }
     }
     writer.blank();
-    let nodes = clients::filtered_nodes(cx);
+    let nodes = clients::firewalled_nodes(cx);
     let width = nodes.iter().map(|node| text::width(node.name.as_str())).max().unwrap_or_default();
     for node in nodes {
         writer.line(theme.labeled(node.name.as_str(), width + 2, node.firewall.tool.clone()));

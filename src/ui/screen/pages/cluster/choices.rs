@@ -16,7 +16,7 @@ use crate::{
         live::{
             self,
             exercise::help,
-            outlook::{self, Outlook},
+            repair_options::{self, RepairOptions},
         },
         operations::{self, COMPACT},
     },
@@ -223,9 +223,9 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
 fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     // A repair would only deploy the expired local certificates again.
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
-    let Outlook { can_repair, needs_restore: needs_backup } =
-        outlook::current(cx).unwrap_or_default();
-    let can_repair = can_repair || outlook::offered_repair_unchecked(cx);
+    let RepairOptions { can_repair, needs_restore: needs_backup } =
+        repair_options::current(cx).unwrap_or_default();
+    let can_repair = can_repair || repair_options::offered_repair_unchecked(cx);
     let can_repair = cx.capabilities.rerun && !can_renew && !can_enable_tls(cx) && can_repair;
     // While the user searches for a cause, Enter must not do the exercise for them.
     let is_searching = cx.live.hides_cause();

@@ -148,7 +148,7 @@ impl FailurePanel {
         menu::selected(&self.actions(cx), self.choice)
     }
 
-    pub(super) fn enter_commits(&self, cx: &Context) -> bool {
+    pub(super) fn enter_changes_machines(&self, cx: &Context) -> bool {
         matches!(
             self.selected(cx),
             Some(FailureAction::Renew | FailureAction::Retry | FailureAction::Remedy(_))

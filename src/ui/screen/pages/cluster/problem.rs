@@ -7,7 +7,7 @@ use ratatui::{
 
 use crate::ui::screen::{
     Context,
-    live::{self, exercise, outlook},
+    live::{self, exercise, repair_options},
     widgets::{text, theme::Theme},
 };
 
@@ -40,14 +40,18 @@ pub(super) fn lines(cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'stat
 }
 
 fn advice(cx: &Context) -> Option<&'static str> {
-    exercise::status_line(cx).or_else(|| match outlook::current(cx) {
+    exercise::status_line(cx).or_else(|| match repair_options::current(cx) {
         _ if cx.capabilities.renew && cx.certificates_expired() => {
             Some("New certificates fix this.")
         }
-        Some(outlook) if outlook.can_repair => Some("quorate can repair this."),
-        Some(outlook) if outlook.needs_restore => Some("Only a backup brings the data back."),
+        Some(repair_options) if repair_options.can_repair => Some("quorate can repair this."),
+        Some(repair_options) if repair_options.needs_restore => {
+            Some("Only a backup brings the data back.")
+        }
         Some(_) => Some("quorate has no repair for this. Press r for the full diagnosis."),
-        None => outlook::is_pending(cx).then_some("Checking whether quorate can repair this."),
+        None => {
+            repair_options::is_pending(cx).then_some("Checking whether quorate can repair this.")
+        }
     })
 }
 

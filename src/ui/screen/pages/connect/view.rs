@@ -6,9 +6,9 @@ use super::Connect;
 use crate::{
     logic::connect::{
         Client, Expiry,
+        follow_up::FollowUp,
         outcome::{Level, Outcome},
         profile,
-        remark::Remark,
     },
     pki::inspect::SOON,
     ui::screen::{
@@ -124,10 +124,10 @@ fn outcome_lines(
     let mut outcome = outcome.clone();
     // These notes tell the user to edit the cluster file. Drop them if the page offers to make that
     // edit.
-    let is_edit = |remark: &Remark| {
-        matches!(remark, Remark::NotAdmitted { .. } | Remark::NoMetricsPort { .. })
+    let is_edit = |follow_up: &FollowUp| {
+        matches!(follow_up, FollowUp::NotAdmitted { .. } | FollowUp::NoMetricsPort { .. })
     };
-    outcome.remarks.retain(|remark| offer.is_empty() || !is_edit(remark));
+    outcome.follow_ups.retain(|follow_up| offer.is_empty() || !is_edit(follow_up));
     for (level, note) in outcome.notes() {
         let symbol = if level == Level::Done { theme.ok() } else { theme.warning() };
         lines.extend(marked(symbol, &note, width));

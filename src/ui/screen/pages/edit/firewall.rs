@@ -106,7 +106,7 @@ pub(super) fn monitoring_help(cx: &Context, file: &ClusterFile) -> String {
 
 fn describe(port: u16, sources: Result<BTreeSet<Network>, String>, cx: &Context) -> String {
     let admitted = match sources {
-        _ if cx.firewalls.are_absent() => {
+        _ if cx.firewalls.has_no_firewalls() => {
             return format!("No node has firewalld or ufw, so port {port} needs no rule.");
         }
         Err(why) => why,

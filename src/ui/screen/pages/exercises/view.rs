@@ -49,7 +49,7 @@ pub(super) fn draw(page: &Exercises, cx: &Context, theme: &Theme, mut writer: Ro
     }
 
     let table_rows = usize::from(member_table::live::height(cx));
-    let has_cluster = !cx.live.is_set_aside();
+    let has_cluster = !cx.live.is_set_aside_for_exam();
     let has_table = has_cluster && writer.rows_left() > table_rows + text_rows + 1;
     let below = if has_table { table_rows } else { 0 };
     let mut edge = Line::default();
@@ -178,9 +178,9 @@ fn progress(cx: &Context, theme: &Theme) -> Span<'static> {
 /// not passed, the reason.
 fn describe(entry: Entry, cx: &Context, theme: &Theme, width: usize) -> Vec<Line<'static>> {
     if entry.attempt(cx).is_some()
-        && let Some(objection) = exam::objection(cx)
+        && let Some(rejection_reason) = exam::rejection_reason(cx)
     {
-        let rows = text::wrap(&objection, width, "", "").into_iter();
+        let rows = text::wrap(&rejection_reason, width, "", "").into_iter();
         return rows.map(|row| Line::styled(row, theme.warn)).collect();
     }
     let text = match entry {

@@ -39,7 +39,7 @@ pub enum Problem {
 
 /// A connected application, compared with the cluster file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct ClientStatus {
     pub client: Client,
     pub problem: Option<Problem>,
     /// The old CA that the members have to keep accepting for this client, as PEM.
@@ -52,7 +52,7 @@ pub struct Standing {
     cluster: String,
 }
 
-impl Standing {
+impl ClientStatus {
     /// `cluster` is the cluster's argument in a command.
     pub fn new(known: &Connection, required: &Requirements, cluster: &str, now_unix: i64) -> Self {
         let way_in = &known.way_in;
@@ -146,7 +146,7 @@ impl Standing {
     }
 
     /// Whether `diagnosis` is one of [`Self::finding`] or [`Self::cost`].
-    pub fn has_found(diagnosis: &Diagnosis) -> bool {
+    pub fn is_client_finding(diagnosis: &Diagnosis) -> bool {
         matches!(
             diagnosis.id(),
             "application-locked-out" | "application-out-of-date" | "closes-way-in"
@@ -169,14 +169,14 @@ impl Standing {
 #[cfg(test)]
 mod tests {
     use super::{Problem::*, *};
-    use crate::logic::{connect::WayIn, spec::Application};
+    use crate::logic::{connect::ClientAccess, spec::Application};
 
     fn set(words: &str) -> BTreeSet<String> {
         words.split_whitespace().map(str::to_owned).collect()
     }
 
     /// A cluster with the CA `new`, at time 100.
-    fn standing(way_in: WayIn, expires_unix: Option<i64>) -> Standing {
+    fn client_status(way_in: ClientAccess, expires_unix: Option<i64>) -> ClientStatus {
         let client = Client { kind: Application::Patroni, name: "db".parse().ok() };
         let known =
             Connection { client, folder: "pg".into(), install_dir: None, expires_unix, way_in };
@@ -188,12 +188,12 @@ mod tests {
             member_cas: set("new"),
             client_cas: set("new"),
         };
-        Standing::new(&known, &required, "my dir", 100)
+        ClientStatus::new(&known, &required, "my dir", 100)
     }
 
-    fn way_in(hosts: &str, trusted: &str, issuer: &str, keeps_issuer: bool) -> WayIn {
+    fn way_in(hosts: &str, trusted: &str, issuer: &str, keeps_issuer: bool) -> ClientAccess {
         let issuer = set(issuer).pop_first();
-        WayIn { hosts: set(hosts), trusted_cas: set(trusted), issuer, keeps_issuer }
+        ClientAccess { hosts: set(hosts), trusted_cas: set(trusted), issuer, keeps_issuer }
     }
 
     #[test]
@@ -210,7 +210,7 @@ mod tests {
             (way_in("a:2381", "", "", false), None, None, None),
             (way_in("a:2379", "", "", false), None, Some(OldHosts), None),
         ] {
-            let found = standing(way_in.clone(), end);
+            let found = client_status(way_in.clone(), end);
             assert_eq!((found.problem, found.kept_ca.as_deref()), (problem, kept), "{way_in:?}");
         }
     }
@@ -225,8 +225,8 @@ mod tests {
             ("a:2379 10.0.1.2:2379", "new", None),
             ("etcd.example:2379", "new", None),
         ] {
-            let standing = standing(way_in(hosts, "old new", issuer, true), Some(200));
-            let cost = standing.cost(false, true).unwrap().finding();
+            let client_status = client_status(way_in(hosts, "old new", issuer, true), Some(200));
+            let cost = client_status.cost(false, true).unwrap().finding();
             assert_eq!(cost.says.contains("locks out"), remedy.is_some(), "{hosts}: {cost:?}");
             assert!(cost.remedy.contains(remedy.unwrap_or("reload Patroni")), "{hosts}: {cost:?}");
         }
@@ -241,8 +241,12 @@ mod tests {
             way_in("10.0.1.1:2379", "new", "new", false),
             way_in("10.0.1.1:2379 10.0.1.2:2379", "new", "new", false),
         ] {
-            let standing = standing(way_in, Some(200));
-            let all = [standing.finding(true), standing.finding(false), standing.cost(true, true)];
+            let client_status = client_status(way_in, Some(200));
+            let all = [
+                client_status.finding(true),
+                client_status.finding(false),
+                client_status.cost(true, true),
+            ];
             for finding in all.iter().flatten().map(Diagnosis::finding) {
                 assert!(finding.says.contains("Patroni (db)"), "{finding:?}");
                 let command = "`quorate connect patroni 'my dir' --name db`";

@@ -4,7 +4,7 @@ use super::{Connection, outcome::Level, settings::CA_FILE};
 use crate::logic::{script::quote, side_ports::METRICS_FLAG};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Remark {
+pub enum FollowUp {
     /// The members do not have the new CA yet, so the application keeps its certificate.
     TrustsBothCas,
     /// The application has a certificate from the new CA, and the members still accept the old CA.
@@ -21,7 +21,7 @@ pub enum Remark {
     UnusedKey,
 }
 
-impl Remark {
+impl FollowUp {
     /// `cluster` is the cluster's argument in a command.
     pub(super) fn note(&self, connection: &Connection, cluster: &str) -> (Level, String) {
         let client = &connection.client;

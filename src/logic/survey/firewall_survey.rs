@@ -5,16 +5,16 @@ use std::net::IpAddr;
 use super::firewall::{Firewall, READ_FIREWALL};
 use crate::{cluster::Member, logic::script::Script};
 
-const PRINT_CALLER: &str = include_str!("admission.sh");
+const PRINT_CALLER: &str = include_str!("firewall_survey.sh");
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Admission {
+pub struct FirewallSurvey {
     pub firewall: Option<Firewall>,
     /// The source of the SSH connection. Behind a jump host, that is the jump host.
     pub caller: Option<IpAddr>,
 }
 
-impl Admission {
+impl FirewallSurvey {
     /// Parses the output of [`script`] or [`caller_script`].
     pub fn parse(output: &str) -> Self {
         let caller = output.lines().find_map(|line| line.strip_prefix("caller ")?.parse().ok());
@@ -51,7 +51,7 @@ mod tests {
             ("caller UNKNOWN", None),
             ("", None),
         ] {
-            let parsed = Admission::parse(output).caller.map(|ip| ip.to_string());
+            let parsed = FirewallSurvey::parse(output).caller.map(|ip| ip.to_string());
             assert_eq!(parsed.as_deref(), caller, "{output}");
         }
     }

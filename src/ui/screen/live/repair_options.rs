@@ -18,7 +18,7 @@ const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
 
 /// The ways to make the cluster healthy again, as found by a read-only check.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Outlook {
+pub struct RepairOptions {
     /// The planner has a change that helps.
     pub can_repair: bool,
     /// Only a backup brings the data back.
@@ -30,12 +30,12 @@ pub struct State {
     /// The members' states when the last check began.
     fault: Vec<MemberState>,
     /// `None` until the first check of `fault` has ended.
-    outlook: Option<Outlook>,
+    repair_options: Option<RepairOptions>,
     checked_at: Option<Duration>,
     is_pending: bool,
 }
 
-impl Outlook {
+impl RepairOptions {
     pub fn of(check: &RunView) -> Self {
         let can_repair = check.repair() != Repair::Nothing;
         Self { can_repair, needs_restore: check.fixes().contains(&Fix::Restore) }
@@ -63,8 +63,8 @@ pub(super) fn on_poll(cx: &mut Context, is_first_poll: bool) -> Option<Effect> {
     let now = cx.now;
     let needs_check = needs_check(cx);
     let failed_check = is_first_poll && cx.run.has_intent(Intent::Check) && !cx.succeeded();
-    let known = failed_check.then(|| Outlook::of(&cx.run));
-    let state = &mut cx.live.outlook;
+    let known = failed_check.then(|| RepairOptions::of(&cx.run));
+    let state = &mut cx.live.repair_options;
     if state.is_pending {
         return None;
     }
@@ -73,19 +73,25 @@ pub(super) fn on_poll(cx: &mut Context, is_first_poll: bool) -> Option<Effect> {
         return None;
     }
     if state.fault != fault {
-        *state = State { fault, outlook: known, checked_at: known.map(|_| now), is_pending: false };
+        *state = State {
+            fault,
+            repair_options: known,
+            checked_at: known.map(|_| now),
+            is_pending: false,
+        };
     }
     state.is_pending = state.checked_at.is_none_or(|last| now >= last + RECHECK_INTERVAL);
     state.is_pending.then_some(Effect::Job(Job::CheckRepair))
 }
 
-pub(crate) fn on_checked(cx: &mut Context, outlook: Outlook) {
-    let state = &mut cx.live.outlook;
-    (state.outlook, state.checked_at, state.is_pending) = (Some(outlook), Some(cx.now), false);
+pub(crate) fn on_checked(cx: &mut Context, repair_options: RepairOptions) {
+    let state = &mut cx.live.repair_options;
+    (state.repair_options, state.checked_at, state.is_pending) =
+        (Some(repair_options), Some(cx.now), false);
 }
 
 /// The outlook for the current fault; `None` if there is no fault, or while it is not known.
-pub fn current(cx: &Context) -> Option<Outlook> {
+pub fn current(cx: &Context) -> Option<RepairOptions> {
     super::if_unhealthy(cx)?;
     if let Some(attempt) = cx.live.fault() {
         // While the cause is hidden, a surprise fault offers no repair, and no fault offers a
@@ -93,13 +99,13 @@ pub fn current(cx: &Context) -> Option<Outlook> {
         let is_known = !attempt.hides_cause();
         let repair =
             attempt.exercise.repair().filter(|_| is_known || !attempt.record.id.is_surprise);
-        return Some(Outlook {
+        return Some(RepairOptions {
             can_repair: repair == Some(exercise::Repair::Up),
             needs_restore: repair == Some(exercise::Repair::Restore) && is_known,
         });
     }
-    let state = &cx.live.outlook;
-    if state.fault == member_states(cx) { state.outlook } else { None }
+    let state = &cx.live.repair_options;
+    if state.fault == member_states(cx) { state.repair_options } else { None }
 }
 
 /// Whether the outlook is still being worked out.

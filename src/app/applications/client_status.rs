@@ -7,20 +7,23 @@ use crate::{
     app::cluster_file::LoadedCluster,
     logic::connect::{
         Connection,
+        client_status::{ClientStatus, Requirements},
         settings::CA_FILE,
-        standing::{Requirements, Standing},
     },
     pki::{files, trust},
     runtime::{engine::vault::ReadFile, history::connections},
 };
 
 /// Fails if `cluster.clients` cannot be read.
-pub(crate) fn standing(loaded: &LoadedCluster) -> io::Result<Vec<Standing>> {
+pub(crate) fn client_statuses(loaded: &LoadedCluster) -> io::Result<Vec<ClientStatus>> {
     with_files(loaded, &files::read_pem)
 }
 
-/// Like [`standing`], with the content of the cluster's certificates from `read`.
-pub(crate) fn with_files(loaded: &LoadedCluster, read: &ReadFile<'_>) -> io::Result<Vec<Standing>> {
+/// Like [`client_statuses`], with the content of the cluster's certificates from `read`.
+pub(crate) fn with_files(
+    loaded: &LoadedCluster,
+    read: &ReadFile<'_>,
+) -> io::Result<Vec<ClientStatus>> {
     let connections = known(loaded)?;
     if connections.is_empty() {
         return Ok(Vec::new());
@@ -29,7 +32,7 @@ pub(crate) fn with_files(loaded: &LoadedCluster, read: &ReadFile<'_>) -> io::Res
     let now_unix = jiff::Timestamp::now().as_second();
     Ok(connections
         .iter()
-        .map(|known| Standing::new(known, &required, &cluster, now_unix))
+        .map(|known| ClientStatus::new(known, &required, &cluster, now_unix))
         .collect())
 }
 
