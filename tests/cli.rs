@@ -337,7 +337,7 @@ fn a_refused_connection_leaves_no_file() {
 #[test]
 fn a_report_saved_in_windows_1252_is_verified() {
     let dir = TempDir::new().unwrap();
-    fs::write(dir.path().join("run.ndjson"), include_str!("stored-by-ca5c682/restore.ndjson"))
+    fs::write(dir.path().join("run.ndjson"), include_str!("fixtures/0.3-dev/restore.ndjson"))
         .unwrap();
     let mut report = quorate(&dir, "report run.ndjson").output().unwrap().stdout;
     report.retain(u8::is_ascii);
@@ -349,7 +349,7 @@ fn a_report_saved_in_windows_1252_is_verified() {
 #[test]
 fn restore_names_the_right_order_of_swapped_arguments() {
     let dir = cluster_folder();
-    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stored-backup/practice.db");
+    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/backups/practice.db");
     fs::copy(sample, dir.path().join("saved")).unwrap();
     for file in ["saved", "icc-etcd-1:/var/backups/etcd/a.db"] {
         let run = quorate(&dir, &format!("restore cluster.toml {file}")).assert().code(2);

@@ -1,14 +1,14 @@
 //! What release 0.1 stored still opens, and a program that was written for the library of version
 //! 0.2 still compiles.
 //!
-//! Everything in `tests/stored-by-0.1` was written by the program of commit dc6faa2, which wrote
+//! Everything in `tests/fixtures/0.1` was written by the program of commit dc6faa2, which wrote
 //! version 1 of each format. It is never edited. `cluster`, `event` and `pki` use the library as that
 //! commit let them: every public struct as a literal, every variant, every public function with its
 //! exact signature.
 //!
-//! `tests/stored-by-7119d78` and `enums` do the same for what was added up to that commit.
-//! `tests/stored-by-ca5c682` has what backups, imports and the cluster page store, and
-//! `tests/stored-by-fb63a35` what `connect` stores. `tests/stored-by-1932aa7a` has several connected
+//! `tests/fixtures/0.2-dev` and `enums` do the same for what was added up to that commit.
+//! `tests/fixtures/0.3-dev` has what backups, imports and the cluster page store, and
+//! `tests/fixtures/0.3-dev/connected` what `connect` stores. `tests/fixtures/0.3` has several connected
 //! applications, a firewall, an upgrade of etcd, and a student's practice folder, tutorials and report.
 #![expect(
     deprecated,

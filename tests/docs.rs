@@ -40,7 +40,7 @@ fn scratch(with_certificates: bool) -> TempDir {
     fs::create_dir_all(at("state/runs/practice")).unwrap();
     std::os::unix::fs::symlink(QUORATE, at("bin/quorate")).unwrap();
     fs::copy(root().join("assets/cluster.toml"), at("icc-etcd/cluster.toml")).unwrap();
-    let log = root().join("tests/stored-by-ca5c682/exercise.ndjson");
+    let log = root().join("tests/fixtures/0.3-dev/exercise.ndjson");
     fs::copy(log, at("state/runs/practice/1.ndjson")).unwrap();
     let issue = |into: &str| run(&dir, &format!("quorate certs issue icc-etcd/ --into {into}"));
     issue("answers/");

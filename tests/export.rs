@@ -39,7 +39,7 @@ use ratatui::buffer::Buffer;
 
 const HEALTHY: &str = "tests/screens/healthy.ndjson";
 /// A check and the repair of a wiped member, with diagnoses, changes and polls as typed details.
-const DETAILS: &str = "tests/logs/v1-details.ndjson";
+const DETAILS: &str = "tests/fixtures/logs/v1-details.ndjson";
 /// The demo of version 0.3: a setup, a drill and a repair. Its captions are beside it.
 const EARLIER_DEMO: &str = "tests/screens/earlier-demo.ndjson";
 const NO_PACKAGES: &str = "tests/screens/no-packages.ndjson";
@@ -387,7 +387,7 @@ fn a_report_is_verified_by_its_token() {
 
 #[test]
 fn a_repair_has_its_members_step_in_the_transcript_and_the_report() {
-    let log = "tests/stored-by-7119d78/repair.ndjson";
+    let log = "tests/fixtures/0.2-dev/repair.ndjson";
     let (_dir, transcript) = exported(log, "a.md", &[]);
     for text in [read(&transcript), quorate(&["report", log, "--commands"]).1] {
         assert!(text.contains("member remove") && text.contains("member add"), "{text}");

@@ -214,7 +214,7 @@ mod tests {
     /// Saved by release 0.1, from the wizard's last page and by `plan --save`.
     #[test]
     fn a_plan_that_an_older_release_saved_is_found_and_compared() {
-        let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-0.1");
+        let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.1");
         for (folder, plan_id) in [("kubernetes", "48ed-05b0"), ("practice", "cf68-c696")] {
             let plan =
                 read_saved_plan(&cluster_at(stored.join(folder).join(CLUSTER_FILE)), plan_id)

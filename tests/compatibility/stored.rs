@@ -24,7 +24,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 fn stored(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-0.1").join(path)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.1").join(path)
 }
 
 pub(crate) fn text(path: &Path) -> String {
@@ -317,7 +317,7 @@ fn half_finished_wizards_go_on_with_every_answer() {
 
 #[test]
 fn the_connected_applications_are_still_known() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-fb63a35");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.3-dev/connected");
     let known = quorate::runtime::history::connections::read(&folder.join("cluster.toml")).unwrap();
     let [patroni] = &known[..] else { panic!("{known:?}") };
     assert_eq!(

@@ -67,7 +67,7 @@ const MEMBERS: [[&str; 3]; 3] = [
 const FIREWALL_CLIENTS: [&str; 3] = ["10.0.5.0/24", "198.18.100.1", "fd00:5::/64"];
 
 fn sample(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-1932aa7a").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.3").join(name)
 }
 
 /// A copy of `student/`, whose files name the copy instead of their original folder.
@@ -314,7 +314,7 @@ fn a_new_report_from_the_old_logs_has_the_facts_of_the_stored_one() {
 #[test]
 fn what_an_older_report_does_not_state_is_unknown_in_the_table() {
     let dir = students_computer();
-    let reports = [sample("student/report.md"), sample("../stored-by-ca5c682/report.md")];
+    let reports = [sample("student/report.md"), sample("../0.3-dev/report.md")];
     let [own, oldest] = reports.each_ref().map(|path| path.to_str().unwrap());
     let table = says(&dir, &["report", "--verify", own, oldest]);
     let words = table.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -22,7 +22,7 @@ const MEMBERS: [[&str; 3]; 3] = [
 ];
 
 fn sample(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-7119d78").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.2-dev").join(name)
 }
 
 #[test]

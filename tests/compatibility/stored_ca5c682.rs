@@ -40,7 +40,7 @@ const LAST_IDS: [&str; 3] = ["7e76f748f471f559", "8343fe242c58d746", "336355a2f7
 const NAMES: [&str; 3] = ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"];
 
 fn sample(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-ca5c682").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.3-dev").join(name)
 }
 
 /// Runs `quorate COMMAND SAMPLE OPTION…` in an empty folder, and returns its output.

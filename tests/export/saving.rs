@@ -6,7 +6,7 @@ use tempfile::TempDir;
 
 use super::{quorate, read, root};
 
-const LOG: &str = "tests/stored-by-1932aa7a/student/state/runs/practice/20261226T232635Z.ndjson";
+const LOG: &str = "tests/fixtures/0.3/student/state/runs/practice/20261226T232635Z.ndjson";
 
 /// Saves a report over a file with `earlier`. Returns the output, the report, and the other files.
 fn save_over(earlier: &str, flags: &[&str]) -> (String, String, Vec<String>) {
@@ -23,7 +23,7 @@ fn save_over(earlier: &str, flags: &[&str]) -> (String, String, Vec<String>) {
 
 #[test]
 fn the_answers_in_an_older_report_move_into_the_new_one() {
-    let older = read(&root().join("tests/stored-by-1932aa7a/student/report.md"));
+    let older = read(&root().join("tests/fixtures/0.3/student/report.md"));
     let (output, _, others) = save_over(&older, &[]);
     assert!(output.contains("It has 7 questions to answer.") && others.is_empty(), "{output}");
 

@@ -113,7 +113,7 @@ fn the_demos_report_is_recognized() {
 #[test]
 fn stored_reports_still_verify() {
     for (file, sentence) in [
-        ("tests/stored-by-ca5c682/report.md", "? Not checked: who did what"),
+        ("tests/fixtures/0.3-dev/report.md", "? Not checked: who did what"),
         ("tests/export/report-with-checksums.md", "✓ The sections"),
     ] {
         let (code, verdict) = quorate(&["report", "--verify", file]);

@@ -13,7 +13,7 @@ fn machines() -> (TempDir, String) {
     let parent = TempDir::new().expect("a folder");
     let dir = parent.path().join("practice");
     fs::create_dir_all(dir.join("backups")).expect("a folder");
-    let settings = include_str!("../stored-by-1932aa7a/student/practice/machines.json");
+    let settings = include_str!("../fixtures/0.3/student/practice/machines.json");
     fs::write(dir.join("machines.json"), settings).expect("written");
     // Under sudo, the machines belong to the invoking user.
     let user = rustix::process::getuid();

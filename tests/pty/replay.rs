@@ -65,7 +65,7 @@ fn it_plays_to_its_end_and_stops_at_chapters_if_asked() {
 fn a_live_run_is_followed_past_its_verdict() {
     let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("run.ndjson");
-    let log = include_str!("../logs/v1-drill.ndjson");
+    let log = include_str!("../fixtures/logs/v1-drill.ndjson");
     let lines: Vec<_> = log.split_inclusive('\n').collect();
     let judged = lines.iter().position(|line| line.contains(r#""is":"judged""#));
     let (before, after) = lines.split_at(judged.expect("a verdict"));

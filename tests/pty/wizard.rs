@@ -357,7 +357,7 @@ fn certificates_are_imported_and_missing_ones_requested() {
 #[test]
 fn what_an_older_release_stored_is_on_the_first_page() {
     let home = Home::new();
-    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-0.1");
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.1");
     let copy = |from: &str, to: &str| {
         let copied =
             Command::new("cp").arg("-r").arg(stored.join(from)).arg(home.path(to)).status();
@@ -386,7 +386,7 @@ fn what_an_older_release_stored_is_on_the_first_page() {
 #[test]
 fn deleted_practice_machines_are_not_listed_but_a_missing_cluster_file_is() {
     let home = Home::new();
-    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-0.1/state");
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.1/state");
     let copied = Command::new("cp").arg("-r").arg(stored).arg(home.path("state")).status();
     assert!(copied.expect("cp starts").success());
     for name in ["practice", "kubernetes"] {

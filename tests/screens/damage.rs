@@ -26,7 +26,7 @@ use quorate::{
 use super::draw;
 
 static LOGS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
-    let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/logs");
+    let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/logs");
     let files = fs::read_dir(dir).expect("golden logs").map(|entry| entry.expect("a file").path());
     files.map(|path| fs::read(path).expect("a log")).collect()
 });

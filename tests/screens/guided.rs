@@ -91,7 +91,7 @@ fn by_hand_opens_the_shell_on_the_node_that_the_engine_names() {
 #[test]
 fn an_upgrade_shows_the_running_versions_and_its_own_lesson() {
     let mut model = Model::default();
-    let mut lines = include_str!("../stored-by-1932aa7a/operator/upgrade.ndjson").lines();
+    let mut lines = include_str!("../fixtures/0.3/operator/upgrade.ndjson").lines();
     while model.page != PageId::Review {
         let mut record: Record =
             serde_json::from_str(lines.next().expect("a review")).expect("an event");

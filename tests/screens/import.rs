@@ -45,7 +45,7 @@ pub(super) fn found() -> Model {
     let found = FoundCluster {
         headline: "Found etcd 3.5.36 with 1 member, cluster ID 7: n1 (192.0.2.1).".to_owned(),
         notes: vec!["n2 was not checked: no route.".to_owned()],
-        file: include_str!("../stored-by-ca5c682/imported/cluster.toml").to_owned(),
+        file: include_str!("../fixtures/0.3-dev/imported/cluster.toml").to_owned(),
         key_question: Some("`status` needs the private key /tls/peer.key from n1.".to_owned()),
     };
     update(&mut model, Msg::Done(JobResult::Import(ImportReport::Found(found))));

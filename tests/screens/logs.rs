@@ -1,4 +1,4 @@
-//! Logs of every released version must stay playable. Add files to `tests/logs`, but never edit
+//! Logs of every released version must stay playable. Add files to `tests/fixtures/logs`, but never edit
 //! them. The log of a future version is synthetic.
 
 use std::{fs, path::Path};
@@ -32,7 +32,7 @@ fn render_end(path: &Path) -> String {
 
 #[test]
 fn logs_of_every_version_stay_playable_to_their_end() {
-    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/logs");
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/logs");
     let files = fs::read_dir(dir).expect("golden logs").map(|entry| entry.expect("a file").path());
     let mut names = Vec::new();
     for path in files {

@@ -17,7 +17,7 @@ use super::{
     FOREIGN_DATA, NO_PACKAGES, ROLLED_BACK, draw, edits::enter, key, model_at, ui_text, words,
 };
 
-const RESTORE: &str = include_str!("../stored-by-ca5c682/restore.ndjson");
+const RESTORE: &str = include_str!("../fixtures/0.3-dev/restore.ndjson");
 
 pub(super) fn emit(model: &mut Model, entry: impl Into<Entry>) {
     let record = Record::new(model.run.ms, entry);

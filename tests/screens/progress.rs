@@ -17,7 +17,7 @@ use super::{HEALTHY, model_at, replay::replayed, snapshot, ui_text, words};
 /// icc-etcd-3 has lost its data, and a setting has changed: remove, add, promote, two restarts.
 pub(super) const REPAIR: &str = include_str!("repair.ndjson");
 /// Written before the engine reported its progress.
-const OLD_REPAIR: &str = include_str!("../stored-by-7119d78/repair.ndjson");
+const OLD_REPAIR: &str = include_str!("../fixtures/0.2-dev/repair.ndjson");
 
 fn events(log: &str) -> Vec<Record> {
     log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()

@@ -17,8 +17,8 @@ use quorate::{
 
 use super::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, key, snapshot, ui_text};
 
-pub(super) const BY_HAND: &str = include_str!("../logs/v1-by-hand.ndjson");
-const DRILL: &str = include_str!("../logs/v1-drill.ndjson");
+pub(super) const BY_HAND: &str = include_str!("../fixtures/logs/v1-by-hand.ndjson");
+const DRILL: &str = include_str!("../fixtures/logs/v1-drill.ndjson");
 
 /// A replay of `log`, at `ms` milliseconds.
 pub(super) fn replayed(log: &'static str, ms: u64) -> Model {

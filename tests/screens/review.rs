@@ -265,7 +265,7 @@ fn a_failed_login_is_shown_as_failed_and_offers_the_replacement() {
     let mut model = Model::default();
     model.capabilities.rerun = true;
     let node: quorate::cluster::MemberName = "icc-etcd-2".parse().expect("a name");
-    let mut lines = include_str!("../stored-by-1932aa7a/operator/upgrade.ndjson").lines();
+    let mut lines = include_str!("../fixtures/0.3/operator/upgrade.ndjson").lines();
     while model.page != PageId::Review {
         let mut record: Record =
             serde_json::from_str(lines.next().expect("a review")).expect("an event");

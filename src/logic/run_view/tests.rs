@@ -18,7 +18,7 @@ fn records(log: &str) -> impl Iterator<Item = Record> {
 /// A check of five members that has just begun.
 fn check() -> RunView {
     let started =
-        records(include_str!("../../../tests/logs/v1-check.ndjson")).next().unwrap().event;
+        records(include_str!("../../../tests/fixtures/logs/v1-check.ndjson")).next().unwrap().event;
     let mut view = RunView::default();
     view.apply(&Record::new(
         0,
@@ -39,10 +39,10 @@ fn check() -> RunView {
 #[test]
 fn older_logs_show_the_changes_that_version_0_2_showed() {
     for log in [
-        include_str!("../../../tests/stored-by-7119d78/repair.ndjson"),
-        include_str!("../../../tests/stored-by-ca5c682/cluster-page.ndjson"),
-        include_str!("../../../tests/stored-by-ca5c682/exercise.ndjson"),
-        include_str!("../../../tests/stored-by-ca5c682/restore.ndjson"),
+        include_str!("../../../tests/fixtures/0.2-dev/repair.ndjson"),
+        include_str!("../../../tests/fixtures/0.3-dev/cluster-page.ndjson"),
+        include_str!("../../../tests/fixtures/0.3-dev/exercise.ndjson"),
+        include_str!("../../../tests/fixtures/0.3-dev/restore.ndjson"),
     ] {
         let mut view = RunView::default();
         let mut old_progress = ChangeProgress::default();
@@ -148,7 +148,7 @@ fn a_new_log_is_not_decoded_as_an_old_one() {
     ));
     assert!(!view.is_restore());
     let mut old = RunView::default();
-    records(include_str!("../../../tests/stored-by-ca5c682/restore.ndjson"))
+    records(include_str!("../../../tests/fixtures/0.3-dev/restore.ndjson"))
         .for_each(|record| old.apply(&record));
     assert!(old.is_restore());
 }

@@ -112,7 +112,7 @@ mod tests {
     use super::*;
     use crate::runtime::backup::store::PartialFile;
 
-    const SAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stored-backup/practice.db");
+    const SAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/backups/practice.db");
 
     #[test]
     fn a_backup_is_good_only_while_its_file_verifies() {

@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     /// From etcd 3.4.23, with three members. `NAME.json` beside it is version 1 of the metadata.
-    const SAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stored-backup/practice.db");
+    const SAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/backups/practice.db");
 
     fn open_bytes(bytes: &[u8]) -> Result<Snapshot, String> {
         let file = tempfile::NamedTempFile::new().unwrap();

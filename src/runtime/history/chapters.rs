@@ -203,7 +203,7 @@ mod tests {
         let rerun = setup.replace(r#""there":[]"#, r#""there":["etcd is running"]"#);
         let check = include_str!("../../../tests/screens/agrees.ndjson");
         assert_eq!(keys(&[setup, &reset, setup]), format!("{0} {0}", keys(&[setup])));
-        let restore = include_str!("../../../tests/stored-by-ca5c682/exercise.ndjson");
+        let restore = include_str!("../../../tests/fixtures/0.3-dev/exercise.ndjson");
         for (second, installs) in [(setup, 2), (&rerun, 1), (check, 1), (restore, 1)] {
             assert_eq!(keys(&[setup, second]).matches("install").count(), installs);
         }

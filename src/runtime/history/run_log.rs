@@ -172,7 +172,7 @@ mod tests {
         let path = dir.path().join("run.ndjson");
         let mut log = RunLog::new(File::create(&path).unwrap(), path.clone());
         let setup = include_str!("../../../tests/screens/healthy.ndjson");
-        let repair = include_str!("../../../tests/stored-by-7119d78/repair.ndjson");
+        let repair = include_str!("../../../tests/fixtures/0.2-dev/repair.ndjson");
         for line in setup.lines().chain(repair.lines()) {
             log.write(&serde_json::from_str(line).unwrap()).unwrap();
         }

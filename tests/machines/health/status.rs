@@ -105,10 +105,10 @@ pub(crate) fn the_json_has_every_field_that_older_releases_printed(lab: &Lab) {
         assert_eq!((&new["health"], &new["can_lose"]), (&old["health"], &old["can_lose"]));
     };
     cluster.run(&["backup"]).assert_exit(0);
-    assert_like(include_str!("../../stored-by-ca5c682/status-healthy.json"), 0);
+    assert_like(include_str!("../../fixtures/0.3-dev/status-healthy.json"), 0);
     lab.run_on(N3, "systemctl stop etcd\n");
     cluster.await_serving(&cluster.others(N3));
-    assert_like(include_str!("../../stored-by-ca5c682/status-degraded.json"), 4);
+    assert_like(include_str!("../../fixtures/0.3-dev/status-degraded.json"), 4);
 }
 
 /// Asserts that `new` has every field of `old`, with a value of the same type.

@@ -263,7 +263,7 @@ mod tests {
 
     #[test]
     fn the_report_of_a_repair_verifies_with_the_rejoined_members_new_id() {
-        let log = include_str!("../../../../tests/stored-by-7119d78/repair.ndjson");
+        let log = include_str!("../../../../tests/fixtures/0.2-dev/repair.ndjson");
         let events: Vec<_> = log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let report = super::super::markdown(&events, super::super::Detail::Summary);
         assert_eq!(verify(&report).unwrap().mismatches, Vec::<String>::new());
@@ -273,7 +273,7 @@ mod tests {
 
     #[test]
     fn the_report_of_a_cluster_that_has_grown_verifies() {
-        let log = include_str!("../../../../tests/stored-by-7119d78/repair.ndjson");
+        let log = include_str!("../../../../tests/fixtures/0.2-dev/repair.ndjson");
         let mut events: Vec<Record> =
             log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let mut setup = events[0].clone();

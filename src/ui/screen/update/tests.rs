@@ -413,7 +413,7 @@ fn every_hint_has_a_key_on_every_page() {
 
 #[test]
 fn a_check_with_findings_offers_the_repair() {
-    let log = include_str!("../../../../tests/logs/v1-check.ndjson");
+    let log = include_str!("../../../../tests/fixtures/logs/v1-check.ndjson");
     let checked = |outcome| {
         let mut model = Model::from(Context {
             capabilities: Capabilities::for_intent(Intent::Check),
